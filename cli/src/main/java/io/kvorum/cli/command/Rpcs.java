@@ -5,6 +5,7 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.invariant.ErrorMessages;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import javax.net.ssl.SSLException;
 
 /// Blocking calls on top of the asynchronous client.
 public final class Rpcs {
@@ -12,7 +13,7 @@ public final class Rpcs {
 
   /// Waits for a response.
   ///
-  /// @throws ClientException if the call failed
+  /// @throws RpcException if the call failed
   public static <T> T await(CompletableFuture<T> response) {
     try {
       return response.join();
@@ -27,6 +28,9 @@ public final class Rpcs {
     if (error.code() == Status.Code.DEADLINE_EXCEEDED && !message.startsWith("etcdserver: ")) {
       return "request timed out (see --command-timeout)";
     }
-    return ErrorMessages.of(error);
+    // The message of a connection failure already includes its cause.
+    return error.code() == Status.Code.UNAVAILABLE && !(error.getCause() instanceof SSLException)
+        ? message
+        : ErrorMessages.of(error);
   }
 }

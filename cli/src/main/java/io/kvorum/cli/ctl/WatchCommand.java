@@ -143,6 +143,9 @@ final class WatchCommand implements Runnable {
 
     @Override
     public void onError(RpcException reason) {
+      if (failure.isDone()) {
+        return; // the command is exiting, and has closed the client
+      }
       WatchResponse.Builder canceled = WatchResponse.newBuilder().setCanceled(true);
       if (reason instanceof WatchCompactedException compacted) {
         canceled.setHeader(compacted.header()).setCompactRevision(compacted.compactedRevision());

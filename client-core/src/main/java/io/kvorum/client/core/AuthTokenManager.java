@@ -17,7 +17,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Supplies the auth token for calls, either one provided by the application or one obtained with a
@@ -27,12 +26,13 @@ final class AuthTokenManager {
   private static final Metadata.Key<String> TOKEN_HEADER =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final CallOptions.Key<Channel> CHANNEL = CallOptions.Key.create("channel");
+
   /// Timeout for the Authenticate RPC. Shorter than most call timeouts, so that a call can still
   /// fail over if this endpoint is unresponsive.
   private static final long TIMEOUT_SECONDS = 4;
 
   private final Identity identity;
-  private final Supplier<Channel> endpoint;
   private final AtomicReference<TokenCredentials> current =
       new AtomicReference<>(new TokenCredentials());
 
@@ -55,15 +55,14 @@ final class AuthTokenManager {
     }
   }
 
-  /// @param endpoint supplies the current endpoint
-  AuthTokenManager(Identity identity, Supplier<Channel> endpoint) {
+  AuthTokenManager(Identity identity) {
     this.identity = identity;
-    this.endpoint = endpoint;
   }
 
-  /// Returns the credentials to attach to a new call.
-  CallCredentials credentials() {
-    return current.get();
+  /// Returns the options for a new call. If the call needs a new token, it authenticates on its own
+  /// `channel`, so that a failure is attributed to the right member.
+  CallOptions callOptions(Channel channel) {
+    return CallOptions.DEFAULT.withCallCredentials(current.get()).withOption(CHANNEL, channel);
   }
 
   /// Invalidates credentials that a server rejected, so that the next call re-authenticates.
@@ -85,7 +84,7 @@ final class AuthTokenManager {
     @Override
     public void applyRequestMetadata(RequestInfo call, Executor executor, MetadataApplier applier) {
       if (started.compareAndSet(false, true)) {
-        fetchToken();
+        fetchToken(call.getCallOptions().getOption(CHANNEL));
       }
       var unused =
           headers.whenComplete(
@@ -98,7 +97,7 @@ final class AuthTokenManager {
               });
     }
 
-    private void fetchToken() {
+    private void fetchToken(Channel channel) {
       if (identity instanceof Identity.Token token) {
         setToken(token.value());
       } else if (identity instanceof Identity.Password password) {
@@ -108,7 +107,7 @@ final class AuthTokenManager {
         Context.ROOT.run(
             () ->
                 ClientCalls.asyncUnaryCall(
-                    endpoint.get().newCall(AuthGrpc.getAuthenticateMethod(), options),
+                    channel.newCall(AuthGrpc.getAuthenticateMethod(), options),
                     password.request(),
                     this));
       }

@@ -11,8 +11,6 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.core.RpcException.Outcome;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -20,17 +18,20 @@ import org.jspecify.annotations.Nullable;
 
 /// Executes unary RPCs with failover. A call is retried on successive endpoints until it succeeds,
 /// fails with a non-retryable error, or exceeds its deadline. A write is retried only if the
-/// previous attempt is known to have had no effect.
+/// previous attempt is known to have had no effect. A call that the caller has abandoned
+/// ([RpcFuture]) is canceled and never retried.
 final class CallExecutor {
   /// Maximum number of re-authentications per call. Users and roles can change between
   /// authentication and the call.
   private static final int MAX_REAUTHENTICATIONS = 3;
 
   private final ClientContext clientContext;
+  private final EndpointPool pool;
   private final Duration timeout;
 
   CallExecutor(ClientContext clientContext, Duration timeout) {
     this.clientContext = clientContext;
+    this.pool = clientContext.endpointPool();
     this.timeout = timeout;
   }
 
@@ -64,87 +65,97 @@ final class CallExecutor {
     return new UnaryCall<>(method, request, Kind.WRITE_THEN_READ).start();
   }
 
-  /// Executes a server-streaming read and collects all messages.
-  <ReqT, R> CompletableFuture<List<R>> readStream(MethodDescriptor<ReqT, R> method, ReqT request) {
-    List<R> messages = new ArrayList<>();
-    return new StreamingCall<>(method, request, Kind.READ, messages::add)
-        .start()
-        .thenApply(last -> messages);
-  }
-
   /// Executes a server-streaming read and passes each message to `consumer`. The next message is
   /// requested only after `consumer` returns. If it throws, the call fails with that exception as
   /// the cause.
   ///
   /// @return the last message
+  <ReqT, R> CompletableFuture<R> readStream(
+      MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
+    return new StreamingCall<>(method, request, Kind.READ, consumer).start();
+  }
+
+  /// Like [#readStream], for a read that a member can serve without a leader.
   <ReqT, R> CompletableFuture<R> readStreamLocally(
       MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
     return new StreamingCall<>(method, request, Kind.LOCAL_READ, consumer).start();
   }
 
-  private static Channel channel(Channel endpoint, Kind kind) {
-    return kind == Kind.LOCAL_READ ? endpoint : ClientContext.withRequireLeader(endpoint);
+  private MemberConnection choose(Kind kind) {
+    return kind == Kind.LOCAL_READ ? pool.current() : pool.any();
   }
 
-  /// A server-streaming call. It is not retried, except once to re-authenticate.
+  private static Channel channel(MemberConnection connection, Kind kind) {
+    return kind == Kind.LOCAL_READ ? connection.channel() : connection.leaderChannel();
+  }
+
+  private CallOptions options(MemberConnection connection, CallLifecycle<?> call) {
+    return clientContext
+        .callOptions(connection)
+        .withDeadlineAfter(call.remainingNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /// A server-streaming call. It is not retried, except once to re-authenticate. Its consumer may
+  /// block, so its callbacks run on the client's executor.
   private final class StreamingCall<ReqT, R> {
     private final MethodDescriptor<ReqT, R> method;
     private final ReqT request;
     private final Kind kind;
     private final Consumer<R> consumer;
-    private final CompletableFuture<R> result = new CompletableFuture<>();
+    private final CallLifecycle<R> call;
 
     StreamingCall(MethodDescriptor<ReqT, R> method, ReqT request, Kind kind, Consumer<R> consumer) {
       this.method = method;
       this.request = request;
       this.kind = kind;
       this.consumer = consumer;
+      this.call = new CallLifecycle<>(clientContext, method, timeout);
     }
 
     CompletableFuture<R> start() {
-      attempt(true);
-      return result;
+      attempt(0);
+      return call.result();
     }
 
-    private void attempt(boolean canReauthenticate) {
-      Channel endpoint = clientContext.endpointPool().current();
-      CallOptions options =
-          clientContext
-              .callOptions()
-              .withExecutor(clientContext.executor())
-              .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    private void attempt(int number) {
+      if (call.hasEnded()) {
+        return;
+      }
+      MemberConnection connection = choose(kind);
+      CallOptions options = options(connection, call).withExecutor(clientContext.executor());
+      ClientCall<ReqT, R> attempt = channel(connection, kind).newCall(method, options);
       ClientCalls.asyncServerStreamingCall(
-          channel(endpoint, kind).newCall(method, options),
+          attempt,
           request,
           new StreamObserver<R>() {
             private @Nullable R last;
 
             @Override
             public void onNext(R message) {
-              last = message;
-              consumer.accept(message);
+              if (!call.hasEnded()) {
+                last = message;
+                consumer.accept(message);
+              }
             }
 
             @Override
             public void onError(Throwable error) {
-              Status status =
-                  clientContext
-                      .endpointPool()
-                      .translateStatus(endpoint, StatusClassifier.statusOf(error));
+              Status status = pool.statusOf(connection, error);
               if (clientContext.invalidateIfStaleToken(options, status)
-                  && canReauthenticate
+                  && number == 0
                   && last == null) {
-                attempt(false);
+                attempt(1);
               } else {
-                result.completeExceptionally(new RpcException(Outcome.NOT_APPLIED, status));
+                call.fail(new RpcException(Outcome.NOT_APPLIED, status));
               }
             }
 
             @Override
             public void onCompleted() {
-              result.complete(last);
+              call.succeed(last);
             }
           });
+      call.onAttemptStarted(number, attempt);
     }
   }
 
@@ -153,9 +164,8 @@ final class CallExecutor {
     private final MethodDescriptor<ReqT, R> method;
     private final ReqT request;
     private final Kind kind;
-    private final long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    private final CompletableFuture<R> result = new CompletableFuture<>();
-    private volatile @Nullable ClientCall<ReqT, R> currentAttempt;
+    private final CallLifecycle<R> call;
+    private int failures;
     private int tlsFailures; // consecutive
     private int reauthentications;
 
@@ -163,25 +173,26 @@ final class CallExecutor {
       this.method = method;
       this.request = request;
       this.kind = kind;
+      this.call = new CallLifecycle<>(clientContext, method, timeout);
     }
 
     CompletableFuture<R> start() {
-      var unused = result.whenComplete((response, error) -> propagateCancellation());
-      attempt(0);
-      return result;
+      attempt();
+      return call.result();
     }
 
-    private void attempt(int failures) {
-      Channel endpoint = clientContext.endpointPool().current();
+    private void attempt() {
+      if (call.hasEnded()) {
+        return;
+      }
+      MemberConnection connection = choose(kind);
+      int number = failures + reauthentications;
       SendTracer tracer = new SendTracer();
-      CallOptions options =
-          clientContext
-              .callOptions()
-              .withDeadlineAfter(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-              .withStreamTracerFactory(tracer);
-      ClientCall<ReqT, R> call = channel(endpoint, kind).newCall(method, options);
+      CallOptions options = options(connection, call).withStreamTracerFactory(tracer);
+      ClientCall<ReqT, R> attempt = channel(connection, kind).newCall(method, options);
+      connection.outstandingCalls().incrementAndGet();
       ClientCalls.asyncUnaryCall(
-          call,
+          attempt,
           request,
           new StreamObserver<R>() {
             private @Nullable R response;
@@ -193,57 +204,48 @@ final class CallExecutor {
 
             @Override
             public void onError(Throwable error) {
-              Status status =
-                  clientContext
-                      .endpointPool()
-                      .translateStatus(endpoint, StatusClassifier.statusOf(error));
+              connection.outstandingCalls().decrementAndGet();
+              Status status = pool.statusOf(connection, error);
               if (clientContext.invalidateIfStaleToken(options, status)
                   && ++reauthentications <= MAX_REAUTHENTICATIONS) {
-                attempt(failures);
+                retryAfter(0);
               } else {
-                onAttemptFailed(endpoint, status, tracer.mayHaveBeenSent(status), failures + 1);
+                onAttemptFailed(connection, status, tracer.mayHaveBeenSent(status));
               }
             }
 
             @Override
             public void onCompleted() {
-              clientContext.endpointPool().recordSuccess();
-              clientContext.executor().execute(() -> result.complete(response));
+              connection.outstandingCalls().decrementAndGet();
+              pool.recordSuccess(connection);
+              call.succeed(response);
             }
           });
-      currentAttempt = call;
-      propagateCancellation();
-    }
-
-    private void propagateCancellation() {
-      ClientCall<ReqT, R> call = currentAttempt;
-      if (result.isCancelled() && call != null) {
-        call.cancel("canceled by the caller", null);
-      }
+      call.onAttemptStarted(number, attempt);
     }
 
     private void onAttemptFailed(
-        Channel endpoint, Status status, boolean mayHaveBeenSent, int failures) {
+        MemberConnection connection, Status status, boolean mayHaveBeenSent) {
       if (StatusClassifier.isMemberFailure(status)) {
-        clientContext.endpointPool().failOver(endpoint);
+        pool.failOver(connection);
       }
       tlsFailures = StatusClassifier.isTlsFailure(status) ? tlsFailures + 1 : 0;
       Outcome outcome = mayHaveBeenSent ? outcomeIfSent(status) : Outcome.NOT_APPLIED;
-      long delayNanos = clientContext.backoffNanos(failures);
+      long delayNanos = clientContext.backoffNanos(++failures);
       if (outcome == Outcome.NOT_APPLIED
           && StatusClassifier.isTransient(status)
-          && !clientContext.endpointPool().shouldFailFast(tlsFailures)
-          && !result.isDone()
-          && !clientContext.endpointPool().isClosed()
-          && System.nanoTime() + delayNanos < deadlineNanos) {
-        var unused =
-            clientContext
-                .scheduler()
-                .schedule(() -> attempt(failures), delayNanos, TimeUnit.NANOSECONDS);
+          && !pool.shouldFailFast(tlsFailures)
+          && !pool.isClosed()
+          && delayNanos < call.remainingNanos()) {
+        retryAfter(delayNanos);
       } else {
-        RpcException failure = new RpcException(outcome, status);
-        clientContext.executor().execute(() -> result.completeExceptionally(failure));
+        call.fail(new RpcException(outcome, status));
       }
+    }
+
+    private void retryAfter(long delayNanos) {
+      var unused =
+          clientContext.scheduler().schedule(this::attempt, delayNanos, TimeUnit.NANOSECONDS);
     }
 
     private Outcome outcomeIfSent(Status status) {

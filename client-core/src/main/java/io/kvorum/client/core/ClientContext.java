@@ -1,11 +1,8 @@
 package io.kvorum.client.core;
 
 import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.stub.MetadataUtils;
+import io.grpc.SynchronizationContext;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -15,30 +12,23 @@ import java.util.concurrent.ThreadLocalRandom;
 ///
 /// @param tokenManager empty if the client has no credentials
 /// @param scheduler runs timers, never application code
-/// @param executor runs future callbacks and listeners
+/// @param executor completes futures
 record ClientContext(
     EndpointPool endpointPool,
     Optional<AuthTokenManager> tokenManager,
     RetryPolicy retryPolicy,
     ScheduledExecutorService scheduler,
-    Executor executor) {
-  private static final Metadata REQUIRE_LEADER_HEADERS = new Metadata();
-
-  static {
-    REQUIRE_LEADER_HEADERS.put(
-        Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    Executor executor,
+    CallObserver callObserver) {
+  static SynchronizationContext newSyncContext() {
+    return new SynchronizationContext(
+        (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
   }
 
-  /// Wraps a channel so that calls fail fast if the member has no leader.
-  static Channel withRequireLeader(Channel channel) {
-    return ClientInterceptors.intercept(
-        channel, MetadataUtils.newAttachHeadersInterceptor(REQUIRE_LEADER_HEADERS));
-  }
-
-  /// Returns the options for a new call.
-  CallOptions callOptions() {
+  /// Returns the options for a new call on `connection`.
+  CallOptions callOptions(MemberConnection connection) {
     return tokenManager
-        .map(manager -> CallOptions.DEFAULT.withCallCredentials(manager.credentials()))
+        .map(manager -> manager.callOptions(connection.channel()))
         .orElse(CallOptions.DEFAULT);
   }
 
@@ -52,6 +42,7 @@ record ClientContext(
 
   /// Returns the backoff after the given number of consecutive failures.
   long backoffNanos(int failures) {
-    return retryPolicy.delayNanos(failures, endpointPool.count(), ThreadLocalRandom.current());
+    return retryPolicy.delayNanos(
+        failures, endpointPool.connections().size(), ThreadLocalRandom.current());
   }
 }

@@ -8,8 +8,12 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
+import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The address of one server, in the syntax used by etcd's client:
 ///
@@ -20,11 +24,14 @@ import java.util.regex.Pattern;
 ///
 /// This class does not use `java.net.URI`, which rejects host names with underscores.
 public final class Endpoint {
+  private static final int DEFAULT_PORT = 2379;
   private static final int MAX_PORT = 65_535;
   private static final Pattern SOCKET = Pattern.compile("unix(s?):(?://)?+(.*)");
   private static final Pattern URL = Pattern.compile("(?i)http(s?)://(?:[^/?#]*@)?([^/?#]*).*");
   private static final Pattern HOST_AND_PORT =
       Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[^\\]]+)?]|[^:/\\[\\]]*):(\\d{1,5})/?");
+  private static final Pattern WITHOUT_PORT =
+      Pattern.compile("(?i)^((?:https?://)?+(?:\\[[^\\]]+]|[^:/\\[\\]]+))(/.*|)$");
 
   private final SocketAddress address; // never resolved
   private final boolean usesTls;
@@ -54,6 +61,14 @@ public final class Endpoint {
     return new Endpoint(
         InetSocketAddress.createUnresolved(host, Integer.parseInt(parts.group(2))),
         isUrl ? !url.group(1).isEmpty() : defaultsToTls);
+  }
+
+  /// Splits a comma-separated list of endpoints, and adds the default client port to those that
+  /// have none.
+  public static List<String> splitList(String endpoints) {
+    return Stream.of(endpoints.split(",", -1))
+        .map(value -> WITHOUT_PORT.matcher(value.strip()).replaceFirst("$1:" + DEFAULT_PORT + "$2"))
+        .toList();
   }
 
   /// Whether [#parse] accepts `value`.
@@ -102,6 +117,18 @@ public final class Endpoint {
 
   private static String hostAndPort(InetSocketAddress inetAddress) {
     return inetAddress.getHostString() + ":" + inetAddress.getPort();
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Endpoint that
+        && address.equals(that.address)
+        && usesTls == that.usesTls;
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(address, usesTls);
   }
 
   /// Returns the endpoint as a URL with only a scheme and an address.

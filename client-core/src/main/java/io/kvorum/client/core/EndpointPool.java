@@ -1,159 +1,175 @@
 package io.kvorum.client.core;
 
-import io.grpc.Channel;
-import io.grpc.ConnectivityState;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
-import io.kvorum.client.core.tls.ReloadingTlsContext;
-import io.kvorum.client.core.tls.TlsMismatchException;
-import io.netty.channel.ChannelOption;
-import java.time.Duration;
+import io.kvorum.client.core.MemberConnection.Health;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
 
-/// Holds one lazily connected channel per endpoint. All calls use the same endpoint until it fails.
+/// Holds one connection per endpoint, and chooses the connection for each call. Thread-safe.
+///
+/// There is always a *current* connection, which changes only when it fails. Without load
+/// balancing, it is initially the first, and all calls use it.
 final class EndpointPool implements AutoCloseable {
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-
-  /// Interval between keepalive pings, which detect dead idle connections. etcd-compatible servers
-  /// reject pings that are less than 5 s apart.
-  private static final Duration PING_INTERVAL = Duration.ofSeconds(10);
-
-  private static final Duration PING_TIMEOUT = Duration.ofSeconds(5);
-
-  private static final long RELOAD_INTERVAL_MILLIS = 1_000;
-
-  private final List<Endpoint> endpoints;
-  private final List<ManagedChannel> channels = new ArrayList<>();
-  private final AtomicInteger current = new AtomicInteger();
-  private final @Nullable Future<?> reloadTask;
+  private final List<Endpoint> configured;
+  private final Connector connector;
+  private final boolean balancesLoad;
+  private final AtomicReference<MemberConnection> current;
+  private final Connectivity connectivity = new Connectivity(this::nextState);
+  private volatile List<MemberConnection> connections; // written while holding this object's lock
   private volatile boolean hasSucceeded;
+  private volatile boolean closed;
 
-  /// @param timer reloads the certificate files every second
-  /// @param eventLoops sets the event loops for TCP connections
-  /// @param options applies additional options to each channel
-  EndpointPool(
-      List<String> endpoints,
-      ReloadingTlsContext.Options tlsOptions,
-      ScheduledExecutorService timer,
-      Consumer<NettyChannelBuilder> eventLoops,
-      Consumer<NettyChannelBuilder> options) {
-    this.endpoints =
-        endpoints.stream().map(url -> Endpoint.parse(url, tlsOptions.isConfigured())).toList();
-    if (this.endpoints.isEmpty()) {
-      throw new IllegalArgumentException("at least one endpoint is required");
+  /// @param balancesLoad requires a [HealthChecker], which finds the members that have recovered
+  EndpointPool(List<Endpoint> endpoints, Connector connector, boolean balancesLoad) {
+    this.configured = endpoints;
+    this.connector = connector;
+    this.balancesLoad = balancesLoad;
+    if (endpoints.stream().anyMatch(Endpoint::usesTls)) {
+      connector.tls().validate(); // before there is any channel to leak
     }
-    ReloadingTlsContext reloadingTlsContext =
-        this.endpoints.stream().anyMatch(Endpoint::usesTls)
-            ? new ReloadingTlsContext(tlsOptions)
-            : null;
-    for (Endpoint endpoint : this.endpoints) {
-      NettyChannelBuilder channel =
-          endpoint
-              .channelBuilder()
-              .disableRetry()
-              .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
-              .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-              .keepAliveTimeout(PING_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-      if (reloadingTlsContext != null && endpoint.usesTls()) {
-        channel.sslContext(reloadingTlsContext.context());
-        tlsOptions.serverName().ifPresent(channel::overrideAuthority);
-      } else {
-        channel.usePlaintext();
+    this.connections = endpoints.stream().map(connector::connect).toList();
+    int first = balancesLoad ? ThreadLocalRandom.current().nextInt(connections.size()) : 0;
+    this.current = new AtomicReference<>(connections.get(first));
+  }
+
+  List<MemberConnection> connections() {
+    return connections;
+  }
+
+  Connectivity connectivity() {
+    return connectivity;
+  }
+
+  /// Returns the current connection. Streams use it, and so do reads of a member's local state,
+  /// which would go back in time if they alternated between members.
+  MemberConnection current() {
+    MemberConnection connection = current.get();
+    if (balancesLoad && !connection.isAvailable()) {
+      MemberConnection replacement = leastLoaded(connection);
+      current.compareAndSet(connection, replacement);
+      connection = replacement;
+    }
+    connection.resetBackoff();
+    return connection;
+  }
+
+  /// Returns the connection for a call that has the same result on every member.
+  MemberConnection any() {
+    MemberConnection connection = current();
+    return balancesLoad ? leastLoaded(connection) : connection;
+  }
+
+  /// Returns the available connection with the fewest outstanding calls, breaking ties at random.
+  /// Unlike round robin, this avoids a member that hangs even before its calls time out.
+  private MemberConnection leastLoaded(MemberConnection fallback) {
+    List<MemberConnection> candidates = connections;
+    int offset = ThreadLocalRandom.current().nextInt(candidates.size());
+    MemberConnection best = fallback;
+    int fewestCalls = Integer.MAX_VALUE;
+    for (int i = 0; i < candidates.size(); i++) {
+      MemberConnection candidate = candidates.get((offset + i) % candidates.size());
+      int calls = candidate.outstandingCalls().get();
+      if (calls < fewestCalls && candidate.isAvailable()) {
+        best = candidate;
+        fewestCalls = calls;
       }
-      if (!endpoint.isDomainSocket()) {
-        eventLoops.accept(channel);
-      }
-      options.accept(channel);
-      channels.add(channel.build());
     }
-    reloadTask =
-        reloadingTlsContext == null || tlsOptions.files().isEmpty()
-            ? null
-            : timer.scheduleWithFixedDelay(
-                reloadingTlsContext::reload,
-                RELOAD_INTERVAL_MILLIS,
-                RELOAD_INTERVAL_MILLIS,
-                TimeUnit.MILLISECONDS);
+    return best;
   }
 
-  /// Whether all endpoints use TLS.
-  boolean allUseTls() {
-    return endpoints.stream().allMatch(Endpoint::usesTls);
-  }
-
-  int count() {
-    return channels.size();
-  }
-
-  /// Returns the channel for the current endpoint. Resets gRPC's connect backoff, because
-  /// [RetryPolicy] controls when to reconnect.
-  Channel current() {
-    ManagedChannel channel = channels.get(current.get());
-    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      channel.resetConnectBackoff();
+  /// Avoids a member that has failed a call, until it passes a health check or no other is left.
+  void failOver(MemberConnection failed) {
+    if (failed.health() == Health.HEALTHY) {
+      setHealth(failed, Health.UNHEALTHY);
     }
-    return channel;
+    List<MemberConnection> all = connections;
+    current.compareAndSet(failed, all.get((all.indexOf(failed) + 1) % all.size()));
   }
 
-  /// Fails over to the next endpoint, unless another call has already failed over from
-  /// `failedChannel`.
-  void failOver(Channel failedChannel) {
-    int index = channels.indexOf(failedChannel);
-    current.compareAndSet(index, (index + 1) % channels.size());
-  }
-
-  /// Translates the status of a call that failed on this endpoint. For a TLS failure, the result
-  /// has a readable description and a [TlsMismatchException] as its cause.
-  Status translateStatus(Channel failedChannel, Status status) {
-    Optional<TlsMismatchException> tlsFailure = TlsMismatchException.fromStatus(status);
-    if (tlsFailure.isEmpty()) {
-      return status;
-    }
-    int index = channels.indexOf(failedChannel);
-    ManagedChannel channel = channels.get(index);
-    if (channel.getState(false) != ConnectivityState.READY) {
-      // Otherwise the next call would fail with the same status before reconnecting. The state can
-      // still be CONNECTING, because gRPC fails pending calls before updating it.
-      channel.enterIdle();
-    }
-    return Status.UNAVAILABLE
-        .withDescription(endpoints.get(index) + ": " + tlsFailure.get().getMessage())
-        .withCause(tlsFailure.get());
-  }
-
-  /// Records a successful call, which proves that the configuration is correct.
-  void recordSuccess() {
+  /// Records a response, which proves that the member is reachable and the configuration correct.
+  void recordSuccess(MemberConnection connection) {
     if (!hasSucceeded) {
       hasSucceeded = true;
     }
+    Health health = connection.health();
+    if (health == Health.UNKNOWN || health == Health.UNREACHABLE) {
+      setHealth(connection, Health.HEALTHY);
+    }
   }
 
-  /// Whether to give up after the given number of consecutive TLS failures
-  /// ([TlsMismatchException]). If a call has ever succeeded, certificates are probably being
-  /// rotated, so retrying is worthwhile. Otherwise each endpoint gets two attempts, because a
-  /// member might accept the client's key type only on the second attempt (decision 44).
+  void setHealth(MemberConnection connection, Health health) {
+    connection.setHealth(health);
+    connectivity.update();
+  }
+
+  private Connectivity.State nextState(Connectivity.State previous) {
+    List<Health> members = connections.stream().map(MemberConnection::health).toList();
+    if (closed) {
+      return Connectivity.State.CLOSED;
+    }
+    if (members.contains(Health.HEALTHY) || members.contains(Health.UNHEALTHY)) {
+      return Connectivity.State.CONNECTED;
+    }
+    return members.contains(Health.UNKNOWN) && previous == Connectivity.State.CONNECTING
+        ? Connectivity.State.CONNECTING
+        : Connectivity.State.DISCONNECTED;
+  }
+
+  /// Like [MemberConnection#statusOf], but does not blame the endpoint if the client has been
+  /// closed.
+  Status statusOf(MemberConnection connection, Throwable error) {
+    Status status = connection.statusOf(error);
+    return closed && status.getCode() == Status.Code.UNAVAILABLE
+        ? Status.UNAVAILABLE.withDescription(RpcException.CLIENT_CLOSED)
+        : status;
+  }
+
+  /// Whether to give up after the given number of consecutive TLS failures. If a call has ever
+  /// succeeded, certificates are probably being rotated, so retrying is worthwhile. Otherwise each
+  /// endpoint gets two attempts, because a member might accept the client's key type only on the
+  /// second attempt (decision 44).
   boolean shouldFailFast(int tlsFailures) {
-    return !hasSucceeded && tlsFailures >= 2 * channels.size();
+    return !hasSucceeded && tlsFailures >= 2 * connections.size();
+  }
+
+  /// Replaces the discovered endpoints. The configured ones always remain. Calls and streams on a
+  /// connection that is removed continue until they end.
+  void setDiscovered(Collection<Endpoint> discovered) {
+    Set<Endpoint> wanted = new LinkedHashSet<>(configured);
+    wanted.addAll(discovered);
+    List<MemberConnection> removed = new ArrayList<>();
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      List<MemberConnection> updated = new ArrayList<>();
+      for (MemberConnection connection : connections) {
+        (wanted.remove(connection.endpoint()) ? updated : removed).add(connection);
+      }
+      wanted.forEach(endpoint -> updated.add(connector.connect(endpoint)));
+      connections = List.copyOf(updated);
+    }
+    for (MemberConnection connection : removed) {
+      failOver(connection);
+      connection.channel().shutdown();
+    }
   }
 
   boolean isClosed() {
-    return channels.get(0).isShutdown();
+    return closed;
   }
 
   @Override
   public void close() {
-    channels.forEach(ManagedChannel::shutdownNow);
-    if (reloadTask != null) {
-      reloadTask.cancel(false);
+    synchronized (this) {
+      closed = true;
     }
+    connections.forEach(connection -> connection.channel().shutdownNow());
+    connectivity.update();
   }
 }

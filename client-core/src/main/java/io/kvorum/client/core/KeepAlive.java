@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps one lease alive until this handle is closed or the lease is lost. State is confined to the
-/// `SynchronizationContext` of [KeepAliveStream].
+/// `SynchronizationContext` of [LeaseRenewer].
 ///
 /// A keep-alive request is sent every third of the TTL. If it is still unacknowledged when the next
 /// one is due, the stream is abandoned and reopened on the next endpoint.
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeepAlive implements AutoCloseable {
   private static final int CLOCK_DRIFT_DIVISOR = 20;
 
-  private final KeepAliveStream stream;
+  private final LeaseRenewer renewer;
   private final long id;
   private final CompletableFuture<RpcException> lost = new CompletableFuture<>();
   private final AtomicLong renewals = new AtomicLong();
@@ -33,8 +33,8 @@ public final class KeepAlive implements AutoCloseable {
   private @Nullable ScheduledHandle timer;
 
   /// @param startNanos a time at or before the start of the lease's TTL
-  KeepAlive(KeepAliveStream stream, long id, Duration ttl, long startNanos) {
-    this.stream = stream;
+  KeepAlive(LeaseRenewer renewer, long id, Duration ttl, long startNanos) {
+    this.renewer = renewer;
     this.id = id;
     this.ttlNanos = ttl.toNanos();
     this.deadlineNanos = startNanos + safeTtlNanos();
@@ -64,7 +64,7 @@ public final class KeepAlive implements AutoCloseable {
   /// Stops renewing the lease and lets it expire. Does not revoke it.
   @Override
   public void close() {
-    stream.runInSyncContext(this::stop);
+    renewer.runInSyncContext(this::stop);
   }
 
   /// The lease ID.
@@ -74,7 +74,7 @@ public final class KeepAlive implements AutoCloseable {
 
   /// Sends a keep-alive request. Called when a stream opens and whenever a renewal is due.
   void sendRequest(long nowNanos) {
-    if (stream.send(id)) {
+    if (renewer.send(id)) {
       awaitingResponse = true;
       sentNanos = nowNanos;
     }
@@ -100,20 +100,20 @@ public final class KeepAlive implements AutoCloseable {
 
   void stop() {
     cancelTimer();
-    stream.unregister(this);
+    renewer.unregister(this);
   }
 
   void markLost(Status status) {
     stop();
     deadlineNanos = System.nanoTime();
     RpcException reason = new RpcException(Outcome.NOT_APPLIED, status);
-    stream.dispatch(() -> lost.complete(reason));
+    renewer.dispatch(() -> lost.complete(reason));
   }
 
   private void scheduleTimer(long dueNanos, long nowNanos) {
     cancelTimer();
     long timerNanos = dueNanos - deadlineNanos < 0 ? dueNanos : deadlineNanos;
-    timer = stream.schedule(this::onTimer, timerNanos - nowNanos);
+    timer = renewer.schedule(this::onTimer, timerNanos - nowNanos);
   }
 
   private void cancelTimer() {
@@ -129,7 +129,7 @@ public final class KeepAlive implements AutoCloseable {
       markLost(
           Status.DEADLINE_EXCEEDED.withDescription("no keep-alive response within the lease TTL"));
     } else if (awaitingResponse) {
-      stream.abandonStream();
+      renewer.abandonStream();
     } else {
       sendRequest(nowNanos);
     }

@@ -10,7 +10,8 @@ import io.kvorum.proto.etcd.TxnResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// Reads and writes keys. Futures fail with [RpcException]. Canceling a future cancels the call.
+/// Reads and writes keys. Futures fail with [RpcException]. Canceling or completing a future, as
+/// `orTimeout` does, cancels the call.
 public final class KvClient {
   private final CallExecutor callExecutor;
 
@@ -40,14 +41,14 @@ public final class KvClient {
   /// Like [#get(Get)], but the server streams the result in chunks, which keeps its memory use low
   /// for large ranges. Not retried.
   public CompletableFuture<RangeResponse> getStreamed(Get get) {
-    return callExecutor
-        .readStream(KVGrpc.getRangeStreamMethod(), get.request())
-        .thenApply(
-            chunks -> {
-              RangeResponse.Builder merged = RangeResponse.newBuilder();
-              chunks.forEach(chunk -> merged.mergeFrom(chunk.getRangeResponse()));
-              return merged.build();
-            });
+    RangeResponse.Builder merged = RangeResponse.newBuilder();
+    return RpcFuture.map(
+        callExecutor.readStream(
+            KVGrpc.getRangeStreamMethod(),
+            get.request(),
+            chunk -> merged.mergeFrom(chunk.getRangeResponse())),
+        last -> merged.build(),
+        discarded -> {});
   }
 
   public CompletableFuture<RangeResponse> get(String key) {

@@ -17,16 +17,16 @@ import java.util.concurrent.CompletableFuture;
 /// Grants, renews and revokes leases. All keep-alives share one stream.
 public final class LeaseClient {
   private final CallExecutor callExecutor;
-  private final KeepAliveStream keepAlives;
+  private final LeaseRenewer renewer;
 
-  LeaseClient(CallExecutor callExecutor, KeepAliveStream keepAlives) {
+  LeaseClient(CallExecutor callExecutor, LeaseRenewer renewer) {
     this.callExecutor = callExecutor;
-    this.keepAlives = keepAlives;
+    this.renewer = renewer;
   }
 
   /// Returns a view whose calls time out after `timeout`, including their retries.
   public LeaseClient withTimeout(Duration timeout) {
-    return new LeaseClient(callExecutor.withTimeout(timeout), keepAlives);
+    return new LeaseClient(callExecutor.withTimeout(timeout), renewer);
   }
 
   /// Grants a lease, rounding the TTL up to whole seconds. The response contains the ID and the
@@ -86,7 +86,7 @@ public final class LeaseClient {
 
   /// Like [#keepAlive(long, Duration)], for a lease whose grant was requested at `sentNanos`.
   public KeepAlive keepAlive(long id, Duration ttl, long sentNanos) {
-    return keepAlives.start(id, ttl, sentNanos);
+    return renewer.start(id, ttl, sentNanos);
   }
 
   /// Grants a lease and keeps it alive until the returned handle is closed. The TTL is measured
@@ -94,9 +94,9 @@ public final class LeaseClient {
   /// lifetime.
   public CompletableFuture<KeepAlive> grantAndKeepAlive(Duration ttl) {
     long sentNanos = System.nanoTime();
-    return grant(ttl)
-        .thenApply(
-            granted ->
-                keepAlives.start(granted.getID(), Duration.ofSeconds(granted.getTTL()), sentNanos));
+    return RpcFuture.map(
+        grant(ttl),
+        granted -> renewer.start(granted.getID(), Duration.ofSeconds(granted.getTTL()), sentNanos),
+        KeepAlive::close);
   }
 }

@@ -1,10 +1,11 @@
 package io.kvorum.client.core;
 
 import io.grpc.CallOptions;
-import io.grpc.Channel;
+import io.grpc.ConnectivityState;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
 /// requested only after the previous one is handled, so a slow listener applies backpressure to the
 /// server.
 final class ReconnectingStream<ReqT, R> {
+  /// How long a stream waits for its connection. gRPC limits only the TCP handshake, which succeeds
+  /// even if the server is frozen.
+  private static final long CONNECT_TIMEOUT_SECONDS = 5;
+
   /// Receives the stream's events.
   interface Listener<R> {
     boolean needsStream();
@@ -29,7 +34,7 @@ final class ReconnectingStream<ReqT, R> {
     void onMessage(R response);
 
     /// Called when the stream fails. It is reopened after a backoff.
-    void onDisconnect();
+    void onDisconnect(RpcException cause);
 
     /// Called when the server rejects the stream with a non-retryable error.
     void onFatalError(RpcException reason);
@@ -41,6 +46,7 @@ final class ReconnectingStream<ReqT, R> {
   private final SynchronizationContext syncContext;
 
   private @Nullable StreamAttempt activeAttempt;
+  private @Nullable ScheduledHandle connectTimer;
   private boolean reconnectScheduled;
   private boolean closed;
   private int failures;
@@ -65,13 +71,31 @@ final class ReconnectingStream<ReqT, R> {
     if (activeAttempt != null || reconnectScheduled || closed || !listener.needsStream()) {
       return;
     }
-    StreamAttempt attempt =
-        new StreamAttempt(clientContext.endpointPool().current(), clientContext.callOptions());
+    MemberConnection connection = clientContext.endpointPool().current();
+    StreamAttempt attempt = new StreamAttempt(connection, clientContext.callOptions(connection));
     activeAttempt = attempt;
     ClientCalls.asyncBidiStreamingCall(
-        ClientContext.withRequireLeader(attempt.endpoint).newCall(method, attempt.options),
-        attempt);
+        connection.leaderChannel().newCall(method, attempt.options), attempt);
+    connectTimer =
+        syncContext.schedule(
+            () -> abandonIfConnecting(connection),
+            CONNECT_TIMEOUT_SECONDS,
+            TimeUnit.SECONDS,
+            clientContext.scheduler());
     listener.onOpen();
+  }
+
+  private void abandonIfConnecting(MemberConnection connection) {
+    if (connection.state() == ConnectivityState.CONNECTING) {
+      abandon(connection.describe(Status.UNAVAILABLE, "timed out connecting"));
+    }
+  }
+
+  private void clearAttempt() {
+    activeAttempt = null;
+    if (connectTimer != null) {
+      connectTimer.cancel();
+    }
   }
 
   /// Sends a request, or drops it if no stream is open.
@@ -111,7 +135,7 @@ final class ReconnectingStream<ReqT, R> {
   void closeIfUnused() {
     StreamAttempt current = activeAttempt;
     if (current != null && !listener.needsStream()) {
-      activeAttempt = null;
+      clearAttempt();
       current.requests().cancel("no longer needed", null);
     }
   }
@@ -119,7 +143,7 @@ final class ReconnectingStream<ReqT, R> {
   void close() {
     closed = true;
     StreamAttempt current = activeAttempt;
-    activeAttempt = null;
+    clearAttempt();
     if (current != null) {
       current.requests().cancel("client closed", null);
     }
@@ -130,7 +154,7 @@ final class ReconnectingStream<ReqT, R> {
       return;
     }
     failures = 0;
-    clientContext.endpointPool().recordSuccess();
+    clientContext.endpointPool().recordSuccess(attempt.connection);
     listener.onMessage(response);
     if (activeAttempt == attempt) {
       attempt.requests().request(1);
@@ -138,10 +162,10 @@ final class ReconnectingStream<ReqT, R> {
   }
 
   private void handleClose(StreamAttempt attempt, Status status) {
-    if (activeAttempt != attempt) {
+    if (activeAttempt != attempt || clientContext.endpointPool().isClosed()) {
       return;
     }
-    activeAttempt = null;
+    clearAttempt();
     tlsFailures = StatusClassifier.isTlsFailure(status) ? tlsFailures + 1 : 0;
     if (!clientContext.invalidateIfStaleToken(attempt.options, status)) {
       if (StatusClassifier.isFatalForStream(status)
@@ -149,7 +173,7 @@ final class ReconnectingStream<ReqT, R> {
         listener.onFatalError(new RpcException(Outcome.NOT_APPLIED, status));
         return;
       }
-      clientContext.endpointPool().failOver(attempt.endpoint);
+      clientContext.endpointPool().failOver(attempt.connection);
     }
     failures++;
     reconnectScheduled = true;
@@ -161,16 +185,16 @@ final class ReconnectingStream<ReqT, R> {
         clientContext.backoffNanos(failures),
         TimeUnit.NANOSECONDS,
         clientContext.scheduler());
-    listener.onDisconnect();
+    listener.onDisconnect(new RpcException(Outcome.NOT_APPLIED, status));
   }
 
   private final class StreamAttempt implements ClientResponseObserver<ReqT, R> {
-    private final Channel endpoint;
+    private final MemberConnection connection;
     private final CallOptions options;
     private @Nullable ClientCallStreamObserver<ReqT> requests;
 
-    StreamAttempt(Channel endpoint, CallOptions options) {
-      this.endpoint = endpoint;
+    StreamAttempt(MemberConnection connection, CallOptions options) {
+      this.connection = connection;
       this.options = options;
     }
 
@@ -194,15 +218,14 @@ final class ReconnectingStream<ReqT, R> {
 
     @Override
     public void onError(Throwable error) {
-      Status status =
-          clientContext.endpointPool().translateStatus(endpoint, StatusClassifier.statusOf(error));
+      Status status = clientContext.endpointPool().statusOf(connection, error);
       syncContext.execute(() -> handleClose(this, status));
     }
 
     @Override
     public void onCompleted() {
       syncContext.execute(
-          () -> handleClose(this, Status.UNAVAILABLE.withDescription("stream ended")));
+          () -> handleClose(this, connection.describe(Status.UNAVAILABLE, "stream ended")));
     }
   }
 }

@@ -1,84 +1,94 @@
 package io.kvorum.client.core;
 
 import io.grpc.ClientInterceptor;
-import io.grpc.SynchronizationContext;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.client.core.tls.ClientTls;
+import io.kvorum.client.core.tls.KeyStores;
 import io.kvorum.client.core.tls.ReloadingTlsContext;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /// A client for one cluster. Connects lazily and is thread-safe.
 ///
-/// All calls go to a single endpoint, initially the first. If a call fails because of that member,
-/// the client fails over to the next endpoint for this and all later calls.
+/// By default, all calls go to a single endpoint, initially the first. If a call fails because of
+/// that member, the client fails over to the next endpoint for this and all later calls.
 public final class RpcClient implements AutoCloseable {
+  private static final Duration TLS_RELOAD_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
+
   private final ClientThreads threads;
   private final Executor executor;
   private final EndpointPool endpointPool;
   private final KvClient kv;
   private final WatchClient watch;
-  private final KeepAliveStream keepAlives;
+  private final LeaseRenewer renewer;
   private final LeaseClient lease;
   private final AuthClient auth;
   private final ClusterClient members;
   private final MaintenanceClient maintenance;
+  private final List<Future<?>> periodicTasks = new ArrayList<>();
 
   private RpcClient(Builder builder, ClientThreads threads) {
     this.threads = threads;
     Executor customExecutor = builder.executor;
     executor = customExecutor == null ? threads.pool() : customExecutor;
-    ScheduledExecutorService timer = threads.timer();
-    Consumer<NettyChannelBuilder> defaultEventLoops = threads::configure;
+    ClientTls tls = builder.tls();
+    List<Endpoint> endpoints = builder.parseEndpoints(tls);
     endpointPool =
-        new EndpointPool(
-            builder.endpoints,
-            builder.tlsOptions(),
-            timer,
-            defaultEventLoops.andThen(builder.eventLoops),
-            channel ->
-                channel
-                    .directExecutor()
-                    .maxInboundMessageSize(builder.maxResponseBytes)
-                    .intercept(builder.interceptors));
+        new EndpointPool(endpoints, builder.connector(tls, threads), builder.balancesLoad);
     ClientContext clientContext =
         new ClientContext(
-            endpointPool, newTokenManager(builder), builder.retryPolicy, timer, executor);
+            endpointPool,
+            Optional.ofNullable(builder.identity).map(AuthTokenManager::new),
+            builder.retryPolicy,
+            threads.timer(),
+            executor,
+            builder.callObserver);
     CallExecutor callExecutor = new CallExecutor(clientContext, builder.callTimeout);
     kv = new KvClient(callExecutor);
-    watch = new WatchClient(clientContext, newSyncContext());
-    keepAlives = new KeepAliveStream(clientContext, newSyncContext());
-    lease = new LeaseClient(callExecutor, keepAlives);
+    watch = new WatchClient(clientContext, ClientContext.newSyncContext(), builder.tracksProgress);
+    renewer = new LeaseRenewer(clientContext, ClientContext.newSyncContext());
+    lease = new LeaseClient(callExecutor, renewer);
     auth = new AuthClient(callExecutor);
     members = new ClusterClient(callExecutor);
     maintenance = new MaintenanceClient(callExecutor);
+    if (tls.hasFiles()) {
+      repeat(tls::reload, TLS_RELOAD_INTERVAL);
+    }
+    if (builder.tracksProgress) {
+      repeat(watch::requestProgress, PROGRESS_INTERVAL);
+    }
+    if (builder.balancesLoad) {
+      repeat(new HealthChecker(endpointPool), HealthChecker.INTERVAL);
+    }
+    if (builder.discoversMembers) {
+      // It retries until its next run, so a client that starts before its cluster does not wait.
+      ClusterClient cluster = new ClusterClient(callExecutor.withTimeout(MemberDiscovery.INTERVAL));
+      boolean usesTls = endpoints.stream().anyMatch(Endpoint::usesTls);
+      repeat(new MemberDiscovery(cluster, endpointPool, usesTls), MemberDiscovery.INTERVAL);
+    }
   }
 
-  private Optional<AuthTokenManager> newTokenManager(Builder builder) {
-    AuthTokenManager.Identity identity = builder.identity;
-    if (identity == null) {
-      return Optional.empty();
-    }
-    if (!endpointPool.allUseTls() && !builder.allowsPlaintextCredentials) {
-      endpointPool.close();
-      throw new IllegalArgumentException(
-          "the password or token would be sent in plaintext: use https or"
-              + " allowPlaintextCredentials()");
-    }
-    return Optional.of(new AuthTokenManager(identity, endpointPool::current));
+  /// Runs `task` on the timer, now and after every `interval`, until the client is closed.
+  private void repeat(Runnable task, Duration interval) {
+    periodicTasks.add(
+        threads.timer().scheduleWithFixedDelay(task, 0, interval.toNanos(), TimeUnit.NANOSECONDS));
   }
 
   /// Creates a client with default settings. With `https`, server certificates must be issued by a
@@ -104,11 +114,6 @@ public final class RpcClient implements AutoCloseable {
   /// Like [#builder(String...)], for a list of URLs.
   public static Builder builder(List<URI> endpoints) {
     return new Builder(endpoints.stream().map(URI::toString).toList());
-  }
-
-  private static SynchronizationContext newSyncContext() {
-    return new SynchronizationContext(
-        (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
   }
 
   public KvClient kv() {
@@ -147,16 +152,21 @@ public final class RpcClient implements AutoCloseable {
     var unused = threads.timer().schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
+  public Connectivity connectivity() {
+    return endpointPool.connectivity();
+  }
+
   public boolean isClosed() {
     return endpointPool.isClosed();
   }
 
-  /// Closes all watches and keep-alives and fails in-flight calls. Does not revoke leases.
+  /// Fails all watches, keep-alives and in-flight calls. Does not revoke leases, and never blocks.
   @Override
   public void close() {
-    watch.close();
-    keepAlives.close();
+    periodicTasks.forEach(task -> task.cancel(false));
     endpointPool.close();
+    watch.close();
+    renewer.close();
     threads.close();
   }
 
@@ -199,6 +209,12 @@ public final class RpcClient implements AutoCloseable {
     private boolean insecureSkipVerify;
     private AuthTokenManager.@Nullable Identity identity;
     private boolean allowsPlaintextCredentials;
+    private KeyStores keyStores = KeyStores.NONE;
+    private @Nullable SSLContext sslContext;
+    private boolean balancesLoad;
+    private boolean discoversMembers;
+    private boolean tracksProgress;
+    private CallObserver callObserver = (method, latency, failure) -> {};
 
     private Builder(List<String> endpoints) {
       this.endpoints = endpoints;
@@ -216,6 +232,34 @@ public final class RpcClient implements AutoCloseable {
 
     public Builder retryPolicy(RetryPolicy policy) {
       retryPolicy = policy;
+      return this;
+    }
+
+    /// Makes the client connect to all endpoints at once, check their health, and send each call to
+    /// the healthy member with the fewest outstanding calls. Streams and reads of local state still
+    /// stay on one member, which is chosen at random.
+    public Builder balanceLoad() {
+      balancesLoad = true;
+      return this;
+    }
+
+    /// Makes the client also use the client URLs of the voting members, which it reads
+    /// periodically.
+    public Builder discoverMembers() {
+      discoversMembers = true;
+      return this;
+    }
+
+    /// Makes the client request progress notifications every second, so that a quiet watch can
+    /// resume even after a compaction. [WatchObserver#onProgress] is then called only when the
+    /// revision has advanced.
+    public Builder trackWatchProgress() {
+      tracksProgress = true;
+      return this;
+    }
+
+    public Builder callObserver(CallObserver observer) {
+      callObserver = observer;
       return this;
     }
 
@@ -273,6 +317,24 @@ public final class RpcClient implements AutoCloseable {
       return this;
     }
 
+    /// Like [#trustedCertificates(Path)], for a key store, which is read only once.
+    public Builder trustedCertificates(KeyStore trustStore) {
+      keyStores = keyStores.withTrustStore(trustStore);
+      return this;
+    }
+
+    /// Like [#certificate(Path, Path)], for a key store, which is read only once.
+    public Builder certificate(KeyStore keyStore, char[] keyPassword) {
+      keyStores = keyStores.withKeyStore(keyStore, keyPassword);
+      return this;
+    }
+
+    /// Sets the TLS context, instead of trusted certificates and a client certificate.
+    public Builder sslContext(SSLContext context) {
+      sslContext = context;
+      return this;
+    }
+
     /// Sets the name to verify server certificates against. Defaults to the host of each endpoint.
     public Builder serverName(String name) {
       serverName = name;
@@ -312,13 +374,43 @@ public final class RpcClient implements AutoCloseable {
       return this;
     }
 
-    private ReloadingTlsContext.Options tlsOptions() {
-      return new ReloadingTlsContext.Options(
-          Optional.ofNullable(caFile),
-          Optional.ofNullable(certificate),
-          Optional.ofNullable(key),
-          Optional.ofNullable(serverName),
-          insecureSkipVerify);
+    private ClientTls tls() {
+      return new ClientTls(
+          new ReloadingTlsContext.Options(
+              Optional.ofNullable(caFile),
+              Optional.ofNullable(certificate),
+              Optional.ofNullable(key),
+              Optional.ofNullable(serverName),
+              insecureSkipVerify),
+          keyStores,
+          Optional.ofNullable(sslContext));
+    }
+
+    private List<Endpoint> parseEndpoints(ClientTls tls) {
+      List<Endpoint> parsed =
+          endpoints.stream().map(url -> Endpoint.parse(url, tls.isConfigured())).toList();
+      if (parsed.isEmpty()) {
+        throw new IllegalArgumentException("at least one endpoint is required");
+      }
+      if (identity != null
+          && !allowsPlaintextCredentials
+          && !parsed.stream().allMatch(Endpoint::usesTls)) {
+        throw new IllegalArgumentException(
+            "the password or token would be sent in plaintext: use https or"
+                + " allowPlaintextCredentials()");
+      }
+      return parsed;
+    }
+
+    /// Copies the settings, because discovery connects after the builder might have changed.
+    private Connector connector(ClientTls tls, ClientThreads threads) {
+      Consumer<NettyChannelBuilder> defaultEventLoops = threads::configure;
+      int maxBytes = maxResponseBytes;
+      List<ClientInterceptor> chain = List.copyOf(interceptors);
+      return new Connector(
+          tls,
+          defaultEventLoops.andThen(eventLoops),
+          channel -> channel.maxInboundMessageSize(maxBytes).intercept(chain));
     }
 
     /// Builds the client. It connects on the first call.

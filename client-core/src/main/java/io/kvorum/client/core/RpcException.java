@@ -4,10 +4,16 @@ import io.grpc.Status;
 
 /// Signals that a call failed, and indicates whether it might have taken effect.
 ///
-/// If the connection failed because of a certificate or URL mismatch, the message describes the
-/// problem and [#getCause] returns an [javax.net.ssl.SSLException].
+/// If the connection failed, the message names the endpoint and the cause. After a certificate or
+/// URL mismatch, [#getCause] returns an [javax.net.ssl.SSLException].
 public class RpcException extends RuntimeException {
   private static final long serialVersionUID = 1;
+
+  /// The message for anything that failed because the client was closed.
+  public static final String CLIENT_CLOSED = "the client was closed";
+
+  /// The message that a [CallObserver] sees for a call that the caller has canceled.
+  public static final String ABANDONED = "the caller abandoned the call";
 
   /// Whether a failed call took effect.
   public enum Outcome {

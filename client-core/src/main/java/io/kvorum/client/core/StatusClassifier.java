@@ -88,6 +88,27 @@ final class StatusClassifier {
     return status.getCause() instanceof TlsMismatchException;
   }
 
+  /// Whether the call got no response, as opposed to an error from the server.
+  static boolean isConnectionFailure(Status status) {
+    return (status.getCode() == Status.Code.UNAVAILABLE
+            || status.getCode() == Status.Code.DEADLINE_EXCEEDED)
+        && !description(status).startsWith("etcdserver: ")
+        && !description(status).startsWith("kvorum: ")
+        && !description(status).equals("context deadline exceeded");
+  }
+
+  /// Returns the status of a watch that the server has rejected or canceled for `reason`.
+  static Status fromCancelReason(String reason) {
+    Status status = Status.CANCELLED.withDescription(reason);
+    if (reason.endsWith("etcdserver: permission denied")) {
+      return Status.PERMISSION_DENIED.withDescription(reason);
+    }
+    if (reason.startsWith("mvcc: watcher range is empty")) {
+      return Status.INVALID_ARGUMENT.withDescription(reason);
+    }
+    return needsReauthentication(status) ? Status.UNAUTHENTICATED.withDescription(reason) : status;
+  }
+
   /// Whether the call might succeed later or on another member.
   static boolean isTransient(Status status) {
     return status.getCode() == Status.Code.UNAVAILABLE

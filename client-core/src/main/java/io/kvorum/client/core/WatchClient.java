@@ -3,6 +3,7 @@ package io.kvorum.client.core;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.core.RpcException.Outcome;
+import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchCancelRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchProgressRequest;
@@ -21,7 +22,13 @@ import java.util.concurrent.Executor;
 /// Watches keys. All watches share one stream. If the stream fails, each watch resumes after the
 /// last revision it received, so listeners see no gaps or duplicates.
 public final class WatchClient {
+  private static final WatchRequest PROGRESS_REQUEST =
+      WatchRequest.newBuilder()
+          .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+          .build();
+
   private final ClientContext clientContext;
+  private final boolean tracksProgress;
   private final SynchronizationContext syncContext;
   private final ReconnectingStream<WatchRequest, WatchResponse> stream;
 
@@ -34,7 +41,16 @@ public final class WatchClient {
 
   private final Map<Long, Watcher> watchersById = new HashMap<>();
 
-  WatchClient(ClientContext clientContext, SynchronizationContext syncContext) {
+  /// Whether the server has created a watch on the current stream.
+  private boolean hasCreatedWatch;
+
+  /// Whether the current stream's progress notifications can overtake its events.
+  private boolean isProgressUnordered;
+
+  /// @param tracksProgress whether the client calls [#requestProgress] periodically
+  WatchClient(
+      ClientContext clientContext, SynchronizationContext syncContext, boolean tracksProgress) {
+    this.tracksProgress = tracksProgress;
     this.clientContext = clientContext;
     this.syncContext = syncContext;
     this.stream =
@@ -50,9 +66,14 @@ public final class WatchClient {
 
   /// Like [#watch(WatchSpec, WatchObserver)], but calls `listener` on `executor`.
   public Watcher watch(WatchSpec spec, WatchObserver listener, Executor executor) {
-    Watcher watcher = new Watcher(this, executor, spec, listener);
+    Watcher watcher =
+        new Watcher(this, executor, tracksProgress ? spec.withProgressNotify() : spec, listener);
     syncContext.execute(
         () -> {
+          if (clientContext.endpointPool().isClosed()) {
+            watcher.fail(clientClosed());
+            return;
+          }
           watchers.add(watcher);
           if (stream.isOpen()) {
             create(watcher);
@@ -66,19 +87,20 @@ public final class WatchClient {
   /// Requests a progress notification for every watch. The server sends one only if all watches are
   /// synced; otherwise, try again later.
   public void requestProgress() {
-    WatchRequest request =
-        WatchRequest.newBuilder()
-            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-            .build();
-    syncContext.execute(() -> stream.send(request));
+    syncContext.execute(() -> stream.send(PROGRESS_REQUEST));
   }
 
   void close() {
     syncContext.execute(
         () -> {
-          List.copyOf(watchers).forEach(Watcher::stop);
           stream.close();
+          List.copyOf(watchers).forEach(watcher -> watcher.fail(clientClosed()));
         });
+  }
+
+  private static RpcException clientClosed() {
+    return new RpcException(
+        Outcome.NOT_APPLIED, Status.CANCELLED.withDescription(RpcException.CLIENT_CLOSED));
   }
 
   /// Runs a task that completes a future.
@@ -125,6 +147,8 @@ public final class WatchClient {
   private void resetStreamState() {
     pendingCreates.clear();
     watchersById.clear();
+    hasCreatedWatch = false;
+    isProgressUnordered = false;
   }
 
   private final class WatchResponseListener implements ReconnectingStream.Listener<WatchResponse> {
@@ -135,6 +159,9 @@ public final class WatchClient {
 
     @Override
     public void onOpen() {
+      if (tracksProgress) {
+        stream.send(PROGRESS_REQUEST); // see handleProgress
+      }
       for (Watcher watcher : watchers) {
         if (!watcher.isPaused()) {
           create(watcher);
@@ -147,8 +174,7 @@ public final class WatchClient {
       if (response.getCreated()) {
         handleCreated(response);
       } else if (response.getWatchId() == -1) {
-        List.copyOf(watchersById.values())
-            .forEach(watcher -> watcher.onProgress(response.getHeader()));
+        handleProgress(response.getHeader());
       } else {
         Watcher watcher = watchersById.get(response.getWatchId());
         if (watcher == null) {
@@ -164,7 +190,23 @@ public final class WatchClient {
       }
     }
 
+    /// Before 3.4.25 and 3.5.8, etcd responds to a progress request at once, even ahead of pending
+    /// events. Such a server gives itself away by responding before there is any watch.
+    private void handleProgress(ResponseHeader header) {
+      isProgressUnordered |= !hasCreatedWatch;
+      for (Watcher watcher : List.copyOf(watchersById.values())) {
+        if (!tracksProgress) {
+          watcher.onProgress(header);
+        } else if (isProgressUnordered) {
+          watcher.onUnorderedProgress(header, System.nanoTime());
+        } else {
+          watcher.onPeriodicProgress(header);
+        }
+      }
+    }
+
     private void handleCreated(WatchResponse response) {
+      hasCreatedWatch = true;
       Watcher watcher = pendingCreates.poll();
       if (watcher == null) {
         return;
@@ -190,16 +232,16 @@ public final class WatchClient {
     }
 
     private void onFatalError(Watcher watcher, WatchResponse response) {
-      Status reason = Status.CANCELLED.withDescription(response.getCancelReason());
+      Status reason = StatusClassifier.fromCancelReason(response.getCancelReason());
       if (!stream.abandonIfStaleToken(reason)) {
         watcher.fail(new RpcException(Outcome.NOT_APPLIED, reason));
       }
     }
 
     @Override
-    public void onDisconnect() {
+    public void onDisconnect(RpcException cause) {
       resetStreamState();
-      watchers.forEach(Watcher::onDisconnect);
+      watchers.forEach(watcher -> watcher.onDisconnect(cause));
     }
 
     @Override

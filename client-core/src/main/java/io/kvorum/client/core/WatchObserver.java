@@ -4,7 +4,7 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.mvcc.Event;
 import java.util.List;
 
-/// Receives the events of a watch. Callbacks run serially on the client's executor. If a listener
+/// Receives the events of a watch. Callbacks run serially on the watch's executor. If a listener
 /// falls behind, the client cancels the watch on the server and later resumes it from history.
 public interface WatchObserver {
   /// Called with the events of one or more revisions. A revision is never split across calls.
@@ -35,6 +35,6 @@ public interface WatchObserver {
 
   /// Called when the watch fails; no further callbacks follow. The reason is a
   /// [WatchCompactedException] if the required revision has been compacted. Otherwise, the server
-  /// rejected the watch or this listener threw an exception.
+  /// rejected the watch, this listener threw an exception, or the client was closed.
   void onError(RpcException reason);
 }

@@ -6,10 +6,14 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// A single watch, active until it is closed or fails. State is confined to the
 /// `SynchronizationContext` of [WatchClient]; the listener runs on the executor.
@@ -21,8 +25,14 @@ public final class Watcher implements AutoCloseable {
   /// Large enough for two responses at the server's fragmentation threshold.
   static final int MAX_BUFFER_BYTES = 4 << 20;
 
+  private static final System.Logger log = System.getLogger(Watcher.class.getName());
+
   /// Approximate memory overhead of a queued callback, excluding its events.
   private static final int CALLBACK_OVERHEAD_BYTES = 256;
+
+  /// How long events can trail a progress notification from an old etcd. It serves watchers that
+  /// are catching up every 100 ms.
+  private static final long PROGRESS_CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final WatchClient watch;
   private final Executor executor;
@@ -42,8 +52,11 @@ public final class Watcher implements AutoCloseable {
   private long bufferedBytes;
   private boolean delivering;
   private boolean paused;
-  private boolean reconnecting;
 
+  /// A progress notification that events might still overtake; see [#onUnorderedProgress].
+  private @Nullable Progress unconfirmedProgress;
+
+  private volatile @Nullable RpcException disconnectCause; // null unless disconnected
   private volatile boolean closed;
 
   Watcher(WatchClient watch, Executor executor, WatchSpec spec, WatchObserver listener) {
@@ -56,11 +69,18 @@ public final class Watcher implements AutoCloseable {
 
   private record Delivery(Runnable callback, long bytes) {}
 
+  private record Progress(ResponseHeader header, long receivedNanos) {}
+
   /// Completes with the server's current revision when the watch is first created. A watch without
   /// a start revision receives every later change. Fails with the reason passed to
   /// [WatchObserver#onError].
   public CompletableFuture<Long> created() {
     return created.copy();
+  }
+
+  /// Returns the latest failure of the watch's stream, unless the watch has resumed since.
+  public Optional<RpcException> disconnectCause() {
+    return Optional.ofNullable(disconnectCause);
   }
 
   /// Closes the watch. A running callback completes, but no further callbacks are made.
@@ -70,8 +90,7 @@ public final class Watcher implements AutoCloseable {
     watch.runInSyncContext(this::stop);
   }
 
-  void stop() {
-    closed = true;
+  private void stop() {
     watch.unregister(this);
     watch.dispatch(() -> created.cancel(false));
   }
@@ -90,12 +109,13 @@ public final class Watcher implements AutoCloseable {
 
   void created(long newId, long revision) {
     id = newId;
+    unconfirmedProgress = null;
     if (nextRevision == 0) {
       nextRevision = revision + 1;
     }
     watch.dispatch(() -> created.complete(revision));
-    if (reconnecting) {
-      reconnecting = false;
+    if (disconnectCause != null) {
+      disconnectCause = null;
       enqueue(listener::onReconnect, 0);
     }
   }
@@ -103,6 +123,7 @@ public final class Watcher implements AutoCloseable {
   /// Buffers the events of a response. If more fragments follow, holds back the events of the last
   /// revision, which might be incomplete.
   void onResponse(WatchResponse response) {
+    unconfirmedProgress = null;
     List<Event> events = new ArrayList<>(partialRevisionEvents);
     events.addAll(response.getEventsList());
     partialRevisionEvents.clear();
@@ -139,9 +160,32 @@ public final class Watcher implements AutoCloseable {
     enqueue(() -> listener.onProgress(header), 0);
   }
 
-  void onDisconnect() {
-    reconnecting = true;
+  /// Like [#onProgress], but ignores a notification that brings no news.
+  void onPeriodicProgress(ResponseHeader header) {
+    if (header.getRevision() >= nextRevision) {
+      onProgress(header);
+    }
+  }
+
+  /// Handles a notification that might have overtaken events. Resuming after it could skip them, so
+  /// it counts only if a much later notification arrives with no event in between.
+  void onUnorderedProgress(ResponseHeader header, long nowNanos) {
+    Progress earlier = unconfirmedProgress;
+    if (earlier == null || nowNanos - earlier.receivedNanos() >= PROGRESS_CONFIRMATION_NANOS) {
+      unconfirmedProgress = new Progress(header, nowNanos);
+      if (earlier != null) {
+        onPeriodicProgress(earlier.header());
+      }
+    }
+  }
+
+  void onDisconnect(RpcException cause) {
     partialRevisionEvents.clear();
+    boolean wasConnected = disconnectCause == null;
+    disconnectCause = cause;
+    if (wasConnected) {
+      enqueue(() -> listener.onDisconnect(cause), 0);
+    }
   }
 
   /// Fails the watch. The listener receives the buffered events, then the error.
@@ -150,12 +194,12 @@ public final class Watcher implements AutoCloseable {
       return;
     }
     watch.unregister(this);
+    watch.dispatch(() -> created.completeExceptionally(reason));
     paused = true;
     pending.add(
         new Delivery(
             () -> {
               closed = true;
-              created.completeExceptionally(reason);
               listener.onError(reason);
             },
             0));
@@ -191,7 +235,10 @@ public final class Watcher implements AutoCloseable {
           delivery.callback().run();
         }
       }
-    } catch (RuntimeException e) {
+    } catch (Throwable e) { // includes checked exceptions, which other JVM languages throw freely
+      if (closed) {
+        log.log(Level.WARNING, "a watch listener threw an exception after its watch ended", e);
+      }
       RpcException reason =
           new RpcException(
               Outcome.NOT_APPLIED,

@@ -6,12 +6,13 @@
 /// Requests are small immutable values defined in this package; responses are the generated
 /// protobuf messages.
 ///
-/// Each stream's state is confined to its `SynchronizationContext`. Application code never runs
-/// there, only on the client's executor.
+/// The client does its own work on the I/O threads and one timer. Each stream's state is confined
+/// to its `SynchronizationContext`. Futures complete on the client's executor, and each watch calls
+/// its observer on an executor of its own.
 ///
 /// Depends only on `proto`. Start reading at [RpcClient], then `CallExecutor` and
-/// `ReconnectingStream`. `EndpointPool` holds the connections, the `tls` package secures them, and
-/// `AuthTokenManager` supplies auth tokens.
+/// `ReconnectingStream`. `EndpointPool` chooses among the connections, the `tls` package secures
+/// them, and `AuthTokenManager` supplies auth tokens.
 @NullMarked
 package io.kvorum.client.core;
 

@@ -361,4 +361,23 @@ class CallExecutorIT {
     assertThat(first.received).containsExactly(PutRequest.getDefaultInstance());
     assertThat(second.received).isEmpty();
   }
+
+  @Test
+  void nothingListens_callFails_namesEndpointAndCause() throws Exception {
+    String endpoint = ScriptedServer.deadEndpoint();
+    try (RpcClient client = RpcClient.of(endpoint)) {
+      assertThat(awaitFailure(client.kv().getStreamed(Get.of("k"))))
+          .hasMessage("http://" + endpoint + ": Connection refused");
+    }
+  }
+
+  @Test
+  void serverNeverResponds_callTimesOut_namesEndpoint() throws Exception {
+    first.isUnresponsive = true;
+    try (RpcClient client =
+        RpcClient.builder(first.endpoint()).callTimeout(Duration.ofMillis(100)).build()) {
+      assertThat(awaitFailure(client.kv().get("k")))
+          .hasMessageStartingWith("http://" + first.endpoint() + ": timed out");
+    }
+  }
 }

@@ -3,7 +3,10 @@ package io.kvorum.client.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.proto.etcd.Member;
+import io.kvorum.proto.etcd.MemberListResponse;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,5 +57,35 @@ class EndpointIT {
   void parse_malformedEndpoint_isRejected(String text) {
     assertThatThrownBy(() -> Endpoint.parse(text, false))
         .hasMessage("expected host:port, got " + text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a, a:2379",
+    "' a:1 ', a:1",
+    "https://a/v3, https://a:2379/v3",
+    "HTTP://a, HTTP://a:2379",
+    "[::1], [::1]:2379",
+    "http://[::1]:1, http://[::1]:1",
+    "unix:a.sock, unix:a.sock",
+    "unix:///run/a.sock, unix:///run/a.sock",
+    "http://, http://"
+  })
+  void splitList_entry_getsDefaultPortOnlyIfItHasNone(String entry, String expected) {
+    assertThat(Endpoint.splitList("first," + entry)).containsExactly("first:2379", expected);
+  }
+
+  @Test
+  void discovery_mixedMembers_usesOnlyVotersWithTheSameScheme() {
+    MemberListResponse members =
+        MemberListResponse.newBuilder()
+            .addMembers(
+                Member.newBuilder().addClientURLs("http://a:1").addClientURLs("https://a:2"))
+            .addMembers(Member.newBuilder().addClientURLs("https://learner:3").setIsLearner(true))
+            .addMembers(Member.newBuilder().addClientURLs("unixs://b:4").addClientURLs("bad"))
+            .build();
+
+    assertThat(MemberDiscovery.endpointsOf(members, true)).hasToString("[https://a:2]");
+    assertThat(MemberDiscovery.endpointsOf(members, false)).hasToString("[http://a:1]");
   }
 }

@@ -167,4 +167,28 @@ class LeaseIT {
     assertThat(requestedId(stream)).isEqualTo(2);
     assertThat(closed.lost()).isNotDone();
   }
+
+  @Test
+  void executorIsBlocked_keepAliveStillProcessesResponses() throws Exception {
+    try (RpcClient blocked = RpcClient.builder(first.endpoint()).executor(task -> {}).build()) {
+      KeepAlive keepAlive = blocked.lease().keepAlive(1, LONG_TTL);
+      var stream = take(first.keepAlives);
+      assertThat(requestedId(stream)).isEqualTo(1);
+
+      stream.responses().onNext(renewed(1, 600));
+      stream.responses().onError(Status.UNAVAILABLE.asRuntimeException());
+
+      assertThat(requestedId(take(first.keepAlives))).isEqualTo(1);
+      assertThat(keepAlive.renewals()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void closedClient_keepAliveStarts_isLostAtOnce() throws Exception {
+    client.close();
+
+    KeepAlive keepAlive = client.lease().keepAlive(1, LONG_TTL);
+
+    assertThat(awaitLost(keepAlive)).hasMessage("the client was closed");
+  }
 }

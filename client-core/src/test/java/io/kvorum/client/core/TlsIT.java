@@ -303,4 +303,20 @@ class TlsIT {
       awaitSuccess(client.kv().put("k", "v"));
     }
   }
+
+  @Test
+  void keyStore_serverRequiresClientCertificate_presentsIt() throws Exception {
+    char[] password = "secret".toCharArray();
+    X509Bundle identity = ca.issue();
+    try (RpcClient client =
+        RpcClient.builder(url())
+            .callTimeout(LONG_TIMEOUT)
+            .trustedCertificates(caFile)
+            .certificate(identity.toKeyStore(password), password)
+            .build()) {
+      awaitSuccess(client.kv().put("k", "v"));
+    }
+
+    assertThat(server.clientCertificates).containsExactly(identity.getCertificate());
+  }
 }

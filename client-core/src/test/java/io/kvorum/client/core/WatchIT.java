@@ -13,15 +13,21 @@ import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests watches against servers that close streams, fragment responses, compact history or do not
 /// respond.
@@ -402,5 +408,165 @@ class WatchIT {
             RpcException.class,
             error -> assertThat(error.code()).isEqualTo(Status.Code.UNAUTHENTICATED));
     assertThat(second.watches).isEmpty();
+  }
+
+  static List<Throwable> uncheckedAndChecked() {
+    return List.of(new AssertionError("no"), new IOException("no"));
+  }
+
+  @SuppressWarnings("unchecked") // throws a checked exception as Kotlin or Lombok would
+  private static <T extends Throwable> void sneakyThrow(Throwable thrown) throws T {
+    throw (T) thrown;
+  }
+
+  @ParameterizedTest
+  @MethodSource("uncheckedAndChecked")
+  void listenerThrowsErrorOrCheckedException_failsItsWatch(Throwable thrown) throws Exception {
+    RecordingListener listener =
+        new RecordingListener() {
+          @Override
+          public void onEvents(List<Event> events) {
+            sneakyThrow(thrown);
+          }
+        };
+    client.watch().watch(WatchSpec.of("a").from(1), listener);
+    var stream = stream(first);
+    takeCreateRequest(stream);
+
+    stream.responses().onNext(created(0, 9));
+    stream.responses().onNext(events(0, 2).build());
+
+    assertThat((RpcException) listener.next()).cause().isSameAs(thrown);
+  }
+
+  @Test
+  void openWatch_clientCloses_isTold() throws Exception {
+    RecordingListener listener = new RecordingListener();
+    client.watch().watch(WatchSpec.of("a"), listener);
+    takeCreateRequest(stream(first));
+
+    client.close();
+
+    assertThat((RpcException) listener.next()).hasMessage("the client was closed");
+  }
+
+  @Test
+  void closedClient_watchStarts_isTold() throws Exception {
+    RecordingListener listener = new RecordingListener();
+    client.close();
+
+    client.watch().watch(WatchSpec.of("a"), listener);
+
+    assertThat((RpcException) listener.next()).hasMessage("the client was closed");
+  }
+
+  /// Also records disconnects, as their messages, and reconnects.
+  private static final class ConnectionListener extends RecordingListener {
+    @Override
+    public void onDisconnect(RpcException cause) {
+      calls.add(String.valueOf(cause.getMessage()));
+    }
+
+    @Override
+    public void onReconnect() {
+      calls.add("reconnected");
+    }
+  }
+
+  @Test
+  void nothingListens_watchStarts_reportsOneDisconnectAndThenReconnects() throws Exception {
+    String endpoint = first.endpoint();
+    int port = first.port();
+    first.close();
+    ConnectionListener listener = new ConnectionListener();
+    try (RpcClient single = RpcClient.of(endpoint)) {
+      single.watch().watch(WatchSpec.of("a"), listener);
+
+      assertThat((String) listener.next()).contains(endpoint, "Connection refused");
+      first = ScriptedServer.startOnPort(port);
+      stream(first).responses().onNext(created(0, 9));
+      assertThat(listener.next()).isEqualTo("reconnected");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void endpointAcceptsButNeverResponds_watchStarts_reportsItAndFailsOver() throws Exception {
+    ConnectionListener listener = new ConnectionListener();
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        RpcClient other = RpcClient.of("127.0.0.1:" + silent.getLocalPort(), second.endpoint())) {
+      other.watch().watch(WatchSpec.of("a"), listener);
+
+      assertThat(listener.next())
+          .isEqualTo("http://127.0.0.1:" + silent.getLocalPort() + ": timed out connecting");
+      takeCreateRequest(stream(second));
+    }
+  }
+
+  /// Returns the next request that is not one of the periodic progress requests.
+  private static WatchCreateRequest skipToCreateRequest(
+      ScriptedServer.Stream<WatchRequest, WatchResponse> stream) throws InterruptedException {
+    WatchRequest request = stream.next();
+    return request.hasProgressRequest() ? skipToCreateRequest(stream) : request.getCreateRequest();
+  }
+
+  @Test
+  void trackedProgress_serverResponds_advancesResumePoint() throws Exception {
+    RecordingListener listener = new RecordingListener();
+    try (RpcClient tracking = RpcClient.builder(first.endpoint()).trackWatchProgress().build()) {
+      tracking.watch().watch(WatchSpec.of("k").from(3), listener);
+      var before = stream(first);
+      skipToCreateRequest(before);
+      before.responses().onNext(created(0, 9));
+      assertThat(before.next().hasProgressRequest()).isTrue();
+
+      before.responses().onNext(response(-1, 60).build());
+      assertThat(listener.next()).isEqualTo("progress 60");
+      before.responses().onError(Status.UNAVAILABLE.asRuntimeException());
+
+      assertThat(skipToCreateRequest(stream(first)).getStartRevision()).isEqualTo(61);
+    }
+  }
+
+  @Test
+  void trackedProgress_oldEtcdRespondsAheadOfEvents_skipsNoEvent() throws Exception {
+    RecordingListener listener = new RecordingListener();
+    try (RpcClient tracking = RpcClient.builder(first.endpoint()).trackWatchProgress().build()) {
+      tracking.watch().watch(WatchSpec.of("k").from(3), listener);
+      var before = stream(first);
+      assertThat(before.next().hasProgressRequest()).isTrue();
+      before.responses().onNext(response(-1, 60).build());
+      before.responses().onNext(created(0, 60));
+
+      before.responses().onNext(response(-1, 60).build());
+      before.responses().onError(Status.UNAVAILABLE.asRuntimeException());
+
+      assertThat(skipToCreateRequest(stream(first)).getStartRevision()).isEqualTo(3);
+      assertThat(listener.calls).isEmpty();
+    }
+  }
+
+  @Test
+  void unorderedProgress_isConfirmedOnlyByLaterNotificationWithNoEventInBetween() throws Exception {
+    RecordingListener listener = new RecordingListener();
+    Watcher watcher =
+        new Watcher(client.watch(), Runnable::run, WatchSpec.of("k").from(3), listener);
+
+    client
+        .watch()
+        .runInSyncContext(
+            () -> {
+              watcher.onUnorderedProgress(
+                  response(-1, 50).getHeader(), TimeUnit.SECONDS.toNanos(0));
+              watcher.onUnorderedProgress(
+                  response(-1, 55).getHeader(), TimeUnit.SECONDS.toNanos(1));
+              watcher.onResponse(events(0, 7).build());
+              watcher.onUnorderedProgress(
+                  response(-1, 60).getHeader(), TimeUnit.SECONDS.toNanos(10));
+              watcher.onUnorderedProgress(
+                  response(-1, 70).getHeader(), TimeUnit.SECONDS.toNanos(20));
+            });
+
+    assertThat(listener.calls).containsExactly(List.of(7L), "progress 60");
   }
 }

@@ -200,7 +200,9 @@ final class SteadyLoad implements AutoCloseable {
 
     @Override
     public void onError(RpcException reason) {
-      failures.add("the watch ended: " + reason);
+      if (!stopping) {
+        failures.add("the watch ended: " + reason);
+      }
     }
   }
 }

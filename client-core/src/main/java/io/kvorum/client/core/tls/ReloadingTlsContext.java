@@ -71,6 +71,17 @@ public final class ReloadingTlsContext {
   ///
   /// @throws IllegalArgumentException if they are invalid; the message names the file
   public ReloadingTlsContext(Options options) {
+    this(options, KeyStores.NONE);
+  }
+
+  /// @param keyStores must not overlap with the files in `options`
+  ReloadingTlsContext(Options options, KeyStores keyStores) {
+    if (options.caFile().isPresent() && !keyStores.roots().isEmpty()) {
+      throw new IllegalArgumentException("the trusted CAs are set as both a file and a key store");
+    }
+    if (options.certificate().isPresent() && keyStores.keyManager().isPresent()) {
+      throw new IllegalArgumentException("the certificate is set as both a file and a key store");
+    }
     this.options = options;
     try {
       installedContents = read();
@@ -79,8 +90,8 @@ public final class ReloadingTlsContext {
       // BoringSSL rejects some certificates that etcd's clients accept (decision 44).
       context =
           GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-              .trustManager(trustManager())
-              .keyManager(keyManager)
+              .trustManager(trustManager(keyStores))
+              .keyManager(keyStores.keyManager().orElse(keyManager))
               .sessionTimeout(SESSION_TIMEOUT_SECONDS)
               .build();
     } catch (IOException | GeneralSecurityException e) {
@@ -88,7 +99,8 @@ public final class ReloadingTlsContext {
     }
   }
 
-  private TrustManager trustManager() throws IOException, GeneralSecurityException {
+  private TrustManager trustManager(KeyStores keyStores)
+      throws IOException, GeneralSecurityException {
     if (options.insecureSkipVerify()) {
       return AdvancedTlsX509TrustManager.newBuilder()
           .setVerification(Verification.INSECURELY_SKIP_ALL_VERIFICATION)
@@ -96,6 +108,9 @@ public final class ReloadingTlsContext {
     }
     if (options.caFile().isPresent()) {
       return new HostnameTrustManager(new CertificateVerifier(() -> roots));
+    }
+    if (!keyStores.roots().isEmpty()) {
+      return new HostnameTrustManager(new CertificateVerifier(keyStores::roots));
     }
     AdvancedTlsX509TrustManager system =
         AdvancedTlsX509TrustManager.newBuilder()

@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// The stream that all of a client's keep-alives share.
-final class KeepAliveStream {
+/// Runs all of a client's keep-alives on one stream.
+final class LeaseRenewer {
+  private static final Status CLOSED = Status.CANCELLED.withDescription(RpcException.CLIENT_CLOSED);
+
   private final ClientContext clientContext;
   private final SynchronizationContext syncContext;
   private final ReconnectingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
@@ -21,7 +23,7 @@ final class KeepAliveStream {
   /// Active keep-alives by lease ID. Confined to `syncContext`.
   private final Map<Long, KeepAlive> keepAlives = new LinkedHashMap<>();
 
-  KeepAliveStream(ClientContext clientContext, SynchronizationContext syncContext) {
+  LeaseRenewer(ClientContext clientContext, SynchronizationContext syncContext) {
     this.clientContext = clientContext;
     this.syncContext = syncContext;
     this.stream =
@@ -37,6 +39,10 @@ final class KeepAliveStream {
     KeepAlive keepAlive = new KeepAlive(this, id, ttl, startNanos);
     syncContext.execute(
         () -> {
+          if (clientContext.endpointPool().isClosed()) {
+            keepAlive.markLost(CLOSED);
+            return;
+          }
           KeepAlive previous = keepAlives.put(id, keepAlive);
           if (previous != null) {
             previous.stop();
@@ -54,8 +60,7 @@ final class KeepAliveStream {
   void close() {
     syncContext.execute(
         () -> {
-          Status closed = Status.CANCELLED.withDescription("the client was closed");
-          List.copyOf(keepAlives.values()).forEach(keepAlive -> keepAlive.markLost(closed));
+          List.copyOf(keepAlives.values()).forEach(keepAlive -> keepAlive.markLost(CLOSED));
           stream.close();
         });
   }
@@ -110,14 +115,19 @@ final class KeepAliveStream {
     }
 
     @Override
-    public void onDisconnect() {
+    public void onDisconnect(RpcException cause) {
       long nowNanos = System.nanoTime();
       keepAlives.values().forEach(keepAlive -> keepAlive.onDisconnect(nowNanos));
     }
 
     @Override
     public void onFatalError(RpcException reason) {
-      Status status = reason.code().toStatus().withDescription(reason.getMessage());
+      Status status =
+          reason
+              .code()
+              .toStatus()
+              .withDescription(reason.getMessage())
+              .withCause(reason.getCause());
       List.copyOf(keepAlives.values()).forEach(keepAlive -> keepAlive.markLost(status));
     }
   }
