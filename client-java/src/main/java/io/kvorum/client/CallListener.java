@@ -7,9 +7,11 @@ import java.util.Optional;
 /// and must not block.
 @FunctionalInterface
 public interface CallListener {
-  /// Called when a call has ended, after any retries.
+  /// Called when a call has ended, after any retries. An operation such as `update` makes several
+  /// calls. Watches, keep-alives, and health checks are not reported.
   ///
   /// @param method the gRPC method, such as `etcdserverpb.KV/Put`
-  /// @param failure the reason why the call failed, or empty if it succeeded
+  /// @param failure the reason why the call failed, or empty if it succeeded. It is `INTERRUPTED`
+  ///   for any call that its caller has abandoned
   void onCall(String method, Duration latency, Optional<ClientException.Reason> failure);
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class CallbackExecutor implements Executor {
   private static final long IDLE_SECONDS = 1;
   private static final ThreadLocal<Boolean> IN_CALLBACK = ThreadLocal.withInitial(() -> false);
+  private static final ThreadLocal<Boolean> SUBMITTING = ThreadLocal.withInitial(() -> false);
 
   /// Never shut down, because callbacks outlive the client. Its threads time out instead.
   private final Executor defaultThreads =
@@ -38,11 +39,23 @@ final class CallbackExecutor implements Executor {
 
   @Override
   public void execute(Runnable task) {
-    Runnable callback = () -> runAsCallback(task);
+    SUBMITTING.set(true);
     try {
-      executor.execute(callback);
+      executor.execute(() -> runUnlessInline(task));
     } catch (RejectedExecutionException e) {
-      defaultThreads.execute(callback);
+      defaultThreads.execute(() -> runAsCallback(task));
+    } finally {
+      SUBMITTING.set(false);
+    }
+  }
+
+  /// A direct executor, or a full pool with `CallerRunsPolicy`, runs the task on the submitting
+  /// thread. That can be an I/O thread, where the task would delay keep-alives.
+  private void runUnlessInline(Runnable task) {
+    if (SUBMITTING.get()) {
+      defaultThreads.execute(() -> runAsCallback(task));
+    } else {
+      runAsCallback(task);
     }
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.client.core.Endpoint;
 import io.kvorum.client.core.RpcClient;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -19,7 +20,7 @@ public final class ClientBuilder {
   private @Nullable Executor executor;
 
   ClientBuilder(String endpoints) {
-    rpc = RpcClient.builder(endpoints.split(",", -1));
+    rpc = RpcClient.builder(Endpoint.splitList(endpoints).toArray(String[]::new));
   }
 
   /// Sets the timeout of each call, including its retries. Default: 10 s. A server takes up to 7 s
@@ -37,9 +38,11 @@ public final class ClientBuilder {
   }
 
   /// Makes the client read the member list periodically, and use the URLs that the voting members
-  /// advertise in addition to the configured endpoints. Default: off, because those URLs are often
-  /// unreachable from outside a container or behind a load balancer.
+  /// advertise in addition to the configured endpoints. If any endpoint uses TLS, so must they.
+  /// Default: off, because those URLs are often unreachable from outside a container or behind a
+  /// load balancer.
   public ClientBuilder discoverMembers() {
+    rpc.discoverMembers();
     return this;
   }
 
@@ -52,6 +55,7 @@ public final class ClientBuilder {
 
   /// Sets the CAs that servers must be certified by.
   public ClientBuilder trustedCertificates(KeyStore trustStore) {
+    rpc.trustedCertificates(trustStore);
     return this;
   }
 
@@ -64,12 +68,14 @@ public final class ClientBuilder {
 
   /// Sets the client's certificate chain and private key.
   public ClientBuilder certificate(KeyStore keyStore, char[] keyPassword) {
+    rpc.certificate(keyStore, keyPassword);
     return this;
   }
 
-  /// Sets the TLS context, instead of trusted certificates and a client certificate. Host names are
-  /// still verified.
+  /// Sets the TLS context, instead of trusted certificates and a client certificate. Its trust
+  /// manager is asked to verify host names, which those of the JDK do.
   public ClientBuilder sslContext(SSLContext context) {
+    rpc.sslContext(requireNonNull(context, "context"));
     return this;
   }
 
@@ -105,7 +111,8 @@ public final class ClientBuilder {
   }
 
   /// Sets the executor for listeners and for the completion of futures. The client's own work, such
-  /// as keep-alives and blocking calls, never depends on it. Default: daemon threads on demand.
+  /// as keep-alives and blocking calls, never depends on it. If it rejects a task or runs it on the
+  /// calling thread, the default takes over. Default: daemon threads on demand.
   public ClientBuilder executor(Executor executor) {
     this.executor = requireNonNull(executor, "executor");
     return this;
@@ -114,6 +121,10 @@ public final class ClientBuilder {
   /// Sets a listener that observes every call, such as
   /// `io.kvorum.client.micrometer.MicrometerCallListener`.
   public ClientBuilder callListener(CallListener listener) {
+    requireNonNull(listener, "listener");
+    rpc.callObserver(
+        (method, latency, failure) ->
+            listener.onCall(method, latency, failure.map(Failures::reasonOf)));
     return this;
   }
 
@@ -124,7 +135,11 @@ public final class ClientBuilder {
   public KvorumClient build() {
     ClientRuntime runtime =
         new ClientRuntime(
-            rpc.callTimeout(timeout).executor(Runnable::run).build(),
+            rpc.callTimeout(timeout)
+                .executor(Runnable::run)
+                .balanceLoad()
+                .trackWatchProgress()
+                .build(),
             new CallbackExecutor(executor));
     return new DefaultKvorumClient(runtime, new SharedSession(runtime, sessionTtl), timeout);
   }

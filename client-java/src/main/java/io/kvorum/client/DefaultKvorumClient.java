@@ -3,6 +3,7 @@ package io.kvorum.client;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.core.coordination.Contender;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -81,11 +82,13 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
 
   @Override
   public ConnectionState connectionState() {
-    throw new UnsupportedOperationException();
+    return runtime.isClosed()
+        ? ConnectionState.CLOSED
+        : ConnectionStateSubscription.convert(runtime.rpc().connectivity().state());
   }
 
   @Override
   public Subscription onConnectionState(Consumer<ConnectionState> listener) {
-    throw new UnsupportedOperationException();
+    return ConnectionStateSubscription.start(runtime, Objects.requireNonNull(listener, "listener"));
   }
 }

@@ -60,6 +60,8 @@ final class Failures {
           Reason.TOO_LARGE;
       case "etcdserver: user name is empty", "etcdserver: revision of auth store is old" ->
           Reason.UNAUTHENTICATED;
+      case RpcException.ABANDONED -> Reason.INTERRUPTED;
+      case RpcException.CLIENT_CLOSED -> Reason.CLOSED;
       case "etcdserver: rpc not supported for learner" -> Reason.UNAVAILABLE;
       default ->
           message.startsWith("etcdserver: request timed out")

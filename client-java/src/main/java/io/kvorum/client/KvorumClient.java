@@ -115,7 +115,8 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// Returns the current state of the client's connections.
   ConnectionState connectionState();
 
-  /// Calls `listener` with the current state, and then with every change.
+  /// Calls `listener` with the current state, and then with every change. After `CLOSED`, the
+  /// subscription ends with that reason.
   Subscription onConnectionState(Consumer<ConnectionState> listener);
 
   /// Releases this client's locks, leases, and registrations, ends its watches and caches, and
