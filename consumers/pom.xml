@@ -11,15 +11,29 @@
   <artifactId>kvorum-consumers</artifactId>
   <packaging>pom</packaging>
   <name>Kvorum :: consumers</name>
-  <description>Builds small applications against the installed artifacts, to check that nothing conflicts with the embedded server.</description>
+  <description>Builds small applications against the installed artifacts, to check that nothing conflicts with the client or the embedded server.</description>
 
   <properties>
     <!-- This module is not published. -->
     <maven.install.skip>true</maven.install.skip>
-    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-bom</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded</artifactId>

@@ -14,6 +14,7 @@
     <module>jetcd-first</module>
     <module>jetcd-last</module>
     <module>protobuf-3</module>
+    <module>protobuf-4</module>
     <module>kafka-streams</module>
     <module>module-path</module>
     <module>spring-boot-3</module>
@@ -28,6 +29,18 @@
     <junit6.version>@junit.version@</junit6.version>
     <jetcd.release>@jetcd.version@</jetcd.release>
   </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-bom</artifactId>
+        <version>${kvorum.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <build>
     <pluginManagement>

@@ -7,7 +7,7 @@
     <version>1</version>
   </parent>
   <artifactId>java-17</artifactId>
-  <description>A JVM that is too old.</description>
+  <description>A JVM that can run the client, but is too old for the embedded server.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -17,13 +17,23 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded</artifactId>
-      <version>${kvorum.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client-java</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <version>${junit6.version}</version>
       <scope>test</scope>
+      <exclusions>
+        <!-- The client must not need it. -->
+        <exclusion>
+          <groupId>org.jspecify</groupId>
+          <artifactId>jspecify</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 
@@ -33,6 +43,9 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <jvm>${jdk17.home}/bin/java</jvm>
+          <systemPropertyVariables>
+            <server.java>${java.home}/bin/java</server.java>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

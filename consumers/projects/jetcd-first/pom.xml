@@ -18,8 +18,11 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-testkit</artifactId>
-      <version>${kvorum.version}</version>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client-java</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

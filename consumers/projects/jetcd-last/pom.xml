@@ -12,8 +12,11 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>kvorum-testkit</artifactId>
-      <version>${kvorum.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

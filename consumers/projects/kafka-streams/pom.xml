@@ -13,7 +13,6 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded</artifactId>
-      <version>${kvorum.version}</version>
     </dependency>
     <dependency>
       <groupId>com.example</groupId>

@@ -13,7 +13,6 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded</artifactId>
-      <version>${kvorum.version}</version>
     </dependency>
     <dependency>
       <groupId>com.example</groupId>
@@ -29,6 +28,10 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-common</artifactId>
       <version>4.1.135.Final</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client-java</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

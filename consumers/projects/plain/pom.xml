@@ -13,7 +13,6 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded</artifactId>
-      <version>${kvorum.version}</version>
       <exclusions>
         <exclusion>
           <groupId>io.kvorum</groupId>
@@ -24,13 +23,11 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded-natives</artifactId>
-      <version>${kvorum.version}</version>
       <classifier>linux-x86_64</classifier>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded-natives</artifactId>
-      <version>${kvorum.version}</version>
       <classifier>linux-aarch_64</classifier>
     </dependency>
     <dependency>

@@ -25,13 +25,16 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-testkit</artifactId>
-      <version>${kvorum.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
       <version>${jetcd.release}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client-java</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -7,7 +7,7 @@
     <version>1</version>
   </parent>
   <artifactId>spring-boot-3</artifactId>
-  <description>A Spring test that receives the endpoints as a property. Spring Boot 3.5 brings Netty 4.1 and JUnit 5.</description>
+  <description>Spring tests that receive the endpoints as a property, with the starter and with jetcd. Spring Boot 3.5 brings Netty 4.1 and JUnit 5.</description>
 
   <dependencyManagement>
     <dependencies>
@@ -24,7 +24,11 @@
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter</artifactId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-spring-boot-starter</artifactId>
     </dependency>
     <!-- The last version that runs on Netty 4.1. -->
     <dependency>
@@ -35,7 +39,6 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-testkit</artifactId>
-      <version>${kvorum.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -7,7 +7,7 @@
     <version>1</version>
   </parent>
   <artifactId>spring-boot-4</artifactId>
-  <description>A Spring Boot 4 application that embeds Kvorum, and runs as an executable jar.</description>
+  <description>A Spring Boot 4 application that embeds Kvorum, uses the starter, and runs as an executable jar.</description>
 
   <properties>
     <spring-boot.version>4.2.1</spring-boot.version>
@@ -28,12 +28,15 @@
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter</artifactId>
+      <artifactId>spring-boot-starter-actuator</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-spring-boot-starter</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded</artifactId>
-      <version>${kvorum.version}</version>
     </dependency>
     <dependency>
       <groupId>io.etcd</groupId>

@@ -1,5 +1,6 @@
 module com.example {
   requires com.example.gateway;
+  requires io.kvorum.client;
   requires io.kvorum.embedded;
   requires io.netty.common;
   requires org.slf4j.simple;

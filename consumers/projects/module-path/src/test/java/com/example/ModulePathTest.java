@@ -4,7 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.example.gateway.Gateway;
+import io.kvorum.client.KvorumClient;
 import io.kvorum.embedded.Kvorum;
+import java.lang.module.ModuleDescriptor;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ModulePathTest {
@@ -15,6 +18,23 @@ class ModulePathTest {
     try (Kvorum kvorum = Application.start()) {
       assertEquals("hello", Gateway.putAndGet(kvorum.endpoints().getFirst(), "hello"));
     }
+  }
+
+  @Test
+  void clientModule_putAndGetOverTls_returnsTheValue() {
+    try (Kvorum kvorum = Kvorum.builder().tls().start()) {
+      assertEquals("hello", Application.putAndGet(kvorum, "hello"));
+    }
+  }
+
+  @Test
+  void clientModule_always_exportsOnlyTheApi() {
+    ModuleDescriptor module = KvorumClient.class.getModule().getDescriptor();
+
+    assertEquals("io.kvorum.client", module.name());
+    assertEquals(
+        List.of("io.kvorum.client", "io.kvorum.client.micrometer"),
+        module.exports().stream().map(ModuleDescriptor.Exports::source).sorted().toList());
   }
 
   @Test

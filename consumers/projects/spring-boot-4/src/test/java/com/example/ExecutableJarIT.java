@@ -24,6 +24,7 @@ class ExecutableJarIT {
                 "-Djava.io.tmpdir=" + temporaryFiles,
                 "-jar",
                 "target/application.jar",
+                "--kvorum.health-timeout=1m",
                 "--logging.level.io.kvorum=debug")
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
@@ -37,6 +38,7 @@ class ExecutableJarIT {
     String output = Files.readString(log);
     assertEquals(0, process.exitValue(), output);
     assertTrue(output.contains("read hello"), output);
+    assertTrue(output.contains("health UP"), output);
     assertTrue(output.lines().anyMatch(line -> line.matches(".*DEBUG.* kvorum: .*")), output);
     try (Stream<Path> files = Files.list(temporaryFiles)) {
       assertEquals(
