@@ -90,6 +90,7 @@ nav:
       - internals/raft.md
       - decisions/index.md
       - CONTRIBUTING.md
+      - RELEASING.md
       - Testing:
           - Overview: internals/testing.md
           - evidence/simulation.md
