@@ -32,7 +32,10 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-spring-boot-starter</artifactId>
-      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-testcontainers</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

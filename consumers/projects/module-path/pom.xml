@@ -7,7 +7,7 @@
     <version>1</version>
   </parent>
   <artifactId>module-path</artifactId>
-  <description>A modular application, with its own SLF4J and Netty on the module path.</description>
+  <description>A modular application, with its own SLF4J, Netty and Micrometer on the module path.</description>
 
   <dependencies>
     <dependency>
@@ -32,6 +32,11 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-client-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <version>@micrometer.version@</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

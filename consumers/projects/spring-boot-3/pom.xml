@@ -7,7 +7,7 @@
     <version>1</version>
   </parent>
   <artifactId>spring-boot-3</artifactId>
-  <description>Spring tests that receive the endpoints as a property, with the starter and with jetcd. Spring Boot 3.5 brings Netty 4.1 and JUnit 5.</description>
+  <description>Spring tests that receive the endpoints as a property, with jetcd and with the starter, but no Actuator. Spring Boot 3.5 brings Netty 4.1 and JUnit 5.</description>
 
   <dependencyManagement>
     <dependencies>
@@ -24,7 +24,7 @@
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-actuator</artifactId>
+      <artifactId>spring-boot-starter</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

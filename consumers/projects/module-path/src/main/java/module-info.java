@@ -3,5 +3,6 @@ module com.example {
   requires io.kvorum.client;
   requires io.kvorum.embedded;
   requires io.netty.common;
+  requires micrometer.core;
   requires org.slf4j.simple;
 }

@@ -1,7 +1,9 @@
 package com.example;
 
 import io.kvorum.client.KvorumClient;
+import io.kvorum.client.micrometer.MicrometerCallListener;
 import io.kvorum.embedded.Kvorum;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
 final class Application {
   private Application() {}
@@ -14,6 +16,7 @@ final class Application {
     try (KvorumClient client =
         KvorumClient.builder(kvorum.endpoints())
             .trustedCertificates(kvorum.caCertificate())
+            .callListener(new MicrometerCallListener(new SimpleMeterRegistry()))
             .build()) {
       client.put("greeting", value);
       return client.get("greeting").orElseThrow().value();
