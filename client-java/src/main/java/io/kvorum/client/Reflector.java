@@ -64,7 +64,7 @@ final class Reflector {
                   if (error == null) {
                     onPage(page, revision == 0 ? page.getHeader().getRevision() : revision, listed);
                   } else {
-                    onFailure(runtime.translate(error));
+                    onListFailure(runtime.translate(error));
                   }
                 },
                 serial);
@@ -84,19 +84,36 @@ final class Reflector {
     }
   }
 
-  private void onFailure(ClientException failure) {
-    cache.onUnsynced(failure);
+  private void onListFailure(ClientException failure) {
     if (failure.reason() == Reason.TOO_LARGE && pageKeys > 1) {
       pageKeys /= 2;
       list();
-    } else if (Failures.isTransient(failure)
-        // Once TLS has worked, a failure is more likely a certificate rotation than a wrong
-        // setting.
-        || (failure.reason() == Reason.TLS_FAILED && watcher != null)) {
-      runtime.rpc().retryLater(++failures, () -> serial.execute(this::list));
+    } else if (Failures.isTransient(failure) || isCertificateRotation(failure)) {
+      listLater(failure);
     } else {
       cache.fail(failure);
     }
+  }
+
+  private void onWatchFailure(ClientException failure) {
+    // A listing skips the events that are too large for the stream.
+    if (Failures.isTransient(failure)
+        || isCertificateRotation(failure)
+        || failure.reason() == Reason.TOO_LARGE) {
+      listLater(failure);
+    } else {
+      cache.fail(failure);
+    }
+  }
+
+  /// Once TLS has worked, its failure is more likely to be temporary than a wrong setting.
+  private boolean isCertificateRotation(ClientException failure) {
+    return failure.reason() == Reason.TLS_FAILED && watcher != null;
+  }
+
+  private void listLater(ClientException cause) {
+    cache.onUnsynced(cause);
+    runtime.rpc().retryLater(++failures, () -> serial.execute(this::list));
   }
 
   void stop() {
@@ -142,7 +159,7 @@ final class Reflector {
     @Override
     public void onError(RpcException reason) {
       disconnected = true;
-      onFailure(runtime.translate(reason));
+      onWatchFailure(runtime.translate(reason));
     }
   }
 }

@@ -3,7 +3,6 @@ package io.kvorum.client;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.client.ClientException.Outcome;
-import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
@@ -48,9 +47,7 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
       runtime.await(watcher.created(), timeout, Outcome.NOT_APPLIED);
     } catch (ClientException e) {
       close();
-      throw e.reason() == Reason.TIMEOUT
-          ? watcher.disconnectCause().map(runtime::translate).orElse(e)
-          : e;
+      throw Failures.explainTimeout(e, watcher.disconnectCause().map(runtime::translate));
     }
     started.complete(true);
     return this;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -47,6 +48,23 @@ class CacheContractIT {
     cache.awaitSynced(TIMEOUT);
 
     assertThat(cache.contents().keyValues()).containsExactlyElementsOf(namespace.client().scan(""));
+  }
+
+  @ContractTest
+  void revisionExceedsTheResponseLimit_cache_listsAgain(TestNamespace namespace) {
+    KvorumClient client = namespace.connect(builder -> builder.maxResponseBytes(50_000));
+    Cache<String, String> cache = client.namespace(namespace.prefix()).cache("");
+    cache.awaitSynced(TIMEOUT);
+
+    namespace
+        .client()
+        .transaction(
+            transaction -> {
+              List.of("a", "b", "c").forEach(key -> transaction.put(key, "v".repeat(20_000)));
+              return true;
+            });
+
+    eventually().until(() -> cache.contents().keyValues().size() == 3);
   }
 
   @ContractTest

@@ -1,0 +1,141 @@
+package io.kvorum.client;
+
+import static io.kvorum.client.RecordingListener.TIMEOUT;
+import static io.kvorum.client.RecordingListener.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.embedded.Fault;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.Member;
+import io.kvorum.testkit.KvorumTest;
+import java.time.Duration;
+import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Watches and caches whose member fails, while another member accepts writes.
+@KvorumTest(members = 3)
+class WatchFaultsIT {
+  private final RecordingListener<String> listener = new RecordingListener<>();
+  private Member member;
+  private KvorumClient client;
+  private KvorumClient writer;
+
+  @BeforeEach
+  void connect(Kvorum kvorum) {
+    member = kvorum.awaitLeader();
+    client = KvorumClient.builder(List.of(member.endpoint())).timeout(TIMEOUT).build();
+    writer = KvorumClient.builder(List.of(kvorum.follower().endpoint())).timeout(TIMEOUT).build();
+  }
+
+  @AfterEach
+  void close() {
+    client.close();
+    writer.close();
+  }
+
+  @Test
+  void watch_reconnects_missesAndRepeatsNothing() {
+    client.watch("k", listener);
+    writer.put("k", "1");
+    listener.awaitEvents("k=1");
+
+    whileDisconnected(() -> writer.put("k", "2"));
+    writer.put("k", "3");
+
+    listener.awaitEvents("k=1", "k=2", "k=3");
+  }
+
+  @Test
+  void quietWatch_reconnectsAfterACompaction_continues(Kvorum kvorum) {
+    client.watch("quiet", listener);
+    Cache<String, String> sameStream = client.cache("quiet");
+    sameStream.awaitSynced(TIMEOUT);
+    writer.put("busy", "1");
+    writer.put("busy", "2");
+    long compacted = kvorum.compact();
+    eventually().until(() -> sameStream.contents().revision() >= compacted);
+
+    whileDisconnected(() -> writer.put("quiet", "1"));
+
+    listener.awaitEvents("quiet=1");
+    assertThat(listener.errors).isEmpty();
+  }
+
+  @Test
+  void watch_revisionIsCompacted_tellsTheListener(Kvorum kvorum) {
+    long revision = client.put("k", "1");
+    client.put("k", "2");
+    kvorum.compact();
+    client.get("k"); // makes the member apply the compaction
+
+    client.watch("k", revision, listener);
+
+    assertThat(listener.awaitError()).isInstanceOf(CompactedException.class);
+  }
+
+  @Test
+  void cache_missesACompactedHistory_relistsAndReportsTheDifferences(Kvorum kvorum) {
+    List.of("changed", "deleted", "same").forEach(key -> writer.put(key, "1"));
+    Cache<String, String> cache = client.cache("");
+    cache.subscribe(listener);
+    cache.awaitSynced(TIMEOUT);
+    listener.awaitEvents("changed=1", "deleted=1", "same=1");
+
+    whileDisconnected(
+        () -> {
+          eventually().until(() -> !cache.isSynced());
+          writer.put("changed", "2");
+          writer.put("new", "1");
+          writer.delete("deleted");
+          kvorum.compact();
+          writer.get("same"); // outlasts the compaction on the leader
+          assertThat(cache.get("deleted")).isPresent();
+        });
+
+    listener.awaitEvents("changed=1", "deleted=1", "same=1", "changed=2", "new=1", "-deleted");
+    cache.awaitSynced(TIMEOUT);
+    writer.put("same", "2");
+    eventually().until(() -> cache.get("same").equals(writer.get("same")));
+    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(writer.scan(""));
+  }
+
+  @Test
+  void member_isDown_failuresNameItAndTheCacheLoadsLater(Kvorum kvorum) {
+    writer.put("k", "v");
+    Member down = kvorum.follower();
+    down.crash();
+    String address = down.endpoint().getAuthority();
+    try (KvorumClient lonely = KvorumClient.connect(List.of(down.endpoint()))) {
+      KvorumClient hasty = lonely.withTimeout(Duration.ofMillis(200));
+      Cache<String, String> cache = lonely.withTimeout(Duration.ofSeconds(1)).cache("");
+
+      // On a slow machine, the first attempts can time out before the connection is refused.
+      List<ThrowingCallable> calls =
+          List.of(
+              () -> hasty.watch("k", listener),
+              () -> hasty.register("r", "v", TIMEOUT),
+              () -> cache.awaitSynced(Duration.ofMillis(10)));
+      for (ThrowingCallable call : calls) {
+        eventually().untilAsserted(() -> assertThatThrownBy(call).hasMessageContaining(address));
+      }
+      assertThat(cache.contents().revision()).isZero();
+      down.restart();
+
+      cache.awaitSynced(TIMEOUT);
+      assertThat(cache.get("k")).isPresent();
+      assertThat(cache.get("r")).isEmpty();
+      assertThat(listener.errors).isEmpty();
+    }
+  }
+
+  private void whileDisconnected(Runnable action) {
+    Fault blocked = member.blockClients();
+    member.resetConnections();
+    action.run();
+    blocked.close();
+  }
+}
