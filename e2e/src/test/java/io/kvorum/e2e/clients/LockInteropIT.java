@@ -6,11 +6,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.kvorum.client.core.Get;
-import io.kvorum.client.core.RpcClient;
-import io.kvorum.client.core.coordination.LeaderObserver;
-import io.kvorum.client.core.coordination.LockHandle;
-import io.kvorum.client.core.coordination.Session;
+import io.kvorum.client.KvorumClient;
+import io.kvorum.client.LeaderTask;
+import io.kvorum.client.Permit;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
@@ -24,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,28 +40,26 @@ class LockInteropIT {
   @TempDir private Path directory;
   private ExternalProgram etcdctl;
   private String endpoint;
-  private RpcClient client;
-  private Session session;
+  private KvorumClient client;
 
   @BeforeEach
   void start(Kvorum kvorum) throws Exception {
     endpoint = kvorum.endpoints().getFirst().getAuthority();
     etcdctl = ExternalProgram.etcdctl(directory).with("ETCDCTL_ENDPOINTS", endpoint);
-    client = RpcClient.of(endpoint);
-    session = Session.open(client, Duration.ofMinutes(10)).join();
+    client =
+        KvorumClient.builder(endpoint).timeout(TIMEOUT).sessionTtl(Duration.ofMinutes(10)).build();
   }
 
   @AfterEach
   void stop() {
-    if (session != null) {
-      session.close();
+    if (client != null) {
       client.close();
     }
   }
 
   private void awaitWaiters(String name, long count) throws InterruptedException {
     long startNanos = System.nanoTime();
-    while (client.kv().get(Get.prefix(name + "/").countOnly()).join().getCount() != count) {
+    while (client.count(name + "/") != count) {
       assertThat(System.nanoTime() - startNanos).isLessThan(TIMEOUT.toNanos());
       TimeUnit.MILLISECONDS.sleep(10);
     }
@@ -87,7 +84,9 @@ class LockInteropIT {
     Process first = etcdctl.startReadable(List.of("lock", "shared"));
     awaitAcquired(first, "shared");
     awaitWaiters("shared", 1);
-    CompletableFuture<LockHandle> second = session.lock("shared");
+    CompletableFuture<Permit> second =
+        CompletableFuture.supplyAsync(
+            () -> client.tryLock("shared", TIMEOUT).orElseThrow(), Thread::startVirtualThread);
     awaitWaiters("shared", 2);
     Process third = etcdctl.startReadable(List.of("lock", "shared", "echo", "third"));
     awaitWaiters("shared", 3);
@@ -111,7 +110,7 @@ class LockInteropIT {
     }
     assertThat(fourth).succeedsWithin(TIMEOUT);
     var _ = locks.unlock(UnlockRequest.newBuilder().setKey(fourth.join().getKey()).build());
-    assertThat(session.lock("shared")).succeedsWithin(TIMEOUT);
+    assertThat(client.tryLock("shared", TIMEOUT)).isPresent();
     channel.shutdownNow();
   }
 
@@ -123,17 +122,26 @@ class LockInteropIT {
   void election_withTwoClientTypes_hasOneLeader() throws Exception {
     Process first = etcdctl.startReadable(List.of("elect", "office", "etcdctl"));
     awaitAcquired(first, "office");
-    CompletableFuture<LockHandle> second = session.campaign("office", "kvorum");
+    CompletableFuture<Permit> elected = new CompletableFuture<>();
+    CountDownLatch resign = new CountDownLatch(1);
+    LeaderTask task =
+        leadership -> {
+          elected.complete(leadership);
+          resign.await();
+        };
+    Thread.startVirtualThread(() -> client.lead("office", "kvorum", task));
     awaitWaiters("office", 2);
+    Process third = etcdctl.startReadable(List.of("elect", "office", "third"));
+    awaitWaiters("office", 3);
 
-    assertThat(leader()).isEqualTo("etcdctl");
-    assertThat(second).isNotDone();
+    assertThat(client.leader("office")).contains("etcdctl");
+    assertThat(elected).isNotDone();
     interrupt(first);
-    assertThat(second).succeedsWithin(TIMEOUT);
-    assertThat(leader()).isEqualTo("kvorum");
-  }
-
-  private String leader() {
-    return new LeaderObserver(client, "office").next().join().getKvs(0).getValue().toStringUtf8();
+    assertThat(elected).succeedsWithin(TIMEOUT);
+    assertThat(client.leader("office")).contains("kvorum");
+    resign.countDown();
+    awaitAcquired(third, "office");
+    assertThat(client.leader("office")).contains("third");
+    interrupt(third);
   }
 }
