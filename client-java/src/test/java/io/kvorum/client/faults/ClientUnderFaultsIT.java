@@ -1,0 +1,106 @@
+package io.kvorum.client.faults;
+
+import io.kvorum.client.ClientException;
+import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.KvorumClient;
+import io.kvorum.client.faults.Workload.Worker;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.testkit.KvorumTest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+
+/// Runs caches, a semaphore, and updates on three clients under [RandomFaults], and then checks the
+/// guarantee of each [Workload].
+///
+/// `-Dkvorum.client.seconds` sets the minimum duration, up to 1200. `-Dkvorum.seed` selects the
+/// faults and the operations, but not their interleaving.
+@Tag("slow")
+@KvorumTest(members = 3)
+class ClientUnderFaultsIT {
+  private static final Duration DURATION =
+      Duration.ofSeconds(Long.getLong("kvorum.client.seconds", 10));
+  private static final long SEED = Long.getLong("kvorum.seed", 20_261);
+  private static final int CLIENTS = 3;
+  private static final Duration TIMEOUT_AND_TTL = Duration.ofSeconds(2);
+  private static final int MAX_THINK_MILLIS = 40;
+
+  private final List<Workload> workloads =
+      List.of(new CacheWorkload(), new SemaphoreWorkload(), new UpdateWorkload());
+  private final List<KvorumClient> clients = new ArrayList<>();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final Map<Reason, Integer> failures = new ConcurrentSkipListMap<>();
+  private volatile boolean stopped;
+
+  @AfterEach
+  void stop() {
+    stopped = true;
+    threads.shutdownNow();
+    clients.forEach(KvorumClient::close);
+  }
+
+  @Test
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
+  void workloads_randomFaults_keepTheirGuarantees(Kvorum kvorum) throws Exception {
+    System.out.println("seed: " + SEED);
+    List<Future<?>> workers = startWorkers(kvorum);
+    RandomFaults faults = new RandomFaults(kvorum, clients.get(0), SEED);
+
+    faults.run(DURATION);
+    stopped = true;
+    for (Future<?> worker : workers) {
+      worker.get();
+    }
+
+    System.out.println(faults + "\nfailed calls: " + failures);
+    KvorumClient verifier = clients.get(0).withTimeout(Duration.ofMinutes(2));
+    Assertions.assertAll(
+        workloads.stream()
+            .<Executable>map(workload -> () -> System.out.println(workload.verify(verifier))));
+  }
+
+  private List<Future<?>> startWorkers(Kvorum kvorum) {
+    List<Future<?>> workers = new ArrayList<>();
+    Random seeds = new Random(SEED);
+    for (int i = 0; i < CLIENTS; i++) {
+      KvorumClient client =
+          KvorumClient.builder(kvorum.endpoints())
+              .timeout(TIMEOUT_AND_TTL)
+              .sessionTtl(TIMEOUT_AND_TTL)
+              .build();
+      clients.add(client);
+      for (Workload workload : workloads) {
+        for (Worker worker : workload.workers(client)) {
+          Random random = new Random(seeds.nextLong());
+          workers.add(threads.submit(() -> repeat(worker, random)));
+        }
+      }
+    }
+    return workers;
+  }
+
+  private boolean repeat(Worker worker, Random random) throws InterruptedException {
+    while (!stopped) {
+      try {
+        worker.step(random);
+      } catch (ClientException e) {
+        failures.merge(e.reason(), 1, Integer::sum);
+      }
+      Thread.sleep(random.nextInt(MAX_THINK_MILLIS));
+    }
+    return true;
+  }
+}
