@@ -28,6 +28,7 @@ final class CacheWorkload implements Workload {
   private static final String PREFIX = "cached/";
   private static final int KEYS = 30;
 
+  private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicLong ids = new AtomicLong();
   private final List<Cache<String, String>> caches = new ArrayList<>();
   private final Set<Contents<String, String>> samples = ConcurrentHashMap.newKeySet();
@@ -52,6 +53,12 @@ final class CacheWorkload implements Workload {
           transaction.put("journal/" + id, String.join(" ", deleted, written, id));
           return id;
         });
+    acknowledged.incrementAndGet();
+  }
+
+  @Override
+  public long progress() {
+    return acknowledged.get();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.kvorum.client.faults;
 
+import static org.awaitility.Awaitility.await;
+
 import io.kvorum.client.ClientException;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.KvorumClient;
@@ -35,7 +37,7 @@ class ClientUnderFaultsIT {
       Duration.ofSeconds(Long.getLong("kvorum.client.seconds", 10));
   private static final long SEED = Long.getLong("kvorum.seed", 20_261);
   private static final int CLIENTS = 3;
-  private static final Duration TIMEOUT_AND_TTL = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT_AND_TTL = Duration.ofSeconds(3);
   private static final int MAX_THINK_MILLIS = 40;
 
   private final List<Workload> workloads =
@@ -59,7 +61,8 @@ class ClientUnderFaultsIT {
     List<Future<?>> workers = startWorkers(kvorum);
     RandomFaults faults = new RandomFaults(kvorum, clients.get(0), SEED);
 
-    faults.run(DURATION);
+    faults.run(DURATION, this::awaitProgress);
+    awaitProgress();
     stopped = true;
     for (Future<?> worker : workers) {
       worker.get();
@@ -70,6 +73,18 @@ class ClientUnderFaultsIT {
     Assertions.assertAll(
         workloads.stream()
             .<Executable>map(workload -> () -> System.out.println(workload.verify(verifier))));
+  }
+
+  /// Requires the clients to recover from every fault, and keeps a slow machine from passing the
+  /// checks with nothing to check.
+  private void awaitProgress() {
+    for (Workload workload : workloads) {
+      long before = workload.progress();
+      await("progress of " + workload.getClass().getSimpleName())
+          .pollInterval(Duration.ofMillis(10))
+          .atMost(Duration.ofMinutes(5))
+          .until(() -> workload.progress() > before);
+    }
   }
 
   private List<Future<?>> startWorkers(Kvorum kvorum) {

@@ -44,13 +44,14 @@ final class RandomFaults {
   }
 
   /// Runs whole rounds until `duration` has passed, and leaves the cluster healthy.
-  void run(Duration duration) throws InterruptedException {
+  void run(Duration duration, Runnable beforeEachFault) throws InterruptedException {
     long startNanos = System.nanoTime();
     List<Kind> round = new ArrayList<>(List.of(Kind.values()));
     while (System.nanoTime() - startNanos < duration.toNanos()) {
       Collections.shuffle(round, random);
       for (Kind kind : round) {
         Thread.sleep(random.nextInt(MAX_PAUSE_MILLIS));
+        beforeEachFault.run();
         inject(kind);
       }
     }

@@ -14,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
 /// Checks that a semaphore never has too many holders whose fencing guard succeeds, and that no key
@@ -26,6 +27,7 @@ final class SemaphoreWorkload implements Workload {
   private static final int PERMITS = 2;
   private static final int MAX_WAIT_MILLIS = 500;
 
+  private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicInteger clients = new AtomicInteger();
   private final AtomicInteger durablePermits = new AtomicInteger();
   private final AtomicInteger expiredWaits = new AtomicInteger();
@@ -60,6 +62,7 @@ final class SemaphoreWorkload implements Workload {
     try (Permit permit = acquired.get()) {
       for (int writes = random.nextInt(2, 6); writes > 0; writes--) {
         client.fencedBy(permit).put("holders/" + permit.fencingToken(), "");
+        acknowledged.incrementAndGet();
         Thread.sleep(random.nextInt(40));
       }
     }
@@ -72,6 +75,11 @@ final class SemaphoreWorkload implements Workload {
         .atMost(Duration.ofMinutes(2))
         .ignoreException(ClientException.class)
         .untilAsserted(() -> semaphore.releaseDurable(holder));
+  }
+
+  @Override
+  public long progress() {
+    return acknowledged.get();
   }
 
   @Override

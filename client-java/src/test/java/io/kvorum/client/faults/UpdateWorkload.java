@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class UpdateWorkload implements Workload {
   private static final int IDS_PER_LIST = 100;
 
+  private final AtomicLong acknowledged = new AtomicLong();
   private final AtomicLong ids = new AtomicLong();
   private final Map<Long, Outcome> outcomes = new ConcurrentHashMap<>();
 
@@ -32,10 +33,16 @@ final class UpdateWorkload implements Workload {
     try {
       client.update("lists/" + id / IDS_PER_LIST, list -> list == null ? "" + id : list + " " + id);
       outcomes.put(id, Outcome.APPLIED);
+      acknowledged.incrementAndGet();
     } catch (ClientException e) {
       outcomes.put(id, e.outcome());
       throw e;
     }
+  }
+
+  @Override
+  public long progress() {
+    return acknowledged.get();
   }
 
   @Override

@@ -15,6 +15,9 @@ interface Workload {
   /// Returns the workers that use `client`.
   List<Worker> workers(KvorumClient client);
 
+  /// The number of writes that have been acknowledged so far.
+  long progress();
+
   /// Checks the guarantee after the faults and the workers have ended, and returns a summary.
   String verify(KvorumClient client);
 }

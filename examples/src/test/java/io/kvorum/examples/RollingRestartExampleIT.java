@@ -18,7 +18,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
 @KvorumTest
-class RollingRestartIT {
+class RollingRestartExampleIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int REPLICAS = 5;
 
