@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.core.RpcFuture;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -42,7 +43,7 @@ record StoreCall<R, T>(
   CompletableFuture<T> submit() {
     runtime.checkOpen();
     CompletableFuture<R> rpc = send.get();
-    CompletableFuture<T> result = new CallFuture<>(rpc);
+    CompletableFuture<T> result = new RpcFuture<>(() -> rpc.cancel(false));
     var unused =
         rpc.whenComplete(
             (response, failure) -> {

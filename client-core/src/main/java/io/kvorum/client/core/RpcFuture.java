@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A `whenComplete` action would not suffice: it runs after the caller's own actions, which might
 /// block or write a newer value while the call is still being retried.
-final class RpcFuture<T> extends CompletableFuture<T> {
+public final class RpcFuture<T> extends CompletableFuture<T> {
   private final Runnable abandon;
 
   /// @param abandon stops the call. It can run more than once, and after the call has ended
-  RpcFuture(Runnable abandon) {
+  public RpcFuture(Runnable abandon) {
     this.abandon = abandon;
   }
 

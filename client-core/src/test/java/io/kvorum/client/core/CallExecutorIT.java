@@ -291,6 +291,18 @@ class CallExecutorIT {
   }
 
   @Test
+  void tooManyRequests_nestedTxn_isRetriedUnlessItReturnsKeyValues() throws Exception {
+    try (RpcClient client = RpcClient.of(first.endpoint())) {
+      first.failures.add(BUSY);
+      awaitSuccess(client.kv().txn(Txn.when().then(Txn.when().then(Put.of("k", "v")))));
+
+      first.failures.add(BUSY);
+      assertThat(awaitFailure(client.kv().txn(Txn.when().then(READ_AND_WRITE))).outcome())
+          .isEqualTo(Outcome.UNKNOWN);
+    }
+  }
+
+  @Test
   void write_responseExceedsClientLimit_isReportedAsApplied() throws Exception {
     try (RpcClient client = RpcClient.builder(first.endpoint()).maxResponseBytes(1).build()) {
       assertThat(awaitFailure(client.kv().txn(READ_AND_WRITE)).outcome())

@@ -1,4 +1,4 @@
-package io.kvorum.client;
+package io.kvorum.client.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-class CallFutureTest {
+class RpcFutureTest {
   @Test
   void applicationCompletesTheFuture_itsStageRuns_callIsAlreadyCanceled() {
     List<Consumer<CompletableFuture<String>>> completions =
@@ -20,7 +20,7 @@ class CallFutureTest {
 
     for (Consumer<CompletableFuture<String>> completion : completions) {
       CompletableFuture<String> call = new CompletableFuture<>();
-      CompletableFuture<String> future = new CallFuture<>(call);
+      CompletableFuture<String> future = new RpcFuture<>(() -> call.cancel(false));
       CompletableFuture<Boolean> canceled = future.handle((value, failure) -> call.isCancelled());
 
       completion.accept(future);
