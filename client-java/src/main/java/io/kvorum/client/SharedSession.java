@@ -21,21 +21,23 @@ final class SharedSession implements ClientRuntime.Resource {
 
   /// Returns the session, waiting up to `timeout` for it to open.
   Session get(Duration timeout) {
+    CompletableFuture<Session> previous;
     CompletableFuture<Session> session;
-    boolean isOpener;
     synchronized (this) {
       runtime.register(this);
-      session = current;
-      isOpener = session == null || isLost(session);
-      if (session == null || isOpener) {
-        session = open(timeout);
-        current = session;
-      }
+      previous = current;
+      session = previous == null || isLost(previous) ? open(timeout) : previous;
+      current = session;
+    }
+    if (session == previous) {
+      return runtime.await(session.copy(), timeout, Outcome.NOT_APPLIED);
+    }
+    if (previous != null) {
+      // A late keep-alive response must not revive a session that nobody would close.
+      var unused = previous.thenCompose(Session::closeAsync);
     }
     // The opener lets the call itself time out, because its failure names the cause.
-    return isOpener
-        ? runtime.await(session.copy(), Outcome.NOT_APPLIED)
-        : runtime.await(session.copy(), timeout, Outcome.NOT_APPLIED);
+    return runtime.await(session.copy(), Outcome.NOT_APPLIED);
   }
 
   private static boolean isLost(CompletableFuture<Session> session) {

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /// Locks, semaphores, and elections under lost responses, expired leases, and outages.
 @KvorumTest
+@SuppressWarnings("try") // a fault is only opened and closed
 class CoordinationFaultsIT {
   private static final Duration LONG = Duration.ofMinutes(2);
 

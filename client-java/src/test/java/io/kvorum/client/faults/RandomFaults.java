@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 
 /// Injects one fault after another, in rounds that contain every kind once.
+@SuppressWarnings("try") // a fault is only opened and closed
 final class RandomFaults {
   private enum Kind {
     CRASH,

@@ -120,9 +120,9 @@ public final class DurablePermit implements PermitHandle {
           @Override
           public void onAcquired(ResponseHeader header) {}
 
-          /// Any other failure, such as closing the client, leaves the key in place.
           @Override
           public void onLost(Throwable reason) {
+            // Any other failure, such as closing the client, leaves the key in place.
             if (reason instanceof LockLostException keyDeleted && !permit.released) {
               permit.lost.complete(keyDeleted);
             }
