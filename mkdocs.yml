@@ -50,6 +50,7 @@ nav:
   - Develop:
       - develop/etcd-clients.md
       - develop/java-client.md
+      - develop/spring.md
       - develop/transactions.md
       - develop/watches.md
       - develop/leases.md

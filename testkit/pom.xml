@@ -47,12 +47,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-proto</artifactId>
+      <artifactId>kvorum-client-java</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -16,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -83,7 +84,7 @@ class KvorumAutoConfigurationIT {
     runner
         .withConfiguration(AutoConfigurations.of(ServiceConnectionAutoConfiguration.class))
         .withUserConfiguration(Containers.class)
-        .withBean(URI.class, () -> endpoint(kvorum))
+        .withBean(WithoutDocker.class, () -> new WithoutDocker(endpoint(kvorum)))
         .withPropertyValues(
             "kvorum.endpoints=https://localhost:1",
             "kvorum.ssl-bundle=production",
@@ -122,19 +123,24 @@ class KvorumAutoConfigurationIT {
 
   @Configuration(proxyBeanMethods = false)
   static class Containers {
-    /// Reports the endpoint of an embedded server, so the test needs no container engine.
-    @Bean
-    @ServiceConnection
-    KvorumContainer container(URI endpoint) {
+@Bean
+@ServiceConnection
+KvorumContainer kvorum() {
+  return new KvorumContainer();
+}
+}
+
+/// Replaces the container with one that reports the endpoint of an embedded server.
+private record WithoutDocker(URI server) implements BeanPostProcessor {
+@Override public Object postProcessBeforeInitialization(Object bean, String name) {
+if (!(bean instanceof KvorumContainer)) { return bean; }
       return new KvorumContainer() {
         @Override
         public void start() {}
 
         @Override
         public String endpoint() {
-          return endpoint.getAuthority();
+          return server.getAuthority();
         }
       };
-    }
-  }
-}
+}}}

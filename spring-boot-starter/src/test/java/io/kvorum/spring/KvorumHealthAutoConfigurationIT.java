@@ -3,6 +3,7 @@ package io.kvorum.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.embedded.Fault;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
@@ -34,16 +35,16 @@ class KvorumHealthAutoConfigurationIT {
   }
 
   @Test
-  void healthyCluster_stopsAndRestarts_isDownAndUpAgain(Kvorum kvorum) {
+  void healthyCluster_stopsResponding_isDownUntilItRecovers(Kvorum kvorum) {
     runner.run(
         context -> {
           HealthIndicator indicator = context.getBean(HealthIndicator.class);
           await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
 
-          kvorum.members().getFirst().stop();
+          try (Fault _ = kvorum.leader().blockClients()) {
           assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
+          }
 
-          kvorum.members().getFirst().restart();
           await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
         });
   }

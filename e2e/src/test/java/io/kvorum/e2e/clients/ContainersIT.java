@@ -8,6 +8,7 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.exception.NotFoundException;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.google.protobuf.ByteString;
+import io.kvorum.client.KvorumClient;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
@@ -57,8 +58,8 @@ class ContainersIT {
   void defaultContainer_started_acceptsWrites() {
     try (KvorumContainer kvorum = new KvorumContainer()) {
       kvorum.start();
-      try (RpcClient client = RpcClient.of(kvorum.endpoint())) {
-        client.kv().put("greeting", "hello").join();
+      try (KvorumClient client = KvorumClient.connect(kvorum.endpoint())) {
+        client.put("greeting", "hello");
       }
     }
   }

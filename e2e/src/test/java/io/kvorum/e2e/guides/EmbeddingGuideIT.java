@@ -2,7 +2,7 @@ package io.kvorum.e2e.guides;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.KvorumClient;
 import io.kvorum.e2e.Ports;
 import io.kvorum.embedded.Kvorum;
 import java.io.IOException;
@@ -24,12 +24,13 @@ class EmbeddingGuideIT {
       throws IOException {
     try (Kvorum first = start(a, freeUrl(), freeUrl())) {
       URI endpoint = first.endpoints().getFirst();
-      greet(endpoint.toString());
+      try (KvorumClient client = connect(first)) {
+ client.put("greeting", "hello");
+}
 
       try (Kvorum second = join(b, freeUrl(), freeUrl(), endpoint);
-          RpcClient client =
-              RpcClient.builder(second.endpoints()).callTimeout(Duration.ofMinutes(1)).build()) {
-        assertThat(client.kv().get("greeting").join().getCount()).isOne();
+          KvorumClient client = connect(second)) {
+        assertThat(client.get("greeting")).isPresent();
       }
     }
     assertThat(failures).isEmpty();
@@ -62,12 +63,8 @@ class EmbeddingGuideIT {
     return kvorum;
   }
 
-  private static void greet(String endpoint) {
-    try (RpcClient client = RpcClient.of(endpoint)) { // such as "127.0.0.1:2379"
-      client.kv().put("greeting", "hello").join();
-      var response = client.kv().get("greeting").join();
-      System.out.println(response.getKvs(0).getValue().toStringUtf8());
-    }
+  private static KvorumClient connect(Kvorum kvorum) {
+    return KvorumClient.builder(kvorum.endpoints()).timeout(Duration.ofMinutes(1)).build();
   }
 
   private static URI freeUrl() throws IOException {

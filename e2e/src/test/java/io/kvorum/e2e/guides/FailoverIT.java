@@ -2,7 +2,7 @@ package io.kvorum.e2e.guides;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.KvorumClient;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.testkit.KvorumTest;
 import org.junit.jupiter.api.Test;
@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 class FailoverIT {
   @Test
   void survivesLeaderCrash(Kvorum kvorum) {
-    try (RpcClient client = RpcClient.of(kvorum.endpoints())) {
-      client.kv().put("greeting", "hello").join();
+    try (KvorumClient client = KvorumClient.connect(kvorum.endpoints())) {
+      client.put("greeting", "hello");
       kvorum.leader().crash();
       kvorum.awaitLeader();
-      assertEquals(1, client.kv().get("greeting").join().getCount());
+      assertEquals("hello", client.get("greeting").orElseThrow().value());
     }
   }
 }

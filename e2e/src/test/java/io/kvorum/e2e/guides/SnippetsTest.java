@@ -10,33 +10,40 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Checks that the snippets in the documents are excerpts of code that the build runs, apart from
 /// whitespace and Maven versions.
 class SnippetsTest {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
 
+  static Stream<String> documents() throws IOException {
+    try (Stream<Path> guides = Files.list(ROOT.resolve("docs/develop"))) {
+      List<String> paths = guides.map(guide -> ROOT.relativize(guide).toString()).sorted().toList();
+      return Stream.concat(Stream.of("README.md"), paths.stream());
+    }
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"README.md", "docs/develop/testing.md", "docs/develop/embedding.md"})
+  @MethodSource("documents")
   void everyJavaSnippet_inDocument_isPartOfATest(String document) throws IOException {
     String tests =
-        read("e2e/src/test/java/io/kvorum/e2e", "{guides/*IT.java,clients/ContainersIT.java}");
+        read("e2e/src/test/java/io/kvorum/e2e", "{guides/*IT.java,clients/ContainersIT.java}")
+            + read("spring-boot-starter/src/test/java", "**IT.java")
+            + read("examples/src/main/java", "**.java");
 
     assertThat(snippets(document, "java"))
-        .isNotEmpty()
         .filteredOn(snippet -> !tests.contains(normalize(snippet)))
         .as("snippets that no test contains")
         .isEmpty();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"docs/develop/testing.md", "docs/develop/embedding.md"})
+  @MethodSource("documents")
   void everyDependencySnippet_inDocument_isPartOfAProject(String document) throws IOException {
     String projects = read("consumers/projects", "*/pom.xml") + read("e2e/pom.xml");
 
     assertThat(snippets(document, "xml"))
-        .isNotEmpty()
         .filteredOn(snippet -> !projects.contains(normalize(snippet)))
         .as("snippets that no project contains")
         .isEmpty();

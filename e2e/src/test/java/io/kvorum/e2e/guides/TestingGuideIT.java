@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.kvorum.client.core.Put;
-import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.ClientException;
+import io.kvorum.client.KvorumClient;
+import io.kvorum.client.Lease;
 import io.kvorum.embedded.Fault;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
@@ -14,7 +16,6 @@ import io.kvorum.testkit.KvorumTest;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -23,29 +24,30 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("try") // A fault works without being referenced.
 class TestingGuideIT {
   private final Kvorum kvorum;
-  @AutoClose private final RpcClient client;
+  @AutoClose private final KvorumClient client;
 
   TestingGuideIT(Kvorum kvorum) {
     this.kvorum = kvorum;
-    client = RpcClient.builder(kvorum.endpoints()).callTimeout(Duration.ofMinutes(1)).build();
+    client = KvorumClient.builder(kvorum.endpoints()).timeout(Duration.ofMinutes(1)).build();
   }
 
   @Test
   void lostResponse() {
     kvorum.loseNextResponse();
 
-    assertThrows(CompletionException.class, () -> client.kv().put("order/17", "paid").join());
-    assertEquals(1, client.kv().get("order/17").join().getCount()); // applied nonetheless
+    var error = assertThrows(ClientException.class, () -> client.put("order/17", "paid"));
+    assertEquals(ClientException.Outcome.UNKNOWN, error.outcome());
+    assertTrue(client.get("order/17").isPresent()); // applied nonetheless
   }
 
   @Test
   void expiredLease() {
-    long lease = client.lease().grant(Duration.ofHours(1)).join().getID();
-    client.kv().put(Put.of("services/api/1", "10.0.0.7:8080").lease(lease)).join();
+    Lease lease = client.openLease(Duration.ofHours(1));
+    client.put("services/api/1", "10.0.0.7:8080", lease);
 
-    kvorum.expireLease(lease);
+    kvorum.expireLease(lease.id());
 
-    assertEquals(0, client.kv().get("services/api/1").join().getCount());
+    assertTrue(client.get("services/api/1").isEmpty());
   }
 
   @Test
@@ -76,12 +78,12 @@ class TestingGuideIT {
   class Security {
     @Test
     void authenticates(Kvorum kvorum) {
-      try (RpcClient client =
-          RpcClient.builder(kvorum.endpoints())
+      try (KvorumClient client =
+          KvorumClient.builder(kvorum.endpoints())
               .trustedCertificates(kvorum.caCertificate())
               .credentials("root", "secret")
               .build()) {
-        client.kv().put("greeting", "hello").join();
+        client.put("greeting", "hello");
       }
     }
   }
@@ -91,8 +93,8 @@ class TestingGuideIT {
   class Configuration {
     @Test
     void findsTheCluster() {
-      try (RpcClient client = RpcClient.of(System.getProperty("etcd.endpoints").split(","))) {
-        client.kv().put("greeting", "hello").join();
+      try (KvorumClient client = KvorumClient.connect(System.getProperty("etcd.endpoints"))) {
+        client.put("greeting", "hello");
       }
     }
   }
