@@ -111,6 +111,22 @@
       <artifactId>kvorum-client-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For the snippets of the guides. -->
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-client-java</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- For the peer protocol messages that some tests forge. -->
     <dependency>
       <groupId>io.kvorum</groupId>

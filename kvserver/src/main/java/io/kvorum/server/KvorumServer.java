@@ -10,8 +10,8 @@ import java.util.List;
 ///
 /// ```java
 /// try (KvorumServer server = KvorumServer.builder().dataDir(directory).ephemeralPorts().start();
-///     Client client = Client.of(server.endpoint().toString())) {
-///   client.kv().put("greeting", "hello").join();
+///     KvorumClient client = KvorumClient.connect(server.endpoint().toString())) {
+///   client.put("greeting", "hello");
 /// }
 /// ```
 ///

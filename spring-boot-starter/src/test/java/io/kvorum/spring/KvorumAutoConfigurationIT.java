@@ -123,17 +123,20 @@ class KvorumAutoConfigurationIT {
 
   @Configuration(proxyBeanMethods = false)
   static class Containers {
-@Bean
-@ServiceConnection
-KvorumContainer kvorum() {
-  return new KvorumContainer();
-}
-}
+    @Bean
+    @ServiceConnection
+    KvorumContainer kvorum() {
+      return new KvorumContainer();
+    }
+  }
 
-/// Replaces the container with one that reports the endpoint of an embedded server.
-private record WithoutDocker(URI server) implements BeanPostProcessor {
-@Override public Object postProcessBeforeInitialization(Object bean, String name) {
-if (!(bean instanceof KvorumContainer)) { return bean; }
+  /// Replaces the container with one that reports the endpoint of an embedded server.
+  private record WithoutDocker(URI server) implements BeanPostProcessor {
+    @Override
+    public Object postProcessBeforeInitialization(Object bean, String name) {
+      if (!(bean instanceof KvorumContainer)) {
+        return bean;
+      }
       return new KvorumContainer() {
         @Override
         public void start() {}
@@ -143,4 +146,6 @@ if (!(bean instanceof KvorumContainer)) { return bean; }
           return server.getAuthority();
         }
       };
-}}}
+    }
+  }
+}

@@ -42,7 +42,7 @@ class KvorumHealthAutoConfigurationIT {
           await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
 
           try (Fault _ = kvorum.leader().blockClients()) {
-          assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
+            assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
           }
 
           await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));

@@ -1,10 +1,12 @@
-/// A Java client for Kvorum and any other server that implements the etcd v3 API.
+/// The internal, protocol-level client for the etcd v3 API. It is not published: applications use
+/// `io.kvorum.client`, which is built on it, as are the server and the `kvorum` program (decision
+/// 53).
 ///
 /// [RpcClient] owns the connections and threads. [KvClient], [WatchClient], [LeaseClient],
-/// [AuthClient], [ClusterClient] and [MaintenanceClient] expose the API. All calls are asynchronous
-/// and thread-safe. When a call fails, [RpcException.Outcome] indicates whether it took effect.
-/// Requests are small immutable values defined in this package; responses are the generated
-/// protobuf messages.
+/// [AuthClient], [ClusterClient] and [MaintenanceClient] expose the services. All calls are
+/// asynchronous and thread-safe. When a call fails, [RpcException.Outcome] indicates whether it
+/// took effect. Requests are small immutable values defined in this package; responses are the
+/// generated protobuf messages.
 ///
 /// The client does its own work on the I/O threads and one timer. Each stream's state is confined
 /// to its `SynchronizationContext`. Futures complete on the client's executor, and each watch calls

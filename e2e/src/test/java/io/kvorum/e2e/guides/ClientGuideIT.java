@@ -52,313 +52,357 @@ class ClientGuideIT {
 
   @Test
   void connect() {
-String endpoints = kvorum.endpoints().getFirst().getAuthority();
+    String endpoints = kvorum.endpoints().getFirst().getAuthority();
 
-try (KvorumClient client = KvorumClient.connect(endpoints)) { // such as "n1,n2,n3"
-  client.put("greeting", "hello");
-  System.out.println(client.get("greeting").orElseThrow().value());
-}
+    try (KvorumClient client = KvorumClient.connect(endpoints)) { // such as "n1,n2,n3"
+      client.put("greeting", "hello");
+      System.out.println(client.get("greeting").orElseThrow().value());
+    }
 
-assertThat(value("greeting")).contains("hello");
+    assertThat(value("greeting")).contains("hello");
   }
 
   @Test
   void readAndWrite() {
-client.put("users/alice", "admin");
-client.putIfAbsent("users/bob", "guest");
-client.put("invitations/carol", "guest", Duration.ofHours(1)); // expires
+    client.put("users/alice", "admin");
+    client.putIfAbsent("users/bob", "guest");
+    client.put("invitations/carol", "guest", Duration.ofHours(1)); // expires
 
-Optional<String> role = client.get("users/alice").map(KeyValue::value);
-for (KeyValue<String, String> user : client.scan("users/")) {
-  System.out.println(user.key() + " is " + user.value());
-}
+    Optional<String> role = client.get("users/alice").map(KeyValue::value);
+    for (KeyValue<String, String> user : client.scan("users/")) {
+      System.out.println(user.key() + " is " + user.value());
+    }
 
-client.delete("users/bob");
-client.deletePrefix("invitations/");
+    client.delete("users/bob");
+    client.deletePrefix("invitations/");
 
-assertThat(role).contains("admin");
-assertThat(client.scan("")).extracting(KeyValue::key).containsExactly("users/alice");
+    assertThat(role).contains("admin");
+    assertThat(client.scan("")).extracting(KeyValue::key).containsExactly("users/alice");
   }
 
   @Test
   void objects() {
-ObjectMapper mapper = new ObjectMapper();
+    ObjectMapper mapper = new ObjectMapper();
 
-record Job(String owner, int priority) {}
-Codec<Job> json =
-    Codec.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, Job.class));
+    record Job(String owner, int priority) {}
+    Codec<Job> json =
+        Codec.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, Job.class));
 
-KeyValueStore<String, Job> jobs = client.namespace("jobs/").store(json);
-jobs.put("17", new Job("alice", 3)); // writes the key jobs/17
+    KeyValueStore<String, Job> jobs = client.namespace("jobs/").store(json);
+    jobs.put("17", new Job("alice", 3)); // writes the key jobs/17
 
-assertThat(jobs.get("17").map(KeyValue::value)).contains(new Job("alice", 3));
-assertThat(value("jobs/17").orElseThrow()).contains("\"owner\":\"alice\"");
+    assertThat(jobs.get("17").map(KeyValue::value)).contains(new Job("alice", 3));
+    assertThat(value("jobs/17").orElseThrow()).contains("\"owner\":\"alice\"");
   }
 
   @Test
   void views() {
-CompletableFuture<Long> revision =
-    client.withTimeout(Duration.ofSeconds(30)).async().put("greeting", "hello");
+    CompletableFuture<Long> revision =
+        client.withTimeout(Duration.ofSeconds(30)).async().put("greeting", "hello");
 
-assertThat(revision.join()).isEqualTo(client.get("greeting").orElseThrow().modRevision());
+    assertThat(revision.join()).isEqualTo(client.get("greeting").orElseThrow().modRevision());
   }
 
   @Test
   void update() {
-KeyValueStore<String, Long> counters = client.store(Codec.text(Object::toString, Long::valueOf));
-counters.update("visits", visits -> visits == null ? 1 : visits + 1);
+    KeyValueStore<String, Long> counters =
+        client.store(Codec.text(Object::toString, Long::valueOf));
+    counters.update("visits", visits -> visits == null ? 1 : visits + 1);
 
-assertThat(value("visits")).contains("1");
+    assertThat(value("visits")).contains("1");
   }
 
   @Test
   void transaction() {
-KeyValueStore<String, Long> accounts = client.store(Codec.text(Object::toString, Long::valueOf));
-accounts.put("alice", 25L);
+    KeyValueStore<String, Long> accounts =
+        client.store(Codec.text(Object::toString, Long::valueOf));
+    accounts.put("alice", 25L);
 
-boolean transferred =
-    accounts.transaction(
-        txn -> {
-          long balance = txn.get("alice").orElse(0L);
-          if (balance < 10) {
-            return false;
-          }
-          txn.put("alice", balance - 10);
-          txn.put("bob", txn.get("bob").orElse(0L) + 10);
-          return true;
-        });
+    boolean transferred =
+        accounts.transaction(
+            txn -> {
+              long balance = txn.get("alice").orElse(0L);
+              if (balance < 10) {
+                return false;
+              }
+              txn.put("alice", balance - 10);
+              txn.put("bob", txn.get("bob").orElse(0L) + 10);
+              return true;
+            });
 
-assertThat(transferred).isTrue();
-assertThat(accounts.scan("")).extracting(KeyValue::value).containsExactly(15L, 10L);
+    assertThat(transferred).isTrue();
+    assertThat(accounts.scan("")).extracting(KeyValue::value).containsExactly(15L, 10L);
   }
 
   @Test
   void unknownOutcome() {
-kvorum.loseNextResponse();
+    kvorum.loseNextResponse();
 
-try {
-  client.put("orders/17", "paid");
-} catch (ClientException e) {
-  if (e.outcome() != ClientException.Outcome.UNKNOWN) {
-    throw e;
-  }
-  reconcileLater("orders/17");
-}
+    try {
+      client.put("orders/17", "paid");
+    } catch (ClientException e) {
+      if (e.outcome() != ClientException.Outcome.UNKNOWN) {
+        throw e;
+      }
+      reconcileLater("orders/17");
+    }
 
-assertThat(calls).containsExactly("reconcile orders/17");
+    assertThat(calls).containsExactly("reconcile orders/17");
   }
 
   @Test
   void idempotentTransaction() {
-KeyValueStore<String, Long> accounts = client.store(Codec.text(Object::toString, Long::valueOf));
+    KeyValueStore<String, Long> accounts =
+        client.store(Codec.text(Object::toString, Long::valueOf));
 
-for (String requestId : List.of("17", "17")) {
-accounts.transaction(
-    txn -> {
-      if (txn.get("deposits/" + requestId).isEmpty()) {
-        txn.put("deposits/" + requestId, 10L);
-        txn.put("alice", txn.get("alice").orElse(0L) + 10);
-      }
-      return null;
-    });
-}
+    for (String requestId : List.of("17", "17")) {
+      accounts.transaction(
+          txn -> {
+            if (txn.get("deposits/" + requestId).isEmpty()) {
+              txn.put("deposits/" + requestId, 10L);
+              txn.put("alice", txn.get("alice").orElse(0L) + 10);
+            }
+            return null;
+          });
+    }
 
-assertThat(value("alice")).contains("10");
+    assertThat(value("alice")).contains("10");
   }
 
   @Test
   void cache() {
-client.put("config/color", "green");
+    client.put("config/color", "green");
 
-try (Cache<String, String> config = client.cache("config/")) {
-  config.awaitSynced(Duration.ofMinutes(1));
-  String color = config.get("config/color").map(KeyValue::value).orElse("blue");
+    try (Cache<String, String> config = client.cache("config/")) {
+      config.awaitSynced(Duration.ofMinutes(1));
+      String color = config.get("config/color").map(KeyValue::value).orElse("blue");
 
-  config.subscribe(event -> reload(event.key())); // the existing keys, and then each change
-  serve(color);
-}
+      config.subscribe(event -> reload(event.key())); // the existing keys, and then each change
+      serve(color);
+    }
 
-assertThat(calls).containsExactly("reload config/color", "serve green");
+    assertThat(calls).containsExactly("reload config/color", "serve green");
   }
 
   @Test
   void watch() {
-List<WatchEvent<String, String>> auditLog = new CopyOnWriteArrayList<>();
+    List<WatchEvent<String, String>> auditLog = new CopyOnWriteArrayList<>();
 
-Subscription watch =
-    client.watch(
-        "orders/",
-        new WatchListener<>() {
-          @Override
-          public void onEvents(List<WatchEvent<String, String>> events) {
-            events.forEach(auditLog::add);
-          }
+    Subscription watch =
+        client.watch(
+            "orders/",
+            new WatchListener<>() {
+              @Override
+              public void onEvents(List<WatchEvent<String, String>> events) {
+                events.forEach(auditLog::add);
+              }
 
-          @Override
-          public void onError(ClientException error) {
-            alert(error); // the watch has ended, for example after a compaction
-          }
-        });
-client.put("orders/17", "paid");
+              @Override
+              public void onError(ClientException error) {
+                alert(error); // the watch has ended, for example after a compaction
+              }
+            });
+    client.put("orders/17", "paid");
 
-await().atMost(TIMEOUT).until(() -> auditLog.size() == 1);
-watch.close();
-assertThat(calls).isEmpty();
+    await().atMost(TIMEOUT).until(() -> auditLog.size() == 1);
+    watch.close();
+    assertThat(calls).isEmpty();
   }
 
   @Test
   void listThenWatch() {
-WatchListener<String, String> listener = new WatchListener<>() {
-@Override public void onEvents(List<WatchEvent<String, String>> events) { events.forEach(event -> reload(event.key())); }
+    WatchListener<String, String> listener =
+        new WatchListener<>() {
+          @Override
+          public void onEvents(List<WatchEvent<String, String>> events) {
+            events.forEach(event -> reload(event.key()));
+          }
 
-@Override public void onError(ClientException error) { alert(error); }
-};
-client.put("config/color", "green");
+          @Override
+          public void onError(ClientException error) {
+            alert(error);
+          }
+        };
+    client.put("config/color", "green");
 
-Scan<String, String> snapshot = client.scan("config/");
-snapshot.forEach(keyValue -> load(keyValue));
+    Scan<String, String> snapshot = client.scan("config/");
+    snapshot.forEach(keyValue -> load(keyValue));
 
-Subscription watch = client.watch("config/", snapshot.revision() + 1, listener);
-client.put("config/size", "large");
+    Subscription watch = client.watch("config/", snapshot.revision() + 1, listener);
+    client.put("config/size", "large");
 
-await().atMost(TIMEOUT).until(() -> calls.size() == 2);
-watch.close();
-assertThat(calls).containsExactly("load config/color", "reload config/size");
+    await().atMost(TIMEOUT).until(() -> calls.size() == 2);
+    watch.close();
+    assertThat(calls).containsExactly("load config/color", "reload config/size");
   }
 
   @Test
   void register() {
-try (Subscription registration =
-    client.register("services/api/1", "10.0.0.7:8080", Duration.ofSeconds(10))) {
-  serve();
-}
+    try (Subscription registration =
+        client.register("services/api/1", "10.0.0.7:8080", Duration.ofSeconds(10))) {
+      serve();
+    }
 
-assertThat(calls).containsExactly("serve [services/api/1]");
-await().atMost(TIMEOUT).until(() -> client.count("") == 0);
+    assertThat(calls).containsExactly("serve [services/api/1]");
+    await().atMost(TIMEOUT).until(() -> client.count("") == 0);
   }
 
   @Test
   void lease() {
-try (Lease lease = client.openLease(Duration.ofSeconds(10))) {
-  client.put("workers/1/address", "10.0.0.7:8080", lease);
-  client.put("workers/1/zone", "east", lease);
-  lease.lost().thenAccept(cause -> System.err.println("lease lost: " + cause));
-  serve();
-}
+    try (Lease lease = client.openLease(Duration.ofSeconds(10))) {
+      client.put("workers/1/address", "10.0.0.7:8080", lease);
+      client.put("workers/1/zone", "east", lease);
+      lease.lost().thenAccept(cause -> System.err.println("lease lost: " + cause));
+      serve();
+    }
 
-assertThat(calls).containsExactly("serve [workers/1/address, workers/1/zone]");
-await().atMost(TIMEOUT).until(() -> client.count("") == 0);
+    assertThat(calls).containsExactly("serve [workers/1/address, workers/1/zone]");
+    await().atMost(TIMEOUT).until(() -> client.count("") == 0);
   }
 
   @Test
   void lock() {
-try (Permit lock = client.tryLock("reports", Duration.ofSeconds(30)).orElseThrow()) {
-  client.fencedBy(lock).put("report", "done");
-}
+    try (Permit lock = client.tryLock("reports", Duration.ofSeconds(30)).orElseThrow()) {
+      client.fencedBy(lock).put("report", "done");
+    }
 
-assertThat(value("report")).contains("done");
+    assertThat(value("report")).contains("done");
   }
 
   @Test
   void fencing() {
-try (Permit lock = client.tryLock("reports", Duration.ofSeconds(30)).orElseThrow()) {
-  lock.lost().thenAccept(cause -> System.err.println("lock lost: " + cause));
+    try (Permit lock = client.tryLock("reports", Duration.ofSeconds(30)).orElseThrow()) {
+      lock.lost().thenAccept(cause -> System.err.println("lock lost: " + cause));
 
-  client.fencedBy(lock).put("report", "done");
-  upload("report.pdf", lock.fencingToken());
-}
+      client.fencedBy(lock).put("report", "done");
+      upload("report.pdf", lock.fencingToken());
+    }
 
-assertThat(calls).singleElement().asString().matches("upload report.pdf [1-9][0-9]*");
+    assertThat(calls).singleElement().asString().matches("upload report.pdf [1-9][0-9]*");
   }
 
   @Test
   void semaphore() {
-DistributedSemaphore exports = client.semaphore("exports", 3);
-try (Permit permit = exports.tryAcquire(Duration.ofSeconds(30)).orElseThrow()) {
-  export();
-}
+    DistributedSemaphore exports = client.semaphore("exports", 3);
+    try (Permit permit = exports.tryAcquire(Duration.ofSeconds(30)).orElseThrow()) {
+      export();
+    }
 
-assertThat(calls).containsExactly("export");
+    assertThat(calls).containsExactly("export");
   }
 
   @Test
   void durablePermit() {
-DistributedSemaphore restarts = client.semaphore("restarts", 1);
-if (restarts.tryAcquireDurable("replica-3", Duration.ofMinutes(5)).isPresent()) {
-  restart();
-}
+    DistributedSemaphore restarts = client.semaphore("restarts", 1);
+    if (restarts.tryAcquireDurable("replica-3", Duration.ofMinutes(5)).isPresent()) {
+      restart();
+    }
 
-// In the new process, once it is healthy:
-restarts.releaseDurable("replica-3");
+    // In the new process, once it is healthy:
+    restarts.releaseDurable("replica-3");
 
-assertThat(calls).containsExactly("restart");
-await().atMost(TIMEOUT).until(() -> client.count("") == 0);
+    assertThat(calls).containsExactly("restart");
+    await().atMost(TIMEOUT).until(() -> client.count("") == 0);
   }
 
   @Test
   void election() {
-client.lead(
-    "scheduler",
-    "10.0.0.7:8080", // what client.leader("scheduler") returns meanwhile
-    leadership -> schedule(client.fencedBy(leadership)));
+    client.lead(
+        "scheduler",
+        "10.0.0.7:8080", // what client.leader("scheduler") returns meanwhile
+        leadership -> schedule(client.fencedBy(leadership)));
 
-assertThat(value("scheduled by")).contains("10.0.0.7:8080");
+    assertThat(value("scheduled by")).contains("10.0.0.7:8080");
   }
 
   @Test
   void metrics() {
-List<URI> endpoints = kvorum.endpoints();
-MeterRegistry registry = new SimpleMeterRegistry();
+    List<URI> endpoints = kvorum.endpoints();
+    MeterRegistry registry = new SimpleMeterRegistry();
 
-KvorumClient client =
-    KvorumClient.builder(endpoints).callListener(new MicrometerCallListener(registry)).build();
-client.onConnectionState(state -> System.out.println("Kvorum is " + state));
-try (client) { client.withTimeout(TIMEOUT).put("greeting", "hello"); }
+    KvorumClient client =
+        KvorumClient.builder(endpoints).callListener(new MicrometerCallListener(registry)).build();
+    client.onConnectionState(state -> System.out.println("Kvorum is " + state));
+    try (client) {
+      client.withTimeout(TIMEOUT).put("greeting", "hello");
+    }
 
-await().atMost(TIMEOUT).until(() -> registry.find("kvorum.client.calls").tags("method", "etcdserverpb.KV/Put", "result", "OK").timer() != null);
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                registry
+                        .find("kvorum.client.calls")
+                        .tags("method", "etcdserverpb.KV/Put", "result", "OK")
+                        .timer()
+                    != null);
   }
 
-@Nested
-@KvorumTest(tls = true, rootPassword = "secret")
-class Secured {
-  @Test
-  void configure(Kvorum kvorum) {
-List<URI> endpoints = kvorum.endpoints();
-Path caFile = kvorum.caCertificate();
-String user = "root";
-String password = "secret";
+  @Nested
+  @KvorumTest(tls = true, rootPassword = "secret")
+  class Secured {
+    @Test
+    void configure(Kvorum kvorum) {
+      List<URI> endpoints = kvorum.endpoints();
+      Path caFile = kvorum.caCertificate();
+      String user = "root";
+      String password = "secret";
 
-KvorumClient client =
-    KvorumClient.builder(endpoints)
-        .trustedCertificates(caFile)
-        .credentials(user, password)
-        .timeout(Duration.ofSeconds(30))
-        .build();
+      KvorumClient client =
+          KvorumClient.builder(endpoints)
+              .trustedCertificates(caFile)
+              .credentials(user, password)
+              .timeout(Duration.ofSeconds(30))
+              .build();
 
-try (client) { assertThat(client.putIfAbsent("greeting", "hello")).isTrue(); }
+      try (client) {
+        assertThat(client.putIfAbsent("greeting", "hello")).isTrue();
+      }
+    }
   }
 
-}
+  private Optional<String> value(String key) {
+    return client.get(key).map(KeyValue::value);
+  }
 
-private Optional<String> value(String key) { return client.get(key).map(KeyValue::value); }
+  private void reconcileLater(String key) {
+    calls.add("reconcile " + key);
+  }
 
-private void reconcileLater(String key) { calls.add("reconcile " + key); }
+  private void load(KeyValue<String, String> keyValue) {
+    calls.add("load " + keyValue.key());
+  }
 
-private void load(KeyValue<String, String> keyValue) { calls.add("load " + keyValue.key()); }
+  private void reload(String key) {
+    calls.add("reload " + key);
+  }
 
-private void reload(String key) { calls.add("reload " + key); }
+  private void serve(String color) {
+    await().atMost(TIMEOUT).until(() -> !calls.isEmpty());
+    calls.add("serve " + color);
+  }
 
-private void serve(String color) { await().atMost(TIMEOUT).until(() -> !calls.isEmpty()); calls.add("serve " + color); }
+  private void serve() {
+    calls.add("serve " + client.scan("").stream().map(KeyValue::key).toList());
+  }
 
-private void serve() { calls.add("serve " + client.scan("").stream().map(KeyValue::key).toList()); }
+  private void alert(ClientException error) {
+    calls.add("alert " + error);
+  }
 
-private void alert(ClientException error) { calls.add("alert " + error); }
+  private void upload(String file, long fencingToken) {
+    calls.add("upload " + file + " " + fencingToken);
+  }
 
-private void upload(String file, long fencingToken) { calls.add("upload " + file + " " + fencingToken); }
+  private void export() {
+    calls.add("export");
+  }
 
-private void export() { calls.add("export"); }
+  private void restart() {
+    calls.add("restart");
+  }
 
-private void restart() { calls.add("restart"); }
-
-private void schedule(KeyValueStore<String, String> store) { store.put("scheduled by", client.leader("scheduler").orElseThrow()); }
+  private void schedule(KeyValueStore<String, String> store) {
+    store.put("scheduled by", client.leader("scheduler").orElseThrow());
+  }
 }

@@ -25,8 +25,8 @@ class EmbeddingGuideIT {
     try (Kvorum first = start(a, freeUrl(), freeUrl())) {
       URI endpoint = first.endpoints().getFirst();
       try (KvorumClient client = connect(first)) {
- client.put("greeting", "hello");
-}
+        client.put("greeting", "hello");
+      }
 
       try (Kvorum second = join(b, freeUrl(), freeUrl(), endpoint);
           KvorumClient client = connect(second)) {

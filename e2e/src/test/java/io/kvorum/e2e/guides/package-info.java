@@ -1,5 +1,5 @@
-/// Runs the Java snippets of the README and of the guides. `SnippetsTest`
-/// checks that the documents and the code agree.
+/// Runs the Java snippets of the README and of the guides. `SnippetsTest` checks that the documents
+/// and the code agree.
 @NullMarked
 package io.kvorum.e2e.guides;
 
