@@ -57,12 +57,14 @@ class RegistrationFaultsIT {
     client.register("k", "old", Duration.ofSeconds(1));
     long lease = awaitKey().leaseId().orElseThrow();
     client.register("k", "new", TTL);
+    KeyValue<String, String> taken = awaitKey();
 
     for (int i = 0; i < 3; i++) { // each but the first waits for a recovery
       eventually().ignoreExceptions().untilAsserted(() -> kvorum.expireLease(lease));
     }
 
-    assertThat(client.get("k").orElseThrow().value()).isEqualTo("new");
+    assertThat(taken.value()).isEqualTo("new");
+    assertThat(client.get("k")).contains(taken);
   }
 
   @Test

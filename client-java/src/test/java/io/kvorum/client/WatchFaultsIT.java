@@ -11,6 +11,7 @@ import io.kvorum.embedded.Member;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,11 +41,11 @@ class WatchFaultsIT {
   @Test
   void watch_reconnects_missesAndRepeatsNothing() {
     client.watch("k", listener);
-    writer.put("k", "1");
+    write("k", "1");
     listener.awaitEvents("k=1");
 
-    whileDisconnected(() -> writer.put("k", "2"));
-    writer.put("k", "3");
+    whileDisconnected(() -> write("k", "2"));
+    write("k", "3");
 
     listener.awaitEvents("k=1", "k=2", "k=3");
   }
@@ -54,12 +55,12 @@ class WatchFaultsIT {
     client.watch("quiet", listener);
     Cache<String, String> sameStream = client.cache("quiet");
     sameStream.awaitSynced(TIMEOUT);
-    writer.put("busy", "1");
-    writer.put("busy", "2");
+    write("busy", "1");
+    write("busy", "2");
     long compacted = kvorum.compact();
     eventually().until(() -> sameStream.contents().revision() >= compacted);
 
-    whileDisconnected(() -> writer.put("quiet", "1"));
+    whileDisconnected(() -> write("quiet", "1"));
 
     listener.awaitEvents("quiet=1");
     assertThat(listener.errors).isEmpty();
@@ -67,8 +68,9 @@ class WatchFaultsIT {
 
   @Test
   void watch_revisionIsCompacted_tellsTheListener(Kvorum kvorum) {
-    long revision = client.put("k", "1");
-    client.put("k", "2");
+    write("k", "1");
+    long revision = client.get("k").orElseThrow().modRevision();
+    write("k", "2");
     kvorum.compact();
     client.get("k"); // makes the member apply the compaction
 
@@ -79,7 +81,7 @@ class WatchFaultsIT {
 
   @Test
   void cache_missesACompactedHistory_relistsAndReportsTheDifferences(Kvorum kvorum) {
-    List.of("changed", "deleted", "same").forEach(key -> writer.put(key, "1"));
+    List.of("changed", "deleted", "same").forEach(key -> write(key, "1"));
     Cache<String, String> cache = client.cache("");
     cache.subscribe(listener);
     cache.awaitSynced(TIMEOUT);
@@ -88,9 +90,9 @@ class WatchFaultsIT {
     whileDisconnected(
         () -> {
           eventually().until(() -> !cache.isSynced());
-          writer.put("changed", "2");
-          writer.put("new", "1");
-          writer.delete("deleted");
+          write("changed", "2");
+          write("new", "1");
+          eventually().ignoreExceptions().untilAsserted(() -> writer.delete("deleted"));
           kvorum.compact();
           writer.get("same"); // outlasts the compaction on the leader
           assertThat(cache.get("deleted")).isPresent();
@@ -98,14 +100,14 @@ class WatchFaultsIT {
 
     listener.awaitEvents("changed=1", "deleted=1", "same=1", "changed=2", "new=1", "-deleted");
     cache.awaitSynced(TIMEOUT);
-    writer.put("same", "2");
+    write("same", "2");
     eventually().until(() -> cache.get("same").equals(writer.get("same")));
     assertThat(cache.contents().keyValues()).containsExactlyElementsOf(writer.scan(""));
   }
 
   @Test
   void member_isDown_failuresNameItAndTheCacheLoadsLater(Kvorum kvorum) {
-    writer.put("k", "v");
+    write("k", "v");
     Member down = kvorum.follower();
     down.crash();
     String address = down.endpoint().getAuthority();
@@ -130,6 +132,21 @@ class WatchFaultsIT {
       assertThat(cache.get("r")).isEmpty();
       assertThat(listener.errors).isEmpty();
     }
+  }
+
+  /// Writes exactly once, even if a stall causes an election and thus an unknown outcome.
+  private void write(String key, String value) {
+    eventually()
+        .ignoreExceptions()
+        .until(
+            () ->
+                writer.transaction(
+                    transaction -> {
+                      if (!transaction.get(key).equals(Optional.of(value))) {
+                        transaction.put(key, value);
+                      }
+                      return true;
+                    }));
   }
 
   private void whileDisconnected(Runnable action) {

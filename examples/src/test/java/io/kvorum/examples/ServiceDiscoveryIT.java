@@ -47,7 +47,7 @@ class ServiceDiscoveryIT {
           .ignoreExceptions()
           .until(() -> client.get("services/greeter/ada"), Optional::isPresent);
 
-      Member leader = kvorum.leader();
+      Member leader = kvorum.awaitLeader();
       leader.crash();
       kvorum.awaitLeader();
       kvorum.loseNextResponse();

@@ -24,9 +24,11 @@ import org.jspecify.annotations.Nullable;
 /// A value is either `host:port` or the JSON that etcd's Go package `naming/endpoints` writes,
 /// whose metadata is ignored. Other values are logged and skipped.
 ///
-/// A channel keeps its last addresses while the cluster is unreachable, unless it goes idle. Its
-/// authority, which TLS verifies, is the last segment of the name, such as `greeter`. To change it,
-/// use `overrideAuthority`.
+/// A channel keeps its last addresses while the cluster is unreachable, unless it goes idle. An
+/// empty list is a resolution error, after which `round_robin` still uses its open connections.
+///
+/// A channel's authority, which TLS verifies, is the last segment of the name, such as `greeter`.
+/// To change it, use `overrideAuthority`.
 public final class KvorumNameResolverProvider extends NameResolverProvider {
   private static final String SCHEME = "kvorum";
 
