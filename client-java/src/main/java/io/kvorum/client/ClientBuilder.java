@@ -38,9 +38,9 @@ public final class ClientBuilder {
   }
 
   /// Makes the client read the member list periodically, and use the URLs that the voting members
-  /// advertise in addition to the configured endpoints. If any endpoint uses TLS, so must they.
-  /// Default: off, because those URLs are often unreachable from outside a container or behind a
-  /// load balancer.
+  /// advertise in addition to the configured endpoints. If any endpoint uses TLS, only `https` URLs
+  /// count. Default: off, because from outside a container or behind a load balancer those URLs are
+  /// often unreachable, and one such as `localhost` might even lead to another cluster.
   public ClientBuilder discoverMembers() {
     rpc.discoverMembers();
     return this;
