@@ -6,7 +6,7 @@
 /// the same protocol to serve `v3lockpb.Lock` and `v3electionpb.Election`. [CoordinationStore]
 /// abstracts over the client and the server.
 ///
-/// Depends on `io.kvorum.client.core`. Start reading at [Session].
+/// Internal, like the rest of `client-core`. Start reading at [Session].
 @NullMarked
 package io.kvorum.client.core.coordination;
 
