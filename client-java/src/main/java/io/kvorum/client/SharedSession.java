@@ -29,7 +29,7 @@ final class SharedSession implements ClientRuntime.Resource {
       session = previous == null || isLost(previous) ? open(timeout) : previous;
       current = session;
     }
-    if (session == previous) {
+    if (session.equals(previous)) {
       return runtime.await(session.copy(), timeout, Outcome.NOT_APPLIED);
     }
     if (previous != null) {

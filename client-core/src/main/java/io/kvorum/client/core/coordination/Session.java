@@ -32,7 +32,6 @@ public final class Session implements AutoCloseable {
   private final RpcClient client;
   private final KeepAlive keepAlive;
   private final CoordinationStore coordinationStore;
-  private final CompletableFuture<LockLostException> terminated = new CompletableFuture<>();
   private final Map<ByteString, LockHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong keySuffix = new AtomicLong();
   private volatile boolean isTerminated;
@@ -63,11 +62,6 @@ public final class Session implements AutoCloseable {
   /// Whether this session's locks are currently guaranteed to be valid.
   public boolean isAlive() {
     return !isTerminated && keepAlive.remaining().compareTo(Duration.ZERO) > 0;
-  }
-
-  /// Completes with the reason when the session expires or is closed.
-  public CompletableFuture<LockLostException> terminated() {
-    return terminated.copy();
   }
 
   /// Acquires a lock. The future completes once the lock is held, or fails with [LockLostException]
@@ -151,7 +145,6 @@ public final class Session implements AutoCloseable {
     keepAlive.close(); // a late response must not renew an abandoned lease
     List.copyOf(handles.values()).forEach(handle -> handle.onSessionTerminated(reason));
     handles.clear();
-    dispatch(() -> terminated.complete(reason));
   }
 
   /// Releases all locks and resigns from all elections held by this session. Blocks until the
