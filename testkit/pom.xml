@@ -45,9 +45,15 @@
       <version>1.3.0</version>
       <scope>provided</scope>
     </dependency>
+    <!-- Not the public client, whose own tests depend on this module. -->
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client-java</artifactId>
+      <artifactId>kvorum-client-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-proto</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

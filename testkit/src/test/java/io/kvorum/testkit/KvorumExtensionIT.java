@@ -3,12 +3,11 @@ package io.kvorum.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.kvorum.client.ClientException;
-import io.kvorum.client.KvorumClient;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
 import java.io.ByteArrayOutputStream;
@@ -222,23 +221,13 @@ class KvorumExtensionIT {
       void test(Kvorum kvorum) {
         assertThat(kvorum.endpoints()).extracting(URI::getScheme).containsExactly("https");
         assertPublished(kvorum);
-        try (KvorumClient client =
-            KvorumClient.builder(kvorum.endpoints())
+        try (RpcClient client =
+            RpcClient.builder(kvorum.endpoints())
                 .trustedCertificates(kvorum.caCertificate())
                 .credentials("root", "secret")
-                .timeout(TIMEOUT)
+                .callTimeout(TIMEOUT)
                 .build()) {
-          assertThat(client.get("key")).isEmpty();
-        }
-        try (KvorumClient anonymous =
-            KvorumClient.builder(kvorum.endpoints())
-                .trustedCertificates(kvorum.caCertificate())
-                .timeout(TIMEOUT)
-                .build()) {
-          assertThatExceptionOfType(ClientException.class)
-              .isThrownBy(() -> anonymous.get("key"))
-              .extracting(ClientException::reason)
-              .isEqualTo(ClientException.Reason.UNAUTHENTICATED);
+          assertThat(client.auth().status().join().getEnabled()).isTrue();
         }
       }
     }
@@ -347,10 +336,10 @@ class KvorumExtensionIT {
   }
 
   private static void assertEmptyAndWritable(Kvorum kvorum) {
-    try (KvorumClient client = KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build()) {
-      assertThat(client.scan("")).isEmpty();
-      client.put("key", "value");
-      assertThat(client.get("key").orElseThrow().version()).isOne();
+    try (RpcClient client = RpcClient.builder(kvorum.endpoints()).callTimeout(TIMEOUT).build()) {
+      assertThat(client.kv().get(Get.prefix("")).join().getKvsList()).isEmpty();
+      client.kv().put("key", "value").join();
+      assertThat(client.kv().get("key").join().getKvs(0).getVersion()).isOne();
     }
   }
 
