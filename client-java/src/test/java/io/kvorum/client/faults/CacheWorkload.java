@@ -35,9 +35,14 @@ final class CacheWorkload implements Workload {
 
   @Override
   public List<Worker> workers(KvorumClient client) {
+    return List.of(random -> change(client, random), sampler(client));
+  }
+
+  /// Opens a cache, and returns a worker that records its contents.
+  Worker sampler(KvorumClient client) {
     Cache<String, String> cache = client.cache(PREFIX);
     caches.add(cache);
-    return List.of(random -> change(client, random), random -> samples.add(cache.contents()));
+    return random -> samples.add(cache.contents());
   }
 
   /// Moves a key, so that a cache that applies only part of a revision is caught too.

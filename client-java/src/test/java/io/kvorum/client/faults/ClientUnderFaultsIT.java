@@ -8,6 +8,7 @@ import io.kvorum.client.KvorumClient;
 import io.kvorum.client.faults.Workload.Worker;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.testkit.KvorumTest;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +41,9 @@ class ClientUnderFaultsIT {
   private static final Duration TIMEOUT_AND_TTL = Duration.ofSeconds(3);
   private static final int MAX_THINK_MILLIS = 40;
 
+  private final CacheWorkload caches = new CacheWorkload();
   private final List<Workload> workloads =
-      List.of(new CacheWorkload(), new SemaphoreWorkload(), new UpdateWorkload());
+      List.of(caches, new SemaphoreWorkload(), new UpdateWorkload());
   private final List<KvorumClient> clients = new ArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final Map<Reason, Integer> failures = new ConcurrentSkipListMap<>();
@@ -88,23 +90,32 @@ class ClientUnderFaultsIT {
   }
 
   private List<Future<?>> startWorkers(Kvorum kvorum) {
-    List<Future<?>> workers = new ArrayList<>();
-    Random seeds = new Random(SEED);
+    List<Worker> workers = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
-      KvorumClient client =
-          KvorumClient.builder(kvorum.endpoints())
-              .timeout(TIMEOUT_AND_TTL)
-              .sessionTtl(TIMEOUT_AND_TTL)
-              .build();
-      clients.add(client);
-      for (Workload workload : workloads) {
-        for (Worker worker : workload.workers(client)) {
-          Random random = new Random(seeds.nextLong());
-          workers.add(threads.submit(() -> repeat(worker, random)));
-        }
-      }
+      KvorumClient client = connect(kvorum.endpoints());
+      workloads.forEach(workload -> workers.addAll(workload.workers(client)));
     }
-    return workers;
+    // These caches cannot fail over, so they fall behind compactions and have to list again.
+    for (URI endpoint : kvorum.endpoints()) {
+      workers.add(caches.sampler(connect(List.of(endpoint))));
+    }
+    Random seeds = new Random(SEED);
+    List<Future<?>> running = new ArrayList<>();
+    for (Worker worker : workers) {
+      Random random = new Random(seeds.nextLong());
+      running.add(threads.submit(() -> repeat(worker, random)));
+    }
+    return running;
+  }
+
+  private KvorumClient connect(List<URI> endpoints) {
+    KvorumClient client =
+        KvorumClient.builder(endpoints)
+            .timeout(TIMEOUT_AND_TTL)
+            .sessionTtl(TIMEOUT_AND_TTL)
+            .build();
+    clients.add(client);
+    return client;
   }
 
   private boolean repeat(Worker worker, Random random) throws InterruptedException {

@@ -100,13 +100,14 @@ final class RandomFaults {
     counts.merge(kind, 1, Integer::sum);
   }
 
-  /// Compacts in the middle of a fault, so that watches that are cut off lose their history.
+  /// Compacts during a fault, so that watches that are cut off lose their history.
   private void pauseAndCompact() throws InterruptedException {
     int millis = random.nextInt(MAX_FAULT_MILLIS);
-    Thread.sleep(millis / 2);
-    kvorum.awaitLeader();
-    kvorum.compact();
-    Thread.sleep(millis / 2);
+    for (int i = 0; i < 2; i++) {
+      Thread.sleep(millis / 2);
+      kvorum.awaitLeader();
+      kvorum.compact();
+    }
   }
 
   /// Expires the lease that is closest to the front of the semaphore's queue, if there is one.
