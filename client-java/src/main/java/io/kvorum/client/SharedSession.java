@@ -1,5 +1,7 @@
 package io.kvorum.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.coordination.Session;
@@ -23,13 +25,15 @@ final class SharedSession implements ClientRuntime.Resource {
   Session get(Duration timeout) {
     CompletableFuture<Session> previous;
     CompletableFuture<Session> session;
+    boolean isOpener;
     synchronized (this) {
       runtime.register(this);
       previous = current;
-      session = previous == null || isLost(previous) ? open(timeout) : previous;
+      isOpener = previous == null || isLost(previous);
+      session = isOpener ? open(timeout) : requireNonNull(previous);
       current = session;
     }
-    if (session.equals(previous)) {
+    if (!isOpener) {
       return runtime.await(session.copy(), timeout, Outcome.NOT_APPLIED);
     }
     if (previous != null) {
