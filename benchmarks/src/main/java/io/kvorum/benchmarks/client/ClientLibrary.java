@@ -7,6 +7,7 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
 import io.kvorum.client.AsyncKeyValueStore;
 import io.kvorum.client.KvorumClient;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /// Puts and gets of strings, as an application would write them with a library's default settings.
@@ -24,7 +25,8 @@ interface ClientLibrary {
     if (name.equals("jetcd")) {
       return new Jetcd(Client.builder().endpoints(url).build().getKVClient());
     }
-    KvorumClient client = KvorumClient.connect(url);
+    // jetcd has no timeout by default, so a stalled machine must not fail only this client.
+    KvorumClient client = KvorumClient.builder(url).timeout(Duration.ofMinutes(1)).build();
     return new KvorumJava(client, client.async());
   }
 

@@ -1,7 +1,6 @@
 package io.kvorum.client.core;
 
 import io.grpc.CallOptions;
-import io.grpc.ConnectivityState;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
@@ -70,10 +69,6 @@ final class HealthChecker implements Runnable {
     @Override
     public void onError(Throwable error) {
       Status status = connection.statusOf(error);
-      if (status.getCode() == Status.Code.DEADLINE_EXCEEDED
-          && connection.state() == ConnectivityState.CONNECTING) {
-        connection.channel().enterIdle(); // gRPC would wait forever for the HTTP/2 handshake
-      }
       if (StatusClassifier.isConnectionFailure(status) || status.getCause() != null) {
         finish(Health.UNREACHABLE);
       } else {

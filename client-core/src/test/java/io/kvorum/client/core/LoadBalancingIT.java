@@ -57,7 +57,7 @@ class LoadBalancingIT {
     while (first.received.isEmpty()) {
       CompletableFuture<?> put = client.kv().put("k", "v");
       while (!put.isDone() && first.received.isEmpty()) {
-        Thread.yield();
+        Thread.onSpinWait();
       }
     }
 

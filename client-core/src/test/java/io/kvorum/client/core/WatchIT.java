@@ -557,9 +557,9 @@ class WatchIT {
         .runInSyncContext(
             () -> {
               watcher.onUnorderedProgress(
-                  response(-1, 50).getHeader(), TimeUnit.SECONDS.toNanos(0));
+                  response(-1, 50).getHeader(), TimeUnit.SECONDS.toNanos(1));
               watcher.onUnorderedProgress(
-                  response(-1, 55).getHeader(), TimeUnit.SECONDS.toNanos(1));
+                  response(-1, 55).getHeader(), TimeUnit.SECONDS.toNanos(2));
               watcher.onResponse(events(0, 7).build());
               watcher.onUnorderedProgress(
                   response(-1, 60).getHeader(), TimeUnit.SECONDS.toNanos(10));

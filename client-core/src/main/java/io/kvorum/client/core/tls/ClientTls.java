@@ -49,7 +49,9 @@ public final class ClientTls {
     return certificates != null && !options.files().isEmpty();
   }
 
-  /// @throws IllegalArgumentException if the certificates are invalid
+  /// Loads the certificates now.
+  ///
+  /// @throws IllegalArgumentException if they are invalid
   public void validate() {
     var unused = context();
   }
