@@ -59,8 +59,8 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   Subscription register(K key, V value, Duration ttl);
 
   /// Watches the keys that start with `prefix`. Every change made after this method returns is
-  /// delivered exactly once and in order, across reconnects. If this method throws, the listener is
-  /// never called.
+  /// delivered exactly once and in order, across reconnects, and none made before it was called. If
+  /// this method throws, the listener is never called.
   Subscription watch(K prefix, WatchListener<K, V> listener);
 
   /// Like [#watch(Object, WatchListener)], starting at `fromRevision`, inclusive.

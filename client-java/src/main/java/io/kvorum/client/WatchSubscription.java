@@ -3,6 +3,8 @@ package io.kvorum.client;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
@@ -25,6 +27,9 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
   private final WatchListener<K, V> listener;
   private final Termination termination;
 
+  /// Changes up to this revision precede the watch. Written before the first callback.
+  private long skippedRevision;
+
   WatchSubscription(ClientRuntime runtime, Keyspace<K, V> keyspace, WatchListener<K, V> listener) {
     this.runtime = runtime;
     this.keyspace = keyspace;
@@ -45,6 +50,9 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
     termination.onEnd(failure -> watcher.close());
     try {
       runtime.await(watcher.created(), timeout, Outcome.NOT_APPLIED);
+      if (spec.request().getStartRevision() == 0) {
+        skippedRevision = clusterRevision(spec, timeout);
+      }
     } catch (ClientException e) {
       close();
       throw Failures.explainTimeout(e, watcher.disconnectCause().map(runtime::translate));
@@ -53,17 +61,31 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
     return this;
   }
 
+  /// A watch starts at its member's revision, which can lag behind a write that another member has
+  /// acknowledged. A linearizable read cannot. It reads a key that the watch has permission for.
+  private long clusterRevision(WatchSpec spec, Duration timeout) {
+    Get get = Get.of(KeyRange.key(spec.request().getKey())).countOnly();
+    return runtime
+        .await(runtime.rpc().kv().withTimeout(timeout).get(get), Outcome.NOT_APPLIED)
+        .getHeader()
+        .getRevision();
+  }
+
   @Override
   public void onEvents(List<Event> events) {
     List<WatchEvent<K, V>> decoded;
     try {
-      decoded = events.stream().map(this::decode).toList();
+      decoded =
+          events.stream()
+              .filter(event -> event.getKv().getModRevision() > skippedRevision)
+              .map(this::decode)
+              .toList();
     } catch (ClientException e) {
       fail(e);
       return;
     }
     try {
-      if (!termination.hasEnded()) {
+      if (!decoded.isEmpty() && !termination.hasEnded()) {
         listener.onEvents(decoded);
       }
     } catch (Throwable e) { // an Error, too, must reach the owner
