@@ -163,6 +163,11 @@ final class ClientRuntime {
         CompletableFuture.allOf(releases)
             .orTimeout(CLOSE_GRACE_PERIOD.toNanos(), TimeUnit.NANOSECONDS)
             .whenComplete((ignored, failure) -> rpc.close());
+    // An interrupt is the usual reason to shut down, and the process might exit right afterward.
+    boolean wasInterrupted = Thread.interrupted();
     awaitRelease(disconnected, CLOSE_GRACE_PERIOD.multipliedBy(2));
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -37,6 +37,19 @@ class RegistrationContractIT {
   }
 
   @ContractTest
+  void interruptedThread_closesTheClient_waitsForTheReleases(TestNamespace namespace) {
+    DefaultKvorumClient client = (DefaultKvorumClient) namespace.connect();
+    client.register(namespace.prefix() + "k", "v", TTL);
+
+    Thread.currentThread().interrupt();
+    client.close();
+    boolean isDisconnected = client.runtime.rpc().isClosed();
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(isDisconnected).isTrue();
+  }
+
+  @ContractTest
   void key_isDeleted_comesBack(KvorumClient client) {
     client.register("k", "v", TTL);
 
