@@ -13,6 +13,11 @@ import java.util.function.Consumer;
 /// The contents always equal the store at some revision, except that keys whose key or value cannot
 /// be decoded are logged and treated as absent. Reads never contact the cluster, and return the
 /// last contents after the cache has ended. Slow listeners never delay it. Thread-safe.
+///
+/// A cache does not notice that the cluster was restored to an earlier revision. It keeps its old
+/// contents, reports that it is synced, and misses all changes until the cluster has passed the
+/// cache's revision. Create a new cache after such a restore, or restore with `--bump-revision` and
+/// `--mark-compacted`, which makes it list the keys again.
 public interface Cache<K, V> extends Subscription {
   /// Whether the cache has been loaded and its watch is connected. While this is false, the
   /// contents can be arbitrarily stale. While it is true, they lag like any watch, in particular

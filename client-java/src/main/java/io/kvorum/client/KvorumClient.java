@@ -81,7 +81,8 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// waiter whose session expires joins the queue again. The cluster has at least the call timeout
   /// to respond, and to confirm that the caller has left, so this method can outlast `wait`.
   ///
-  /// @param name must not start with the name of another lock, semaphore, or election and a slash
+  /// @param name every key that starts with the name and a slash counts as a contender, so no data
+  ///   and no other lock, semaphore, or election may use that prefix
   /// @param wait zero acquires the lock only if it is free
   /// @return empty if the lock is still held by someone else after `wait`
   Optional<Permit> tryLock(String name, Duration wait);
@@ -122,6 +123,9 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// Releases this client's locks, leases, and registrations, ends its watches and caches, and
   /// fails its in-flight calls with the reason `CLOSED`. Waits briefly for the cluster to confirm
   /// the releases, except when it is called from a callback. Subsequent calls have no effect.
+  ///
+  /// It gives up a leadership without waiting for the task to exit. To wait, first interrupt the
+  /// thread that called [#lead], and join it.
   @Override
   void close();
 }
