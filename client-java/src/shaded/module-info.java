@@ -9,7 +9,6 @@ module io.kvorum.client {
 
   exports io.kvorum.client;
   exports io.kvorum.client.micrometer;
-  exports io.kvorum.client.micrometer;
 
   // A named module's service files are ignored, so the relocated gRPC's are repeated here.
   uses io.kvorum.client.shaded.io.grpc.LoadBalancerProvider;
