@@ -31,6 +31,8 @@ class TestTiersTest {
     noClasses()
         .that()
         .haveSimpleNameEndingWith("Test")
+        .and()
+        .areNotAnnotations()
         .should()
         .transitivelyDependOnClassesThat(nameMatching(SOCKETS_AND_PROCESSES))
         .because("such tests are integration tests, named *IT")
