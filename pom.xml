@@ -90,6 +90,7 @@
     <grpc.version>1.83.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.0</jackson.version>
+    <jackson-annotations.version>2.23</jackson-annotations.version>
     <jetcd.version>0.8.6</jetcd.version>
     <jimfs.version>1.3.1</jimfs.version>
     <jjwt.version>0.13.0</jjwt.version>
@@ -363,6 +364,12 @@
             <artifactId>gson</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <!-- Otherwise Testcontainers selects a version that is too old for jackson-databind. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>${jackson-annotations.version}</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
