@@ -80,6 +80,7 @@ nav:
       - Specifications:
           - Overview: spec/README.md
           - Client API: spec/api.md
+          - Admin API: spec/admin.md
           - Server and tools: spec/operations.md
           - Changes since etcd 3.4: spec/api-3.4-differences.md
           - Backup format: spec/snapshot-file.md

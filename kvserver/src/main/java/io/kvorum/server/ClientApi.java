@@ -15,10 +15,12 @@ import io.kvorum.replica.maintenance.AutoCompactor;
 import io.kvorum.replica.maintenance.CompactionPolicy;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.server.admin.AdminService;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.inspect.StoreInspector;
 import io.kvorum.server.kv.KvService;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lock.CoordinationServices;
@@ -120,6 +122,7 @@ final class ClientApi {
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
     services.addAll(CoordinationServices.create(context, kv, leases, watches));
     services.addAll(List.of(members, maintenance, auth));
+    services.add(new AdminService(new StoreInspector(context, InstantSource.system())));
     services.replaceAll(service -> () -> hooks.decorate(service.bindService()));
     var calls =
         new ClientServices(context, requests.sizes(), replica.reads()::whenReady, metrics.calls());

@@ -32,6 +32,28 @@ public record KeyRange(ByteString start, Optional<ByteString> end) {
     return new KeyRange(ByteString.EMPTY, Optional.empty());
   }
 
+  /// Returns the range of the keys that start with `prefix`.
+  public static KeyRange prefix(ByteString prefix) {
+    for (int i = prefix.size() - 1; i >= 0; i--) {
+      if (prefix.byteAt(i) != (byte) 0xff) {
+        byte[] end = prefix.substring(0, i + 1).toByteArray();
+        end[i]++;
+        return new KeyRange(prefix, Optional.of(ByteString.copyFrom(end)));
+      }
+    }
+    return new KeyRange(prefix, Optional.empty());
+  }
+
+  /// Returns the keys that are in both ranges. The result can be empty.
+  public KeyRange intersect(KeyRange other) {
+    boolean endsFirst =
+        other.end.isEmpty()
+            || (end.isPresent() && KEY_ORDER.compare(end.get(), other.end.get()) < 0);
+    return new KeyRange(
+        KEY_ORDER.compare(start, other.start) > 0 ? start : other.start,
+        endsFirst ? end : other.end);
+  }
+
   /// Returns whether the range cannot contain any key.
   public boolean isEmpty() {
     return end.isPresent() && KEY_ORDER.compare(start, end.get()) >= 0;
@@ -53,7 +75,7 @@ public record KeyRange(ByteString start, Optional<ByteString> end) {
   }
 
   /// Returns the subrange strictly after `key`.
-  KeyRange after(ByteString key) {
+  public KeyRange after(ByteString key) {
     return new KeyRange(key.concat(ZERO), end);
   }
 

@@ -18,10 +18,12 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the client API as JSON under `/v3/`, over POST or WebSocket (spec/api.md §6).
+/// Serves the client API as JSON under `/v3/` and `/kvorum/v1/`, over POST or WebSocket
+/// (spec/api.md §6).
 public final class Gateway implements HttpExchange.Handler {
   private static final String ROOT = "/v3/";
   private static final String LEGACY_ROOT = "/v3beta/";
+  private static final String ADMIN_ROOT = "/kvorum/v1/";
   private static final String COMMON_NAME_IGNORED =
       "CommonName of client sending a request against gateway will be ignored and not used as"
           + " expected\n";
@@ -52,7 +54,7 @@ public final class Gateway implements HttpExchange.Handler {
 
   /// Returns whether the gateway handles `path`.
   public static boolean handles(String path) {
-    return path.startsWith(ROOT) || path.startsWith(LEGACY_ROOT);
+    return path.startsWith(ROOT) || path.startsWith(LEGACY_ROOT) || path.startsWith(ADMIN_ROOT);
   }
 
   @Override

@@ -2,7 +2,8 @@ package io.kvorum.server.gateway;
 
 import java.util.List;
 
-/// Maps gRPC methods to gateway paths. The paths match those declared in etcd's proto files.
+/// Maps gRPC methods to gateway paths. The paths of etcd's methods match those declared in its
+/// proto files.
 final class GatewayPaths {
   private GatewayPaths() {}
 
@@ -67,6 +68,18 @@ final class GatewayPaths {
       case "v3electionpb.Election/Leader" -> List.of("/v3/election/leader");
       case "v3electionpb.Election/Observe" -> List.of("/v3/election/observe");
       case "v3electionpb.Election/Resign" -> List.of("/v3/election/resign");
+
+      case "kvorum.v1.Admin/Revisions" -> List.of("/kvorum/v1/revisions");
+      case "kvorum.v1.Admin/Show" -> List.of("/kvorum/v1/show");
+      case "kvorum.v1.Admin/List" -> List.of("/kvorum/v1/list");
+      case "kvorum.v1.Admin/Search" -> List.of("/kvorum/v1/search");
+      case "kvorum.v1.Admin/History" -> List.of("/kvorum/v1/history");
+      case "kvorum.v1.Admin/Diff" -> List.of("/kvorum/v1/diff");
+      case "kvorum.v1.Admin/Rollback" -> List.of("/kvorum/v1/rollback");
+      case "kvorum.v1.Admin/Top" -> List.of("/kvorum/v1/top");
+      case "kvorum.v1.Admin/Clients" -> List.of("/kvorum/v1/clients");
+      case "kvorum.v1.Admin/Disconnect" -> List.of("/kvorum/v1/disconnect");
+      case "kvorum.v1.Admin/Doctor" -> List.of("/kvorum/v1/doctor");
       default -> List.of();
     };
   }

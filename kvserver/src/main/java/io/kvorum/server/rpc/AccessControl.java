@@ -3,6 +3,7 @@ package io.kvorum.server.rpc;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Status;
+import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
@@ -252,6 +253,24 @@ public final class AccessControl {
       throw GrpcErrors.toStatus(rejection.get()).asRuntimeException();
     }
     return txn;
+  }
+
+  /// Returns the parts of a non-empty range that the current call may read in a pinned state, in
+  /// key order.
+  ///
+  /// @throws io.grpc.StatusRuntimeException if the caller is not authenticated or may read no part
+  public List<KeyRange> readableParts(ReadTxn txn, KeyRange range) {
+    AuthState state = txn.auth(AuthState::of);
+    List<KeyRange> parts =
+        principal(ClientCredentials.current(), state)
+            .map(principal -> state.readableParts(principal, range))
+            .orElse(List.of());
+    Optional<AuthError> rejection =
+        authorize(txn, RequiredAccess.forRange(parts.isEmpty() ? range : parts.getFirst()));
+    if (rejection.isPresent()) {
+      throw GrpcErrors.toStatus(rejection.get()).asRuntimeException();
+    }
+    return parts;
   }
 
   /// Pins the latest store state for a read that is authorized separately, either by the applier or

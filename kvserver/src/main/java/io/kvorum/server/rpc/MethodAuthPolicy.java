@@ -101,6 +101,18 @@ enum MethodAuthPolicy {
           ON_APPLY;
       case "v3electionpb.Election/Leader", "v3electionpb.Election/Observe" -> ON_READ;
 
+      case "kvorum.v1.Admin/Revisions" -> ANY_USER;
+      case "kvorum.v1.Admin/Show",
+          "kvorum.v1.Admin/List",
+          "kvorum.v1.Admin/Search",
+          "kvorum.v1.Admin/History",
+          "kvorum.v1.Admin/Diff" ->
+          ON_READ;
+      case "kvorum.v1.Admin/Rollback" -> ON_READ; // its writes are authorized on apply
+      case "kvorum.v1.Admin/Top", "kvorum.v1.Admin/Clients" -> ROOT;
+      case "kvorum.v1.Admin/Disconnect" -> ROOT_MUTATION;
+      case "kvorum.v1.Admin/Doctor" -> ON_READ; // the request can carry a password
+
       case "grpc.health.v1.Health/Check",
           "grpc.health.v1.Health/List",
           "grpc.health.v1.Health/Watch" ->

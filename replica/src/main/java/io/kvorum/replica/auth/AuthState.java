@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.auth.Role;
 import io.kvorum.proto.auth.User;
@@ -269,6 +270,13 @@ public final class AuthState {
       case KeyAccess.AttachToLease(var attachedKey, var lease) ->
           leasedKeys.allMatch(lease, key -> account.hasPermission(AccessType.WRITE, key));
     };
+  }
+
+  /// Returns the parts of a non-empty range that a principal may read, in key order. The caller
+  /// must already have authenticated the principal.
+  public List<KeyRange> readableParts(Principal principal, KeyRange range) {
+    Account account = getAccount(userName(principal));
+    return !isEnabled() || account.isRoot() ? List.of(range) : account.readable().intersect(range);
   }
 
   /// Returns whether a user's roles permit writing a key.

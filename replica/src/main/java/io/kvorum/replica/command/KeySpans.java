@@ -4,6 +4,8 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -59,6 +61,18 @@ public final class KeySpans {
     }
     return isInUnboundedSpan(span.getValue())
         || range.end().filter(end -> KEY_ORDER.compare(end, span.getValue()) <= 0).isPresent();
+  }
+
+  /// Returns the parts of `range` that are in the set, as disjoint, non-empty ranges in key order.
+  public List<KeyRange> intersect(KeyRange range) {
+    List<KeyRange> parts = new ArrayList<>();
+    KeyRange bounded = range.intersect(new KeyRange(ByteString.EMPTY, unboundedStart));
+    endByStart.forEach(
+        (start, end) -> parts.add(bounded.intersect(new KeyRange(start, Optional.of(end)))));
+    unboundedStart.ifPresent(
+        start -> parts.add(range.intersect(new KeyRange(start, Optional.empty()))));
+    parts.removeIf(KeyRange::isEmpty);
+    return parts;
   }
 
   private boolean isInUnboundedSpan(ByteString key) {

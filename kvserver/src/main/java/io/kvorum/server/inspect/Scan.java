@@ -1,0 +1,40 @@
+package io.kvorum.server.inspect;
+
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.proto.etcd.ResponseHeader;
+import java.util.List;
+import java.util.Optional;
+
+/// A long read, divided into steps that each take a few milliseconds. It keeps only its position
+/// between steps, which run one at a time, but not on the same thread.
+///
+/// @param <T> the response type
+interface Scan<T> {
+  /// A step ends once its response reaches this size.
+  int TARGET_RESPONSE_BYTES = 256 << 10;
+
+  /// The keys that the scan covers. Never empty.
+  KeyRange range();
+
+  /// The memory to reserve for a response, whose last item can exceed the target size.
+  default long maxResponseBytes() {
+    return 2L * TARGET_RESPONSE_BYTES;
+  }
+
+  /// Runs the next step.
+  ///
+  /// @throws io.grpc.StatusRuntimeException to fail the call
+  /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if the revision is not available
+  Step<T> next(View view);
+
+  /// The state that one step reads. It is valid only during that step.
+  ///
+  /// @param readable the parts of the scan's range that the caller may currently read, in key order
+  record View(ReadTxn txn, List<KeyRange> readable, ResponseHeader header, Timeline timeline) {}
+
+  /// The result of a step.
+  ///
+  /// @param response empty if the step found nothing to send
+  record Step<T>(Optional<T> response, boolean isLast) {}
+}

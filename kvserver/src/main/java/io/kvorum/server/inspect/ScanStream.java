@@ -1,0 +1,125 @@
+package io.kvorum.server.inspect;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.ResponseMemoryLimiter;
+import io.kvorum.server.rpc.ServiceContext;
+import java.time.InstantSource;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+
+/// Runs a [Scan] and sends its responses (decision 54).
+///
+/// ```
+/// read index ──▶ step (bulk pool) ──▶ send (event loop) ──last step──▶ done
+///                  ▲                    │
+///                  └── client is ready ─┘
+/// ```
+///
+/// The caller is authenticated once, so the scan survives the expiry of its token, but each step
+/// checks its permissions again. Confined to the call's event loop, except for [#runStep].
+final class ScanStream<T> {
+  private final ServiceContext context;
+  private final InstantSource clock;
+  private final Scan<T> scan;
+  private final ServerCallStreamObserver<T> call;
+  private final Executor loop;
+  private final Context credentials;
+  private final ResponseMemoryLimiter memory;
+
+  private boolean isWaiting = true; // for the read index or a step
+  private boolean isDone;
+
+  ScanStream(
+      ServiceContext context, InstantSource clock, Scan<T> scan, ServerCallStreamObserver<T> call) {
+    this.context = context;
+    this.clock = clock;
+    this.scan = scan;
+    this.call = call;
+    this.loop = context.loops().current();
+    this.credentials = context.access().longLivedContext();
+    this.memory = new ResponseMemoryLimiter(context.readBudget(), loop, this::advance, this::fail);
+  }
+
+  /// Starts the scan. Must be called from the call's handler.
+  void start() {
+    call.setOnCancelHandler(this::onClose);
+    call.setOnCloseHandler(this::onClose);
+    call.setOnReadyHandler(this::advance);
+    context.reads().runLinearizable(this::resume, this::fail);
+  }
+
+  private void resume() {
+    isWaiting = false;
+    advance();
+  }
+
+  private void advance() {
+    if (isWaiting || isDone || !call.isReady()) {
+      return;
+    }
+    memory.onDrained();
+    if (!memory.tryAcquire(scan.maxResponseBytes())) {
+      return;
+    }
+    isWaiting = true;
+    try {
+      credentials.run(() -> context.pools().bulkReads().execute(this::runStep));
+    } catch (RejectedExecutionException e) {
+      fail(GrpcErrors.STOPPED);
+    }
+  }
+
+  private void runStep() {
+    if (call.isCancelled()) {
+      return;
+    }
+    try (ReadTxn txn = context.access().pinUnchecked()) {
+      Timeline timeline = new Timeline(txn, clock.millis());
+      try {
+        Scan.Step<T> step =
+            scan.next(
+                new Scan.View(
+                    txn,
+                    context.access().readableParts(txn, scan.range()),
+                    context.headers().at(txn.currentRevision()),
+                    timeline));
+        loop.execute(() -> send(step));
+      } catch (RevisionOutOfRangeException e) {
+        throw timeline.unavailable(e.requestedRevision());
+      }
+    } catch (StatusRuntimeException e) {
+      loop.execute(() -> fail(e.getStatus()));
+    }
+  }
+
+  private void send(Scan.Step<T> step) {
+    if (isDone) {
+      return;
+    }
+    step.response().ifPresent(call::onNext);
+    if (step.isLast()) {
+      isDone = true;
+      call.onCompleted();
+    } else {
+      resume();
+    }
+  }
+
+  private void fail(Status status) {
+    if (!isDone) {
+      isDone = true;
+      call.onError(status.asRuntimeException());
+    }
+  }
+
+  private void onClose() {
+    isDone = true;
+    memory.release();
+  }
+}
