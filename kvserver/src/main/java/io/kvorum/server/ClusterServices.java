@@ -16,6 +16,7 @@ import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.peer.PeerResponse;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.peer.AdminFanOut;
 import java.util.function.LongSupplier;
 
 /// A member's cluster-level services: lease forwarding, membership change validation, leadership
@@ -23,6 +24,7 @@ import java.util.function.LongSupplier;
 /// [ApiServer].
 final class ClusterServices implements AutoCloseable {
   private final KeyspaceHasher hasher;
+  private final AdminFanOut fanOut;
   private final PeerHandler peerHandler;
   private final ForwardingLessor lessor;
   private final ReconfigurationValidator reconfigurationValidator;
@@ -47,9 +49,16 @@ final class ClusterServices implements AutoCloseable {
                 lifecycle::fail));
     LocalLessor localLessor =
         replica.applier().lessor(replica.raft()::status, replica.reads()::whenReady);
+    PeerBroadcaster broadcaster =
+        new PeerBroadcaster(replica.self(), replica.peers().rpc(), replica::clusterState);
+    this.fanOut = new AdminFanOut(replica.self(), broadcaster::broadcast, replica::clusterState);
     this.peerHandler =
         new LocalPeerHandler(
-            localLessor, replica.memberChangeProposer(), hasher::hashAt, localVersion);
+            localLessor,
+            replica.memberChangeProposer(),
+            hasher::hashAt,
+            localVersion,
+            fanOut::handle);
     this.lessor =
         new ForwardingLessor(
             localLessor,
@@ -71,8 +80,6 @@ final class ClusterServices implements AutoCloseable {
             replica::clusterState,
             replica.peers().connections(),
             consensus.requestTimeout());
-    PeerBroadcaster broadcaster =
-        new PeerBroadcaster(replica.self(), replica.peers().rpc(), replica::clusterState);
     this.peerHashFetcher =
         new PeerHashFetcher(hasher, broadcaster, consensus.requestTimeout(), nanoClock);
     this.corruptionChecker =
@@ -96,6 +103,10 @@ final class ClusterServices implements AutoCloseable {
   /// Returns the handler for peer requests.
   PeerHandler peerHandler() {
     return peerHandler;
+  }
+
+  AdminFanOut fanOut() {
+    return fanOut;
   }
 
   /// Returns a lessor that works on any member by forwarding to the leader.

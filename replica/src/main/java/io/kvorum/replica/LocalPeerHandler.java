@@ -7,7 +7,9 @@ import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.membership.MemberChangeProposer;
 import io.kvorum.replica.peer.CallFailure.RejectionReason;
 import io.kvorum.replica.peer.PeerHandler;
+import io.kvorum.replica.peer.PeerRequest;
 import io.kvorum.replica.peer.PeerResponse;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -20,21 +22,26 @@ public final class LocalPeerHandler implements PeerHandler {
   private final MemberChangeProposer changes;
   private final LongFunction<CompletableFuture<PeerResponse.Hash>> hashes;
   private final PeerResponse.Version version;
+  private final Function<PeerRequest.Admin, CompletableFuture<Optional<PeerResponse.Admin>>> admin;
 
   /// @param leases serves lease requests from this member's local state
   /// @param hashes computes this member's KV hash at a revision, where 0 means the current one. The
   ///   future can complete on any thread, and fails if too many hashes are pending or the member is
   ///   shutting down
   /// @param version the API version and feature level supported by this build
+  /// @param admin computes this member's part of an admin call, which is empty if it does not
+  ///   support the request. The future can complete on any thread, and must not fail
   public LocalPeerHandler(
       Lessor leases,
       MemberChangeProposer changes,
       LongFunction<CompletableFuture<PeerResponse.Hash>> hashes,
-      PeerResponse.Version version) {
+      PeerResponse.Version version,
+      Function<PeerRequest.Admin, CompletableFuture<Optional<PeerResponse.Admin>>> admin) {
     this.leases = leases;
     this.changes = changes;
     this.hashes = hashes;
     this.version = version;
+    this.admin = admin;
   }
 
   @Override
@@ -75,6 +82,19 @@ public final class LocalPeerHandler implements PeerHandler {
   @Override
   public void version(Executor replyExecutor, Reply<PeerResponse.Version> reply) {
     replyExecutor.execute(() -> reply.respond(version));
+  }
+
+  @Override
+  public void admin(
+      PeerRequest.Admin request, Executor replyExecutor, Reply<PeerResponse.Admin> reply) {
+    var unused =
+        admin
+            .apply(request)
+            .thenAcceptAsync(
+                response ->
+                    response.ifPresentOrElse(
+                        reply::respond, () -> reply.reject(RejectionReason.UNSUPPORTED)),
+                replyExecutor);
   }
 
   private static <T, RespT extends PeerResponse> Lessor.Callback<T> replyCallback(

@@ -8,6 +8,8 @@ import io.kvorum.replica.peer.CallFailure.RejectionReason;
 import io.kvorum.replica.peer.PeerResponse.Change.ChangeError;
 import io.kvorum.replica.proto.peer.CallRequest;
 import io.kvorum.replica.proto.peer.CallResponse;
+import io.kvorum.replica.proto.peer.PeerAdminRequest;
+import io.kvorum.replica.proto.peer.PeerAdminResponse;
 import io.kvorum.replica.proto.peer.PeerChangeRequest;
 import io.kvorum.replica.proto.peer.PeerChangeResponse;
 import io.kvorum.replica.proto.peer.PeerHashRequest;
@@ -38,6 +40,10 @@ final class CallCodec {
           proto.setHash(PeerHashRequest.newBuilder().setRevision(revision)).build();
       case PeerRequest.Version() ->
           proto.setVersion(PeerVersionRequest.getDefaultInstance()).build();
+      case PeerRequest.Admin(var method, var payload) ->
+          proto
+              .setAdmin(PeerAdminRequest.newBuilder().setMethod(method).setPayload(payload))
+              .build();
     };
   }
 
@@ -51,6 +57,9 @@ final class CallCodec {
       case CHANGE -> Optional.of(new PeerRequest.Change(proto.getChange().getCommand()));
       case HASH -> Optional.of(new PeerRequest.Hash(proto.getHash().getRevision()));
       case VERSION -> Optional.of(new PeerRequest.Version());
+      case ADMIN ->
+          Optional.of(
+              new PeerRequest.Admin(proto.getAdmin().getMethod(), proto.getAdmin().getPayload()));
       case REQUEST_NOT_SET -> Optional.empty();
     };
   }
@@ -85,6 +94,8 @@ final class CallCodec {
                             case INVALID -> PeerChangeResponse.ErrorCode.INVALID;
                           }))
               .build();
+      case PeerResponse.Admin(var payload) ->
+          proto.setAdmin(PeerAdminResponse.newBuilder().setPayload(payload)).build();
       case PeerResponse.Hash hash -> proto.setHash(encodeHash(hash)).build();
       case PeerResponse.Version(var version, var featureLevel) ->
           proto
@@ -104,6 +115,7 @@ final class CallCodec {
       case CHANGE -> decodeChange(proto.getChange());
       case HASH -> decodeHash(proto.getHash());
       case VERSION -> decodeVersion(proto.getVersion());
+      case ADMIN -> Optional.of(new PeerResponse.Admin(proto.getAdmin().getPayload()));
       case REJECTION, RESPONSE_NOT_SET -> Optional.empty();
     };
   }

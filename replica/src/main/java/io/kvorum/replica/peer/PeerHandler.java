@@ -20,6 +20,8 @@ public interface PeerHandler {
 
   void version(Executor replyExecutor, Reply<PeerResponse.Version> reply);
 
+  void admin(PeerRequest.Admin request, Executor replyExecutor, Reply<PeerResponse.Admin> reply);
+
   /// Completes one request. Call exactly one method, once.
   interface Reply<RespT extends PeerResponse> {
     void respond(RespT response);

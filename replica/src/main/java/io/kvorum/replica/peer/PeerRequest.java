@@ -44,6 +44,14 @@ public sealed interface PeerRequest<RespT extends PeerResponse> {
     }
   }
 
+  /// Requests a member's part of an admin call. The payload is opaque to this module.
+  record Admin(String method, ByteString payload) implements PeerRequest<PeerResponse.Admin> {
+    @Override
+    public Class<PeerResponse.Admin> responseType() {
+      return PeerResponse.Admin.class;
+    }
+  }
+
   /// Requests the remaining TTL of a lease from the leader.
   record TimeToLive(LeaseId lease) implements PeerRequest<PeerResponse.TimeToLive> {
     @Override

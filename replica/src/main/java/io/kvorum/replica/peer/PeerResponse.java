@@ -1,5 +1,6 @@
 package io.kvorum.replica.peer;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.HashResult;
@@ -43,6 +44,9 @@ public sealed interface PeerResponse {
   /// @param version the API version, as `major.minor.patch`
   /// @param featureLevel the highest supported level; the cluster may be running at a lower one
   record Version(String version, int featureLevel) implements PeerResponse {}
+
+  /// A member's part of an admin call.
+  record Admin(ByteString payload) implements PeerResponse {}
 
   /// The leader's response to a membership change.
   record Change(ChangeError error) implements PeerResponse {

@@ -187,6 +187,8 @@ public final class PeerRpc implements AutoCloseable {
       case PeerRequest.Hash(var revision) ->
           handler.hash(revision, replyExecutor, new InboundReply<>(origin));
       case PeerRequest.Version() -> handler.version(replyExecutor, new InboundReply<>(origin));
+      case PeerRequest.Admin admin ->
+          handler.admin(admin, replyExecutor, new InboundReply<>(origin));
     }
   }
 

@@ -20,6 +20,7 @@ import io.kvorum.replica.peer.RecordingLeaderOperations;
 import io.kvorum.replica.peer.StubHashSource;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -71,7 +72,8 @@ class ForwardingLessorTest {
               member,
               new MemberChangeProposer(new RecordingLeaderOperations(status)),
               new StubHashSource()::hash,
-              StubHashSource.VERSION));
+              StubHashSource.VERSION,
+              _ -> new CompletableFuture<>()));
     }
 
     void respond(KeepAliveResult response) {

@@ -33,6 +33,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -70,7 +71,11 @@ class ChangeRouterTest {
           self,
           calls,
           new LocalPeerHandler(
-              new ManualLocalLessor(), leader, new StubHashSource()::hash, StubHashSource.VERSION));
+              new ManualLocalLessor(),
+              leader,
+              new StubHashSource()::hash,
+              StubHashSource.VERSION,
+              _ -> new CompletableFuture<>()));
       proposalTracker =
           new ProposalTracker(
               new ProposalId.Proposer(self, 1),

@@ -29,6 +29,7 @@ class CallCodecTest {
             new PeerRequest.TimeToLive(LEASE),
             new PeerRequest.Change(ByteString.copyFromUtf8("command")),
             new PeerRequest.Hash(4711),
+            new PeerRequest.Admin("doctor", ByteString.copyFromUtf8("payload")),
             new PeerRequest.Version())) {
       CallRequest wire = CallCodec.encodeRequest(17, request);
 
@@ -51,6 +52,7 @@ class CallCodecTest {
             new PeerResponse.Change(ChangeError.INVALID),
             new PeerResponse.HashSuccess(new HashResult(-17, -1, 4711), 4712),
             new PeerResponse.FutureRevision(4000),
+            new PeerResponse.Admin(ByteString.copyFromUtf8("payload")),
             new PeerResponse.CompactedRevision(5000),
             new PeerResponse.Version("3.7.0", 2))) {
       CallResponse wire = CallCodec.encodeResponse(17, response);

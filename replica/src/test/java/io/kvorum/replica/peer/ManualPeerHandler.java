@@ -55,4 +55,10 @@ final class ManualPeerHandler implements PeerHandler {
   public void version(Executor replyExecutor, Reply<PeerResponse.Version> reply) {
     replyExecutor.execute(() -> reply.respond(new PeerResponse.Version("3.7.0", 2)));
   }
+
+  @Override
+  public void admin(
+      PeerRequest.Admin request, Executor replyExecutor, Reply<PeerResponse.Admin> reply) {
+    replyExecutor.execute(() -> reply.reject(CallFailure.RejectionReason.UNSUPPORTED));
+  }
 }

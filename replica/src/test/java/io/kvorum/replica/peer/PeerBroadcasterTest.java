@@ -2,6 +2,7 @@ package io.kvorum.replica.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
 import io.kvorum.replica.LocalPeerHandler;
@@ -63,7 +64,11 @@ class PeerBroadcasterTest {
             new ManualLocalLessor(),
             new MemberChangeProposer(new RecordingLeaderOperations(status)),
             hashSource::hash,
-            StubHashSource.VERSION));
+            StubHashSource.VERSION,
+            request ->
+                CompletableFuture.completedFuture(
+                    Optional.of(new PeerResponse.Admin(request.payload()))
+                        .filter(_ -> self.equals(TWO)))));
     return calls;
   }
 
@@ -108,6 +113,18 @@ class PeerBroadcasterTest {
     sender.tick(clock.advance(Duration.ofNanos(1)));
 
     assertThat(hashes.join().get(TWO)).isEmpty();
+  }
+
+  @Test
+  void adminMethodKnownToOnePeer_broadcast_otherResponseIsEmpty() {
+    ByteString payload = ByteString.copyFromUtf8("payload");
+
+    var responses = broadcaster.broadcast(new PeerRequest.Admin("echo", payload), TIMEOUT);
+    inMemoryPeerNetwork.deliver();
+
+    assertThat(responses).isDone();
+    assertThat(responses.join().get(TWO)).contains(new PeerResponse.Admin(payload));
+    assertThat(responses.join().get(THREE)).isEmpty();
   }
 
   @Test
