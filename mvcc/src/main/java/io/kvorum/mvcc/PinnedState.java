@@ -60,6 +60,10 @@ final class PinnedState {
     return view;
   }
 
+  BlockCounts counts() {
+    return counts;
+  }
+
   /// Returns the database that holds this state.
   StateDb database() {
     return view.database();

@@ -152,6 +152,11 @@ public final class ReadTxn implements AutoCloseable {
     return slice;
   }
 
+  /// Returns a reader of individual versions, for one step of a long scan.
+  public VersionReader versions() {
+    return new VersionReader(this);
+  }
+
   /// Returns the auth records of the pinned state, decoded by `decoder`. The result is cached, so
   /// all callers must pass the same decoder.
   public <T> T auth(Function<NavigableMap<ByteString, ByteString>, T> decoder) {
@@ -226,7 +231,7 @@ public final class ReadTxn implements AutoCloseable {
     return limitedView == null ? pinnedState.view() : limitedView;
   }
 
-  private void checkReadable(long revision) {
+  void checkReadable(long revision) {
     checkOpen();
     if (revision > currentRevision()) {
       throw RevisionOutOfRangeException.future(revision, store.compactedRevision());

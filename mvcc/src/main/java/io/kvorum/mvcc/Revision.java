@@ -10,7 +10,7 @@ public record Revision(long main, int sub) implements Comparable<Revision> {
       Comparator.comparingLong(Revision::main).thenComparingInt(Revision::sub);
 
   /// Returns the exclusive end of main revision `mainRevision`.
-  static Revision endOf(long mainRevision) {
+  public static Revision endOf(long mainRevision) {
     return new Revision(mainRevision + 1, 0);
   }
 

@@ -23,6 +23,15 @@ final class VersionResolver {
 
   /// Returns the live record of `key` just before `end`, or `null` if the key was not live.
   @Nullable StoredRecord resolve(byte[] key, StoredRecord latest, Revision end) {
+    StoredRecord record = lastBefore(key, latest, end);
+    // Detach from the history row, which also holds the next version; readers do not account for
+    // that memory.
+    return record != null && record.isLive() ? record.trimToSize() : null;
+  }
+
+  /// Returns the last record of `key` before `end`, which can be a tombstone, or `null` if there is
+  /// none.
+  @Nullable StoredRecord lastBefore(byte[] key, StoredRecord latest, Revision end) {
     StoredRecord record = latest;
     HopCounter hopCounter = new HopCounter(latest.ordinal());
     while (isModifiedSince(record, end)) {
@@ -34,9 +43,7 @@ final class VersionResolver {
       hopCounter.recordHop(record, olderRecord, end);
       record = olderRecord;
     }
-    // Detach from the history row, which also holds the next version; readers do not account for
-    // that memory.
-    return record.isLive() ? record.trimToSize() : null;
+    return record;
   }
 
   /// Returns whether `key` was live just before `end`. Skips entire generations.

@@ -75,6 +75,13 @@ public final class BlockCounts {
     return count >= keys;
   }
 
+  /// Returns the exclusive end of the block that contains `key`, or `null` for the last block.
+  public byte @Nullable [] blockEnd(byte[] key) {
+    int chunk = findChunk(key);
+    byte[] end = nextFenceKey(chunk, chunks[chunk].findBlock(key));
+    return end == null ? null : end.clone();
+  }
+
   /// Counts from the start of a block to `end`. `startBlock` can be one past the last block of its
   /// chunk.
   private long countFromBlock(

@@ -72,6 +72,15 @@ final class DbCursor implements RowCursor {
     iterator.next();
   }
 
+  /// Moves to the previous row. The cursor must be valid, and does not stop at its first key.
+  void previous() {
+    iterator.prev();
+  }
+
+  void seekToLast() {
+    iterator.seekToLast();
+  }
+
   /// Also supports seeking backward.
   @Override
   public void seek(byte[] key) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// [HistoryGapException].
 public final class HistoryIterator implements AutoCloseable {
   /// The first revision with a history entry. An empty store is at revision 1.
-  private static final long FIRST_REVISION = 2;
+  static final long FIRST_REVISION = 2;
 
   private final RowCursor rows;
   private final long lastRevision;

@@ -75,6 +75,18 @@ public final class SnapshotView implements StateView, AutoCloseable {
         mainRevision);
   }
 
+  /// Scans the history backward, from just before (`endRevision`, `endSubRevision`) to the first
+  /// entry of `firstRevision`.
+  public ReverseHistoryIterator scanHistoryBackward(
+      long firstRevision, long endRevision, int endSubRevision) {
+    byte[] end = KeyLayout.historyKey(endRevision, endSubRevision);
+    return new ReverseHistoryIterator(
+        db.scanWithoutCacheFill(ColumnFamily.HISTORY, end, end, snapshot),
+        firstRevision,
+        endRevision,
+        endSubRevision);
+  }
+
   /// Returns the underlying database, which stays open as long as this view does.
   public StateDb database() {
     return db;

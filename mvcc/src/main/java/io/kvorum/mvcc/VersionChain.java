@@ -1,0 +1,41 @@
+package io.kvorum.mvcc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The retained versions of one key (spec/mvcc.md §3). Valid while the transaction of its
+/// [VersionReader] is open.
+public final class VersionChain {
+  private final VersionReader reader;
+  private final byte[] key;
+  private final @Nullable StoredRecord latest; // null if the key has no versions
+
+  VersionChain(VersionReader reader, byte[] key, @Nullable StoredRecord latest) {
+    this.reader = reader;
+    this.key = key;
+    this.latest = latest;
+  }
+
+  public ByteString key() {
+    return UnsafeByteOperations.unsafeWrap(key);
+  }
+
+  /// Returns the version that is live at the transaction's current revision.
+  public Optional<Version> current() {
+    return live(latest);
+  }
+
+  /// Returns the version that was live at `revision`. Throws [RevisionOutOfRangeException].
+  public Optional<Version> at(long revision) {
+    return live(reader.resolve(key, latest, revision));
+  }
+
+  private Optional<Version> live(@Nullable StoredRecord record) {
+    return record != null && record.isLive()
+        ? Optional.of(new Version(reader, key, record))
+        : Optional.empty();
+  }
+}
