@@ -67,7 +67,9 @@ public final class VersionReader {
       KeyRange range, long since, Predicate<VersionChain> visitor) {
     txn.checkReadable(since);
     byte[] resumeKey = txn.runReportingFailures(() -> mergeKeys(range, since, visitor));
-    return Optional.ofNullable(resumeKey).map(UnsafeByteOperations::unsafeWrap).filter(range::contains);
+    return Optional.ofNullable(resumeKey)
+        .map(UnsafeByteOperations::unsafeWrap)
+        .filter(range::contains);
   }
 
   /// Each iterator gets a nearby upper bound. Otherwise, after a large delete or its reversal,
@@ -83,7 +85,8 @@ public final class VersionReader {
     end = readRows(rows.scan(ColumnFamily.DELETED, from, end), end, records);
     // A live record replaces a spilled tombstone (mvcc-W3).
     end = readRows(rows.scan(ColumnFamily.LATEST, from, end), end, records);
-    for (Map.Entry<byte[], byte[]> row : (end == null ? records : records.headMap(end)).entrySet()) {
+    for (Map.Entry<byte[], byte[]> row :
+        (end == null ? records : records.headMap(end)).entrySet()) {
       byte[] key = row.getKey();
       StoredRecord latest = StoredRecord.parse(row.getValue());
       if (latest.modRevision() > since

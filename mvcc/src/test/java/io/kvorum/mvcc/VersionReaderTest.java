@@ -49,7 +49,8 @@ class VersionReaderTest {
 
   @Test
   void keyChangedManyTimesInOneRevision_scanChanges_resumesOnItsChain() {
-    store.write(txn -> IntStream.range(0, MANY).forEach(i -> txn.put(bytes("k"), bytes("" + i), 0)));
+    store.write(
+        txn -> IntStream.range(0, MANY).forEach(i -> txn.put(bytes("k"), bytes("" + i), 0)));
 
     List<String> changes = changes(Optional.of("k"));
 
@@ -124,7 +125,8 @@ class VersionReaderTest {
   }
 
   private void putMany() {
-    store.write(txn -> IntStream.range(0, MANY).forEach(i -> txn.put(bytes(key(i)), bytes("v"), 0)));
+    store.write(
+        txn -> IntStream.range(0, MANY).forEach(i -> txn.put(bytes(key(i)), bytes("v"), 0)));
   }
 
   private static String key(int number) {

@@ -1,10 +1,12 @@
 package io.kvorum.server.inspect;
 
+import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.proto.etcd.ResponseHeader;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// A long read, divided into steps that each take a few milliseconds. It keeps only its position
 /// between steps, which run one at a time, but not on the same thread.
@@ -27,6 +29,13 @@ interface Scan<T> {
   /// @throws io.grpc.StatusRuntimeException to fail the call
   /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if the revision is not available
   Step<T> next(View view);
+
+  /// Finishes a step on the call's event loop, after its state has been released. A scan that
+  /// writes overrides this to wait for the outcome. Must invoke exactly one of the callbacks, on
+  /// that loop.
+  default void commit(Step<T> step, Consumer<Step<T>> onSuccess, Consumer<Status> onFailure) {
+    onSuccess.accept(step);
+  }
 
   /// The state that one step reads. It is valid only during that step.
   ///

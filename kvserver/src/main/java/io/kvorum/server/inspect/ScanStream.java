@@ -89,12 +89,18 @@ final class ScanStream<T> {
                     context.access().readableParts(txn, scan.range()),
                     context.headers().at(txn.currentRevision()),
                     timeline));
-        loop.execute(() -> send(step));
+        loop.execute(() -> commit(step));
       } catch (RevisionOutOfRangeException e) {
         throw timeline.unavailable(e.requestedRevision());
       }
     } catch (StatusRuntimeException e) {
       loop.execute(() -> fail(e.getStatus()));
+    }
+  }
+
+  private void commit(Scan.Step<T> step) {
+    if (!isDone) {
+      credentials.run(() -> scan.commit(step, this::send, this::fail));
     }
   }
 

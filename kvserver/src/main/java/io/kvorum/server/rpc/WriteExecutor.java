@@ -47,6 +47,8 @@ public final class WriteExecutor {
 
   private static final Outcome INVALID_TOKEN =
       new Outcome.Completed(new ApplyResult.Rejected(new Rejection.Auth(AuthError.INVALID_TOKEN)));
+  private static final Outcome NO_SPACE =
+      new Outcome.Completed(new ApplyResult.Rejected(new Rejection.NoSpace()));
 
   private final Submitter submitter;
   private final StorageQuota quota;
@@ -148,6 +150,24 @@ public final class WriteExecutor {
     } else {
       loops.current().execute(() -> onOutcome.accept(INVALID_TOKEN));
     }
+  }
+
+  /// Like [#submit(LogCommand.Builder, Consumer)], for a command that counts against the quota. If
+  /// the quota is exceeded, raises the alarm and rejects the command.
+  public void submitWithinQuota(
+      LogCommand.Builder command, long costBytes, Consumer<Outcome> onOutcome) {
+    if (!quota.hasCapacityFor(costBytes)) {
+      var unused =
+          raiseNoSpaceAlarm().thenRunAsync(() -> onOutcome.accept(NO_SPACE), loops.current());
+      return;
+    }
+    quota.reserve(costBytes);
+    submit(
+        command,
+        outcome -> {
+          quota.release(costBytes);
+          onOutcome.accept(outcome);
+        });
   }
 
   /// Proposes an internal command on behalf of this member and passes the outcome to `onOutcome` on

@@ -135,8 +135,9 @@ public final class ProposalTracker implements AutoCloseable {
     long sequence = lastSequence.incrementAndGet();
     ProposalId id = new ProposalId(self, sequence);
     long timeMillis = Math.max(0, wallClock.millis());
-    ByteString payload = CommandCodec.encode(principal, command, id, timeMillis);
-    if (isTooLarge(priority, payload, CommandCodec.headerSize(id, timeMillis))) {
+    boolean isSizeChecked = command.getSizeChecked();
+    ByteString payload = CommandCodec.encode(principal, command.clearSizeChecked(), id, timeMillis);
+    if (!isSizeChecked && isTooLarge(priority, payload, CommandCodec.headerSize(id, timeMillis))) {
       reject(eventLoop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
       return;
     }
@@ -156,10 +157,11 @@ public final class ProposalTracker implements AutoCloseable {
   public boolean isTooLarge(Principal principal, LogCommand.Builder command) {
     ProposalId id = new ProposalId(self, lastSequence.get());
     Priority priority = CommandTraits.of(command.getCommandCase()).priority();
-    return isTooLarge(
-        priority,
-        CommandCodec.encode(principal, command.clone(), id, 0),
-        CommandCodec.headerSize(id, 0));
+    return !command.getSizeChecked()
+        && isTooLarge(
+            priority,
+            CommandCodec.encode(principal, command.clone(), id, 0),
+            CommandCodec.headerSize(id, 0));
   }
 
   private boolean isTooLarge(Priority priority, ByteString payload, int headerBytes) {
