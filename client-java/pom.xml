@@ -136,6 +136,13 @@
                   </excludes>
                 </filter>
                 <filter>
+                  <!-- The client never calls RpcClient.admin(), but minimization works on whole classes and cannot tell. -->
+                  <artifact>io.kvorum:kvorum-proto</artifact>
+                  <excludes>
+                    <exclude>io/kvorum/proto/admin/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
                   <!-- The same Apache license as ours. -->
                   <artifact>com.google.guava:*</artifact>
                   <excludes>

@@ -39,6 +39,10 @@ final class CallExecutor {
     return new CallExecutor(clientContext, newTimeout);
   }
 
+  CallExecutor withoutToken() {
+    return new CallExecutor(clientContext.withoutToken(), timeout);
+  }
+
   private enum Kind {
     READ,
     /// A read that a member can serve without a leader.
@@ -79,6 +83,12 @@ final class CallExecutor {
   <ReqT, R> CompletableFuture<R> readStreamLocally(
       MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
     return new StreamingCall<>(method, request, Kind.LOCAL_READ, consumer).start();
+  }
+
+  /// Like [#readStream], for a call that writes. Its outcome is unknown after any failure.
+  <ReqT, R> CompletableFuture<R> writeStream(
+      MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
+    return new StreamingCall<>(method, request, Kind.WRITE, consumer).start();
   }
 
   private MemberConnection choose(Kind kind) {
@@ -146,7 +156,8 @@ final class CallExecutor {
                   && last == null) {
                 attempt(1);
               } else {
-                call.fail(new RpcException(Outcome.NOT_APPLIED, status));
+                Outcome outcome = kind == Kind.WRITE ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+                call.fail(new RpcException(outcome, status));
               }
             }
 

@@ -25,6 +25,11 @@ record ClientContext(
         (thread, error) -> thread.getUncaughtExceptionHandler().uncaughtException(thread, error));
   }
 
+  ClientContext withoutToken() {
+    return new ClientContext(
+        endpointPool, Optional.empty(), retryPolicy, scheduler, executor, callObserver);
+  }
+
   /// Returns the options for a new call on `connection`.
   CallOptions callOptions(MemberConnection connection) {
     return tokenManager

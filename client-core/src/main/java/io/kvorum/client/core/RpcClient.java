@@ -35,6 +35,8 @@ public final class RpcClient implements AutoCloseable {
   private final ClientThreads threads;
   private final Executor executor;
   private final EndpointPool endpointPool;
+  private final CallExecutor callExecutor;
+  private final Optional<AuthenticateRequest> password;
   private final KvClient kv;
   private final WatchClient watch;
   private final LeaseRenewer renewer;
@@ -60,7 +62,11 @@ public final class RpcClient implements AutoCloseable {
             threads.timer(),
             executor,
             builder.callObserver);
-    CallExecutor callExecutor = new CallExecutor(clientContext, builder.callTimeout);
+    callExecutor = new CallExecutor(clientContext, builder.callTimeout);
+    password =
+        builder.identity instanceof AuthTokenManager.Identity.Password user
+            ? Optional.of(user.request())
+            : Optional.empty();
     kv = new KvClient(callExecutor);
     watch = new WatchClient(clientContext, ClientContext.newSyncContext(), builder.tracksProgress);
     renewer = new LeaseRenewer(clientContext, ClientContext.newSyncContext());
@@ -138,6 +144,11 @@ public final class RpcClient implements AutoCloseable {
 
   public MaintenanceClient maintenance() {
     return maintenance;
+  }
+
+  /// Created on demand, because the published client's jar omits the admin API's messages.
+  public AdminClient admin() {
+    return new AdminClient(callExecutor, password);
   }
 
   /// The executor that runs future callbacks and listeners; see [Builder#executor].

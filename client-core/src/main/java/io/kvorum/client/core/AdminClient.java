@@ -1,0 +1,110 @@
+package io.kvorum.client.core;
+
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.ClientsRequest;
+import io.kvorum.proto.admin.ClientsResponse;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.DiffResponse;
+import io.kvorum.proto.admin.DisconnectRequest;
+import io.kvorum.proto.admin.DisconnectResponse;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.ListRequest;
+import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.RevisionsRequest;
+import io.kvorum.proto.admin.RevisionsResponse;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.SearchResponse;
+import io.kvorum.proto.admin.ShowRequest;
+import io.kvorum.proto.admin.ShowResponse;
+import io.kvorum.proto.admin.TopRequest;
+import io.kvorum.proto.admin.TopResponse;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// Kvorum's admin API (spec/admin.md). Against etcd, every call fails with UNIMPLEMENTED.
+///
+/// A streaming call passes each response to a consumer, and returns the last one. Blocking in the
+/// consumer applies backpressure to the member, and canceling the future stops the call. Streams
+/// have no timeout and do not fail over, so find a working member with a unary call first.
+public final class AdminClient {
+  /// Effectively infinite, yet small enough to convert to nanoseconds.
+  private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+
+  private final CallExecutor calls;
+  private final CallExecutor streams;
+  private final Optional<AuthenticateRequest> password;
+
+  AdminClient(CallExecutor calls, Optional<AuthenticateRequest> password) {
+    this.calls = calls;
+    this.streams = calls.withTimeout(NO_TIMEOUT);
+    this.password = password;
+  }
+
+  public CompletableFuture<RevisionsResponse> revisions(RevisionsRequest request) {
+    return calls.read(AdminGrpc.getRevisionsMethod(), request);
+  }
+
+  public CompletableFuture<ShowResponse> show(ShowRequest request) {
+    return calls.read(AdminGrpc.getShowMethod(), request);
+  }
+
+  public CompletableFuture<ListResponse> list(
+      ListRequest request, Consumer<ListResponse> consumer) {
+    return streams.readStream(AdminGrpc.getListMethod(), request, consumer);
+  }
+
+  public CompletableFuture<SearchResponse> search(
+      SearchRequest request, Consumer<SearchResponse> consumer) {
+    return streams.readStream(AdminGrpc.getSearchMethod(), request, consumer);
+  }
+
+  public CompletableFuture<HistoryResponse> history(
+      HistoryRequest request, Consumer<HistoryResponse> consumer) {
+    return streams.readStream(AdminGrpc.getHistoryMethod(), request, consumer);
+  }
+
+  public CompletableFuture<DiffResponse> diff(
+      DiffRequest request, Consumer<DiffResponse> consumer) {
+    return streams.readStream(AdminGrpc.getDiffMethod(), request, consumer);
+  }
+
+  /// Returns a prefix to an earlier revision. If the call fails, it might have made more writes
+  /// than it has reported. It is not retried.
+  public CompletableFuture<RollbackResponse> rollback(
+      RollbackRequest request, Consumer<RollbackResponse> consumer) {
+    return request.getDryRun()
+        ? streams.readStream(AdminGrpc.getRollbackMethod(), request, consumer)
+        : streams.writeStream(AdminGrpc.getRollbackMethod(), request, consumer);
+  }
+
+  public CompletableFuture<TopResponse> top(TopRequest request) {
+    return calls.readLocally(AdminGrpc.getTopMethod(), request);
+  }
+
+  public CompletableFuture<ClientsResponse> clients(ClientsRequest request) {
+    return calls.readLocally(AdminGrpc.getClientsMethod(), request);
+  }
+
+  public CompletableFuture<DisconnectResponse> disconnect(long connectionId) {
+    return calls.write(
+        AdminGrpc.getDisconnectMethod(),
+        DisconnectRequest.newBuilder().setId(connectionId).build());
+  }
+
+  /// Checks the health of the cluster. Obtaining a token requires a quorum, so a client with a
+  /// password sends that instead.
+  public CompletableFuture<DoctorResponse> doctor() {
+    DoctorRequest.Builder request = DoctorRequest.newBuilder();
+    password.ifPresent(user -> request.setName(user.getName()).setPassword(user.getPassword()));
+    return (password.isPresent() ? calls.withoutToken() : calls)
+        .readLocally(AdminGrpc.getDoctorMethod(), request.build());
+  }
+}
