@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import javax.naming.NamingException;
 import org.jspecify.annotations.Nullable;
@@ -128,6 +129,11 @@ public final class CommandContext implements AutoCloseable {
   /// A client for the cluster whose calls time out only if `--command-timeout` is set explicitly.
   public RpcClient clientWithoutDefaultTimeout() {
     return options.commandTimeout == null ? clientWithoutTimeout() : client();
+  }
+
+  /// The value of `--command-timeout`, if it is set explicitly.
+  public Optional<Duration> explicitTimeout() {
+    return Optional.ofNullable(options.commandTimeout);
   }
 
   /// A client builder with the global TLS and authentication options applied.

@@ -7,8 +7,10 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.BufferedOutputStream;
+import java.io.Console;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -45,9 +47,10 @@ public final class CommandMain {
     CommandHost host =
         new CommandHost(
             System.in,
-            new PrintStream(new BufferedOutputStream(System.out), false, UTF_8),
+            bufferedStdout(),
             new PrintStream(System.err, true, UTF_8),
             System.getenv(),
+            () -> Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent(),
             trapSignals,
             client -> client.eventLoops(eventLoop, NioSocketChannel.class));
     try {
@@ -58,6 +61,16 @@ public final class CommandMain {
           .shutdownGracefully(0, EVENT_LOOP_SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS)
           .awaitUninterruptibly(EVENT_LOOP_SHUTDOWN_MILLIS);
     }
+  }
+
+  private static PrintStream bufferedStdout() {
+    return new PrintStream(new BufferedOutputStream(System.out), false, UTF_8) {
+      // System.out swallows write errors, so they never reach this stream.
+      @Override
+      public boolean checkError() {
+        return super.checkError() || System.out.checkError();
+      }
+    };
   }
 
   /// Silences library logging and disables features that take longer to initialize than most

@@ -72,6 +72,7 @@ public final class CommandRunner {
     return commandLine
         .registerConverter(ByteString.class, SurrogateEscape::encode)
         .registerConverter(Duration.class, CommandRunner::parseDuration)
+        .registerConverter(RevisionArgument.class, RevisionArgument::parse)
         .registerConverter(boolean.class, CommandRunner::parseBoolean)
         .setAbbreviatedSubcommandsAllowed(true)
         .setCaseInsensitiveEnumValuesAllowed(true)
@@ -171,10 +172,14 @@ public final class CommandRunner {
     int defaultCode = command.getCommandSpec().exitCodeOnExecutionException();
     String message = String.valueOf(error.getMessage());
     return switch (error) {
+      case CommandException failure when failure.exitCode() == ExitCode.BROKEN_PIPE ->
+          ExitCode.BROKEN_PIPE;
       case CommandException failure -> report(failure.exitCode(), message);
       case UnsupportedFormatException _ -> report(ExitCode.UNSUPPORTED, message);
       case RpcException _ when message.startsWith("etcdserver: authentication failed") ->
           report(ExitCode.BAD_CONNECTION, message);
+      case RpcException failure when Rpcs.lacksAdminApi(failure) ->
+          report(ExitCode.UNSUPPORTED, Rpcs.describe(failure));
       case RpcException failure -> report(defaultCode, Rpcs.describe(failure));
       case IOException _ -> report(defaultCode, ErrorMessages.of(error));
       default -> throw error;

@@ -9,5 +9,8 @@ public final class ExitCode {
   public static final int INTERRUPTED = 5;
   public static final int BAD_ARGUMENTS = 128;
 
+  /// Stdout was closed. A shell reports this code for a program that SIGPIPE has killed.
+  public static final int BROKEN_PIPE = 141;
+
   private ExitCode() {}
 }

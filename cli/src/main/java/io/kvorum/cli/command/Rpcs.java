@@ -22,8 +22,17 @@ public final class Rpcs {
     }
   }
 
+  /// Whether a call failed because the server does not implement Kvorum's own service.
+  public static boolean lacksAdminApi(RpcException error) {
+    return error.code() == Status.Code.UNIMPLEMENTED
+        && String.valueOf(error.getMessage()).contains("kvorum.v1.Admin");
+  }
+
   /// Describes a failed call in one line. Errors from the server are passed through unchanged.
   public static String describe(RpcException error) {
+    if (lacksAdminApi(error)) {
+      return "the server is not Kvorum: it lacks the admin API, which this command needs";
+    }
     String message = String.valueOf(error.getMessage());
     if (error.code() == Status.Code.DEADLINE_EXCEEDED && !message.startsWith("etcdserver: ")) {
       return "request timed out (see --command-timeout)";

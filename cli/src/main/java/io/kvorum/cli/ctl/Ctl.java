@@ -1,5 +1,6 @@
 package io.kvorum.cli.ctl;
 
+import io.kvorum.cli.admin.AdminCommands;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
 import io.kvorum.cli.command.CommandRunner;
@@ -8,6 +9,7 @@ import io.kvorum.cli.snapshot.SaveCommand;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.OptionSpec;
@@ -61,7 +63,7 @@ public final class Ctl {
             new CompletionCommand());
 
     CommandLine root = new CommandLine(new Ctl());
-    for (Object command : candidates(allCommands, requestedName(arguments))) {
+    for (Object command : candidates(context, allCommands, requestedName(arguments))) {
       CommandLine subcommand = new CommandLine(command);
       if (command instanceof SnapshotGroup) {
         subcommand.addSubcommand(new SaveCommand(context));
@@ -93,12 +95,19 @@ public final class Ctl {
     return "";
   }
 
-  /// Returns the commands needed to run `name`. Help and completion list them all.
-  private static List<Object> candidates(List<Object> commands, String name) {
+  /// Returns the commands needed to run `name`. Help and completion list them all. The admin
+  /// commands are loaded only if necessary, and cannot be abbreviated either.
+  private static List<Object> candidates(
+      CommandContext context, List<Object> commands, String name) {
     if (name.isEmpty() || "completion".startsWith(name)) {
-      return commands;
+      return Stream.concat(commands.stream(), AdminCommands.create(context).stream()).toList();
     }
     for (Object command : commands) {
+      if (commandName(command).equals(name)) {
+        return List.of(command);
+      }
+    }
+    for (Object command : AdminCommands.create(context)) {
       if (commandName(command).equals(name)) {
         return List.of(command);
       }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
+import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.output.OutputFormat;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KeyRange;
@@ -55,8 +56,8 @@ final class GetCommand implements Runnable {
   @Option(names = "--limit", description = "Return at most this many keys.")
   private long limit;
 
-  @Option(names = "--rev", description = "Read at this revision.")
-  private long revision;
+  @Option(names = "--rev", description = "Read at this revision, time or age.")
+  private RevisionArgument revision = RevisionArgument.none();
 
   @Option(names = "--order", description = "Sort order: ASCEND or DESCEND.")
   private @Nullable Order order;
@@ -131,7 +132,7 @@ final class GetCommand implements Runnable {
             .setKey(keys.key())
             .setRangeEnd(keys.end())
             .setLimit(limit)
-            .setRevision(Math.max(0, revision))
+            .setRevision(Math.max(0, revision.resolve(context::client)))
             .setSerializable(consistency.isSerializable())
             .setSortTarget(sortBy.target)
             .setSortOrder(order == null ? SortOrder.NONE : SortOrder.valueOf(order.name()))

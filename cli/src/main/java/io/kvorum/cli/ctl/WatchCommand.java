@@ -9,8 +9,8 @@ import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.cli.command.Rpcs;
 import io.kvorum.cli.output.UnsupportedFormatException;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
-import io.kvorum.client.core.WatchClient;
 import io.kvorum.client.core.WatchCompactedException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.proto.etcd.ResponseHeader;
@@ -55,24 +55,25 @@ final class WatchCommand implements Runnable {
 
   @Override
   public void run() {
-    WatchClient watches = context.clientWithoutTimeout().watch();
+    RpcClient client = context.clientWithoutTimeout();
     if (interactive) {
-      Thread.ofPlatform().daemon().name("stdin").start(() -> readRequests(watches));
+      Thread.ofPlatform().daemon().name("stdin").start(() -> readRequests(client));
     } else {
-      start(watches, options, spec.root().commandLine().getParseResult().originalArgs());
+      start(client, options, spec.root().commandLine().getParseResult().originalArgs());
     }
     await(failure);
   }
 
-  private void start(WatchClient watches, WatchOptions watch, List<String> arguments) {
-    WatchOptions.Subscription subscription = watch.resolve(arguments, context.host().environment());
-    watches.watch(subscription.spec(), new EventPrinter(subscription.command()));
+  private void start(RpcClient client, WatchOptions watch, List<String> arguments) {
+    WatchOptions.Subscription subscription =
+        watch.resolve(arguments, context.host().environment(), client);
+    client.watch().watch(subscription.spec(), new EventPrinter(subscription.command()));
   }
 
-  private void readRequests(WatchClient watches) {
+  private void readRequests(RpcClient client) {
     try {
       while (!failure.isDone()) {
-        handleRequest(watches, InputLines.read(context.host().in()));
+        handleRequest(client, InputLines.read(context.host().in()));
       }
     } catch (ParameterException e) {
       failure.completeExceptionally(CommandException.badArguments(String.valueOf(e.getMessage())));
@@ -81,16 +82,16 @@ final class WatchCommand implements Runnable {
     }
   }
 
-  private void handleRequest(WatchClient watches, String line) {
+  private void handleRequest(RpcClient client, String line) {
     List<String> tokens = InputLines.split(line);
     String request = tokens.isEmpty() ? "" : tokens.getFirst();
     boolean hasKey =
         tokens.size() > 1 || context.host().environment().containsKey(WatchOptions.KEY_VARIABLE);
     if (request.equals("watch") && hasKey) {
       List<String> arguments = tokens.subList(1, tokens.size());
-      start(watches, CommandRunner.parse(new WatchOptions(), arguments), arguments);
+      start(client, CommandRunner.parse(new WatchOptions(), arguments), arguments);
     } else if (request.equals("progress")) {
-      watches.requestProgress();
+      client.watch().requestProgress();
     } else {
       context.warn("Invalid request '" + line + "': expected 'watch <key>' or 'progress'");
     }

@@ -2,8 +2,10 @@ package io.kvorum.cli.ctl;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.WatchSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +24,8 @@ final class WatchOptions {
   @Option(names = "--prefix", description = "Watch all keys that start with <key>.")
   private boolean prefix;
 
-  @Option(names = "--rev", description = "Start at this revision.")
-  private long revision;
+  @Option(names = "--rev", description = "Start at this revision, time or age.")
+  private RevisionArgument start = RevisionArgument.none();
 
   @Option(names = "--prev-kv", description = "Also print the previous key-value.")
   private boolean prevKv;
@@ -36,7 +38,7 @@ final class WatchOptions {
 
   /// @param arguments the raw arguments, needed because picocli does not report the position of
   ///   `--`
-  Subscription resolve(List<String> arguments, Map<String, String> environment) {
+  Subscription resolve(List<String> arguments, Map<String, String> environment, RpcClient client) {
     int separator = arguments.indexOf("--");
     List<String> command =
         separator < 0 ? List.of() : arguments.subList(separator + 1, arguments.size());
@@ -45,8 +47,10 @@ final class WatchOptions {
     }
     List<String> keys = positionals.subList(0, Math.max(0, positionals.size() - command.size()));
     WatchSpec spec = WatchSpec.of(range(resolveKeys(keys, environment)));
+    long revision = start.resolve(() -> client);
     if (revision > 0) {
-      spec = spec.from(revision);
+      // The revision that was current at some time was created before it.
+      spec = spec.from(start instanceof RevisionArgument.Revision ? revision : revision + 1);
     }
     if (prevKv) {
       spec = spec.withPrevKv();

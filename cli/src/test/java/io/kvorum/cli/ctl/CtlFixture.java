@@ -9,16 +9,21 @@ import com.google.protobuf.Message;
 import io.kvorum.cli.command.CommandHost;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.FakeServer;
+import io.kvorum.client.core.RpcClient;
 import java.io.PrintStream;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /// Runs `kvorum ctl` in memory against a [FakeServer].
 final class CtlFixture implements AutoCloseable {
   final FakeServer server = new FakeServer();
   final Map<String, String> environment = new HashMap<>();
+  final CompletableFuture<Void> signal = new CompletableFuture<>();
   private ByteString stdin = ByteString.EMPTY;
+  private boolean isTerminal;
+  private UnaryOperator<RpcClient.Builder> transport = server::route;
 
   record CtlResult(int exitCode, ByteString stdout, String stderr) {
     /// The text on stdout, provided that the command succeeded.
@@ -37,6 +42,18 @@ final class CtlFixture implements AutoCloseable {
     return this;
   }
 
+  CtlFixture onTerminal() {
+    isTerminal = true;
+    return this;
+  }
+
+  /// Bypasses the fake server.
+  CtlFixture connectedTo(String endpoints) {
+    environment.put("ETCDCTL_ENDPOINTS", endpoints);
+    transport = UnaryOperator.identity();
+    return this;
+  }
+
   /// Runs a command line, which is split and unquoted like a line of a transaction.
   CtlResult run(String commandLine) {
     ByteString.Output out = ByteString.newOutput();
@@ -47,8 +64,9 @@ final class CtlFixture implements AutoCloseable {
             new PrintStream(out, false, UTF_8),
             new PrintStream(err, true, UTF_8),
             environment,
-            CompletableFuture::new,
-            server::route);
+            () -> isTerminal,
+            () -> signal,
+            transport);
     int exitCode = CommandRunner.run(Ctl::commands, host, InputLines.split(commandLine));
     return new CtlResult(exitCode, out.toByteString(), err.toByteString().toStringUtf8());
   }

@@ -57,14 +57,17 @@ class AdminClientIT {
   void stream_started_isNotLimitedByTheCallTimeout() throws Exception {
     var unused = rollback();
 
-    assertThat(ScriptedServer.take(calls).context().getDeadline().timeRemaining(TimeUnit.DAYS)).isPositive();
+    assertThat(ScriptedServer.take(calls).context().getDeadline().timeRemaining(TimeUnit.DAYS))
+        .isPositive();
   }
 
   @Test
   void stream_canceled_isCanceledOnTheServer() throws Exception {
     CompletableFuture<RollbackResponse> result = rollback();
     CountDownLatch canceled = new CountDownLatch(1);
-    ScriptedServer.take(calls).context().addListener(context -> canceled.countDown(), Runnable::run);
+    ScriptedServer.take(calls)
+        .context()
+        .addListener(context -> canceled.countDown(), Runnable::run);
 
     result.cancel(false);
 
@@ -82,7 +85,8 @@ class AdminClientIT {
     assertThatThrownBy(() -> result.get(ScriptedServer.WAIT_SECONDS, TimeUnit.SECONDS))
         .cause()
         .isInstanceOfSatisfying(
-            RpcException.class, e -> assertThat(e.outcome()).isEqualTo(RpcException.Outcome.UNKNOWN));
+            RpcException.class,
+            e -> assertThat(e.outcome()).isEqualTo(RpcException.Outcome.UNKNOWN));
     assertThat(calls).isEmpty();
   }
 }

@@ -1,0 +1,73 @@
+package io.kvorum.cli.admin;
+
+import static io.kvorum.cli.command.Rpcs.await;
+
+import com.google.protobuf.Message;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.client.core.AdminClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.admin.RevisionsRequest;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/// Makes the admin calls of one command, and prints their responses in the selected format.
+final class AdminSession {
+  private final CommandContext context;
+  private final ResponsePrinter printer;
+  private final AdminClient admin;
+
+  /// A streaming method of [AdminClient].
+  interface StreamingMethod<ReqT, R> {
+    CompletableFuture<R> call(AdminClient admin, ReqT request, Consumer<R> consumer);
+  }
+
+  AdminSession(CommandContext context) {
+    this.context = context;
+    this.printer = new ResponsePrinter(context);
+    this.admin = context.client().admin();
+  }
+
+  AdminClient admin() {
+    return admin;
+  }
+
+  ResponsePrinter printer() {
+    return printer;
+  }
+
+  /// Prints each response of a stream as it arrives.
+  ///
+  /// @param asText prints a response unless the format is JSON
+  <ReqT, R extends Message> R printStream(
+      StreamingMethod<ReqT, R> method, ReqT request, Consumer<R> asText) {
+    return readStream(method, request, response -> printer.print(response, asText));
+  }
+
+  /// Passes each response of a stream to `consumer`, and returns the last one.
+  <ReqT, R> R readStream(StreamingMethod<ReqT, R> method, ReqT request, Consumer<R> consumer) {
+    try {
+      return await(startStream(method, request, consumer));
+    } catch (RpcException e) {
+      throw e.getCause() instanceof CommandException fromConsumer ? fromConsumer : e;
+    }
+  }
+
+  /// Starts a stream, which times out only if `--command-timeout` is set explicitly. A unary call
+  /// goes first, which fails over to a working member, or times out if there is none.
+  <ReqT, R> CompletableFuture<R> startStream(
+      StreamingMethod<ReqT, R> method, ReqT request, Consumer<R> consumer) {
+    await(admin.revisions(RevisionsRequest.getDefaultInstance()));
+    CompletableFuture<R> stream = method.call(admin, request, consumer);
+    context.explicitTimeout().ifPresent(timeout -> failAfter(timeout, stream));
+    return stream;
+  }
+
+  private static void failAfter(Duration timeout, CompletableFuture<?> stream) {
+    CommandException error = new CommandException("request timed out (see --command-timeout)");
+    CompletableFuture.delayedExecutor(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .execute(() -> stream.completeExceptionally(error));
+  }
+}

@@ -1,0 +1,148 @@
+package io.kvorum.cli.admin;
+
+import static io.kvorum.cli.command.Rpcs.await;
+import static io.kvorum.cli.output.Formatting.size;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.output.Formatting;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.proto.admin.ClientsRequest;
+import io.kvorum.proto.admin.ClientsResponse;
+import io.kvorum.proto.admin.Connection;
+import io.kvorum.proto.admin.Load;
+import io.kvorum.proto.admin.MemberClients;
+import io.kvorum.proto.admin.MemberRef;
+import io.kvorum.proto.admin.WatchInfo;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "clients",
+    description = "List the client connections of all members, with their watches and leases.")
+final class ClientsCommand implements Runnable {
+  private final CommandContext context;
+
+  @Option(names = "--limit", description = "Show this many connections per member (default: 100).")
+  private int limit;
+
+  @Option(
+      names = "--disconnect",
+      paramLabel = "<id>",
+      description = "Close this connection. The client is free to reconnect.")
+  private @Nullable String disconnect;
+
+  ClientsCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public void run() {
+    AdminSession session = new AdminSession(context);
+    if (disconnect == null) {
+      ClientsRequest request = ClientsRequest.newBuilder().setLimit(limit).build();
+      session.printer().print(await(session.admin().clients(request)), this::print);
+    } else {
+      long id = parseId(disconnect);
+      session
+          .printer()
+          .print(
+              await(session.admin().disconnect(id)),
+              _ -> context.println("Closed connection " + Long.toHexString(id) + "."));
+    }
+  }
+
+  private static long parseId(String text) {
+    try {
+      return Long.parseUnsignedLong(text, 16);
+    } catch (NumberFormatException _) {
+      throw CommandException.badArguments("'" + text + "' is not a hexadecimal ID");
+    }
+  }
+
+  private void print(ClientsResponse response) {
+    TextTable connections =
+        new TextTable(
+            context::println,
+            "ID",
+            "MEMBER",
+            "ADDRESS",
+            "USER",
+            ">AGE",
+            ">READS",
+            ">WRITES",
+            ">IN",
+            ">OUT",
+            ">WATCHES",
+            "USER AGENT");
+    TextTable watches = new TextTable(context::println, "ID", ">LAG", "WATCH");
+    TextTable leases = new TextTable(context::println, "ID", "LEASE");
+    for (MemberClients member : response.getMembersList()) {
+      for (Connection connection : member.getConnectionsList()) {
+        String id = Long.toHexString(connection.getId());
+        add(connections, member.getMember(), connection);
+        for (WatchInfo watch : connection.getWatchesList()) {
+          watches.add(id, Humanize.number(watch.getLagRevisions()), describeRange(watch));
+        }
+        connection.getLeasesList().forEach(lease -> leases.add(id, Formatting.leaseId(lease)));
+      }
+    }
+    connections.flush();
+    for (TextTable details : List.of(watches, leases)) {
+      if (!details.isEmpty()) {
+        context.println("");
+        details.flush();
+      }
+    }
+    response.getMembersList().forEach(this::warnIfIncomplete);
+  }
+
+  private static void add(TextTable table, MemberRef member, Connection connection) {
+    Load load = connection.getLoad();
+    table.add(
+        Long.toHexString(connection.getId()),
+        Humanize.member(member),
+        Humanize.name(connection.getAddress()),
+        Humanize.name(connection.getPrincipal()),
+        Humanize.duration(Duration.ofMillis(connection.getAgeMillis())),
+        Humanize.number(load.getReads()),
+        Humanize.number(load.getWrites()),
+        size(load.getReceivedBytes()),
+        size(load.getSentBytes()),
+        Humanize.number(connection.getWatchCount()),
+        Humanize.name(connection.getUserAgent()));
+  }
+
+  private static String describeRange(WatchInfo watch) {
+    String key = Escaping.key(watch.getKey());
+    ByteString end = watch.getRangeEnd();
+    if (end.isEmpty()) {
+      return key;
+    }
+    ByteString allKeys = KeyRange.prefix(ByteString.EMPTY).end();
+    if (end.equals(allKeys)) {
+      return watch.getKey().isEmpty() || watch.getKey().equals(allKeys)
+          ? "(all keys)"
+          : key + " (and all later keys)";
+    }
+    return end.equals(KeyRange.prefix(watch.getKey()).end())
+        ? key + " (prefix)"
+        : key + " (up to " + Escaping.key(end) + ")";
+  }
+
+  private void warnIfIncomplete(MemberClients member) {
+    String name = Humanize.member(member.getMember());
+    long omitted = member.getConnectionCount() - member.getConnectionsCount();
+    if (!member.getReachable()) {
+      context.warn("Member " + name + " did not respond, so its clients are missing.");
+    } else if (omitted > 0) {
+      context.warn(
+          "Member %s has %s with less traffic (see --limit)."
+              .formatted(name, Humanize.count(omitted, "more connection")));
+    }
+  }
+}

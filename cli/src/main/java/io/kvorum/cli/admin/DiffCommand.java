@@ -1,0 +1,151 @@
+package io.kvorum.cli.admin;
+
+import static io.kvorum.cli.output.Formatting.size;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.RevisionArgument;
+import io.kvorum.cli.command.SurrogateEscape;
+import io.kvorum.client.core.AdminClient;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.DiffResponse;
+import io.kvorum.proto.admin.KeyDifference;
+import io.kvorum.proto.admin.RevisionTime;
+import io.kvorum.proto.admin.Value;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "diff", description = "Compare the keys and values at two revisions.")
+final class DiffCommand implements Runnable {
+  private static final String ABSENT = "/dev/null";
+
+  private final CommandContext context;
+
+  @Parameters(index = "0", description = "A revision, a time (14:05 or RFC 3339) or an age (10m).")
+  private RevisionArgument from = RevisionArgument.none();
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      description = "Likewise (default: the current revision).")
+  private RevisionArgument to = RevisionArgument.none();
+
+  @Option(names = "--prefix", description = "Compare only the keys with this prefix.")
+  private ByteString prefix = ByteString.EMPTY;
+
+  @Option(names = "--keys-only", description = "List the keys without comparing their lines.")
+  private boolean keysOnly;
+
+  @Option(names = "--limit", description = "Show at most this many keys.")
+  private long limit;
+
+  @Mixin private SecretsOption secrets = new SecretsOption();
+
+  private long added;
+  private long removed;
+  private long changed;
+
+  DiffCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public void run() {
+    DiffRequest request =
+        DiffRequest.newBuilder()
+            .setPrefix(prefix)
+            .setFrom(from.selector())
+            .setTo(to.selector())
+            .setLimit(limit)
+            .setValues(secrets.values(keysOnly ? 0 : SecretsOption.MAX_VALUE_BYTES))
+            .build();
+    AdminSession session = new AdminSession(context);
+    DiffResponse last = session.printStream(AdminClient::diff, request, this::print);
+    if (!session.printer().isJson()) {
+      context.warn(
+          "From %s to %s: %s added, %s removed, %s changed."
+              .formatted(
+                  Humanize.revision(last.getFrom()),
+                  Humanize.revision(last.getTo()),
+                  Humanize.number(added),
+                  Humanize.number(removed),
+                  Humanize.number(changed)));
+    }
+    if (last.getMore()) {
+      context.warn("There are more differences than --limit allows.");
+    }
+  }
+
+  private void print(DiffResponse response) {
+    for (KeyDifference difference : response.getDifferencesList()) {
+      String change = tally(difference);
+      String key = Escaping.key(difference.getKey());
+      if (keysOnly) {
+        context.println("%-9s%s".formatted(change, key));
+      } else {
+        context.println("--- " + (difference.hasFrom() ? label(key, response.getFrom()) : ABSENT));
+        context.println("+++ " + (difference.hasTo() ? label(key, response.getTo()) : ABSENT));
+        printValues(difference);
+        context.println("");
+      }
+    }
+  }
+
+  /// Counts a difference, and returns its kind.
+  private String tally(KeyDifference difference) {
+    if (!difference.hasFrom()) {
+      added++;
+      return "added";
+    }
+    if (!difference.hasTo()) {
+      removed++;
+      return "removed";
+    }
+    changed++;
+    return "changed";
+  }
+
+  private static String label(String key, RevisionTime revision) {
+    return key + "\trevision " + revision.getRevision();
+  }
+
+  private void printValues(KeyDifference difference) {
+    Value before = difference.getFrom().getValue();
+    Value after = difference.getTo().getValue();
+    if (isBinary(before) || isBinary(after)) {
+      context.println(
+          "Binary value: %s before, %s after."
+              .formatted(
+                  difference.hasFrom() ? size(before.getSize()) : "absent",
+                  difference.hasTo() ? size(after.getSize()) : "absent"));
+      return;
+    }
+    List<String> hunks =
+        UnifiedDiff.hunks(
+            SurrogateEscape.decode(before.getContent()),
+            SurrogateEscape.decode(after.getContent()));
+    hunks.forEach(line -> context.println(Escaping.line(line)));
+    boolean isTruncated = before.getTruncated() || after.getTruncated();
+    if (isTruncated) {
+      context.println("The value is truncated, so only its beginning was compared.");
+    }
+    if (before.getMasked() || after.getMasked()) {
+      context.println(
+          hunks.isEmpty() && !isTruncated
+              ? "The Secret's masked data changed. Use --show-secrets to see how."
+              : "The Secret's data is masked. Use --show-secrets to compare it too.");
+    } else if (hunks.isEmpty() && !isTruncated) {
+      context.println(
+          before.getSize() + after.getSize() == 0
+              ? "The value is empty."
+              : "The values differ only in their encoding.");
+    }
+  }
+
+  private static boolean isBinary(Value value) {
+    return value.getFormat() == Value.Format.BINARY && value.getSize() > 0;
+  }
+}

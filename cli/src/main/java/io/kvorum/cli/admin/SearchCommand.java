@@ -1,0 +1,101 @@
+package io.kvorum.cli.admin;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.RevisionArgument;
+import io.kvorum.client.core.AdminClient;
+import io.kvorum.proto.admin.Excerpt;
+import io.kvorum.proto.admin.SearchMatch;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.SearchResponse;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(name = "search", description = "Find text in keys and values.")
+final class SearchCommand implements Runnable {
+  private final CommandContext context;
+
+  @Parameters private String text = "";
+
+  @Option(names = "--prefix", description = "Search only the keys with this prefix.")
+  private ByteString prefix = ByteString.EMPTY;
+
+  @Option(
+      names = {"-E", "--regex"},
+      description = "Treat <text> as a regular expression in RE2 syntax.")
+  private boolean regex;
+
+  @Option(
+      names = {"-i", "--ignore-case"},
+      description = "Match regardless of case.")
+  private boolean ignoreCase;
+
+  @Option(names = "--keys-only", description = "Do not search the values, which is faster.")
+  private boolean keysOnly;
+
+  @Option(names = "--values-only", description = "Do not search the keys.")
+  private boolean valuesOnly;
+
+  @Option(names = "--rev", description = "Search at this revision, time or age.")
+  private RevisionArgument revision = RevisionArgument.none();
+
+  @Option(names = "--limit", description = "Show at most this many keys (default: 100; 0 for all).")
+  private long limit = 100;
+
+  @Mixin private SecretsOption secrets = new SecretsOption();
+
+  SearchCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public void run() {
+    SearchRequest request =
+        SearchRequest.newBuilder()
+            .setPattern(text)
+            .setRegex(regex)
+            .setIgnoreCase(ignoreCase)
+            .setScope(scope())
+            .setPrefix(prefix)
+            .setAt(revision.selector())
+            .setLimit(limit)
+            .setRevealSecrets(secrets.reveals())
+            .build();
+    AdminSession session = new AdminSession(context);
+    TextTable table = new TextTable(context::println, ">REVISION", "KEY", "MATCH IN VALUE");
+    SearchResponse last =
+        session.printStream(
+            AdminClient::search,
+            request,
+            response -> {
+              response.getMatchesList().forEach(match -> add(table, match));
+              table.flush();
+            });
+    if (last.getMore()) {
+      context.warn("There are more matches. Use --limit 0 to see them all.");
+    } else if (table.isEmpty() && !session.printer().isJson()) {
+      context.warn("No matches.");
+    }
+  }
+
+  private SearchRequest.Scope scope() {
+    if (keysOnly && valuesOnly) {
+      throw CommandException.badArguments("--keys-only and --values-only are mutually exclusive");
+    }
+    if (keysOnly) {
+      return SearchRequest.Scope.KEYS_ONLY;
+    }
+    return valuesOnly ? SearchRequest.Scope.VALUES_ONLY : SearchRequest.Scope.KEYS_AND_VALUES;
+  }
+
+  private static void add(TextTable table, SearchMatch match) {
+    Excerpt excerpt = match.getExcerpt();
+    table.add(
+        match.getModRevision(),
+        Escaping.key(match.getKey()),
+        Escaping.text((excerpt.getBefore() + excerpt.getMatch() + excerpt.getAfter()).strip()));
+  }
+}
