@@ -263,9 +263,13 @@ public final class BackupFile implements AutoCloseable {
   /// everything that etcdutl rewrites during a restore.
   ///
   /// @param compacted the compacted revision of the restored store
-  public long fingerprint(long compacted) throws CorruptBackupException {
+  /// @param lastRevision the last revision that was restored
+  public long fingerprint(long compacted, long lastRevision) throws CorruptBackupException {
     CRC32C crc = new CRC32C();
     crc.update(ByteBuffer.allocate(Long.BYTES).putLong(compacted).flip());
+    if (lastRevision < latestRevision()) { // otherwise, it depends on who applied a bump
+      crc.update(ByteBuffer.allocate(Long.BYTES).putLong(lastRevision).flip());
+    }
     for (Bucket bucket :
         List.of(Bucket.KEY, Bucket.LEASE, Bucket.AUTH, Bucket.AUTH_USERS, Bucket.AUTH_ROLES)) {
       crc.update(bucket.key());

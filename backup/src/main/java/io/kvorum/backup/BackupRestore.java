@@ -20,16 +20,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 
 /// Creates a new member's data directory from a backup (decision 33).
 ///
-/// Members restored from the same file, with the same initial cluster and revision bump, have
+/// Members restored from the same file, with the same initial cluster, revision, and bump, have
 /// identical state and form one cluster.
 ///
-/// @param revisionBump the amount added to the current revision. If non-zero, the store is also
-///   compacted at the new revision, so that clients' watchers and caches detect the restore
-public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, Target target) {
+/// @param toRevision the revision whose keys are restored, if not the backup's latest
+/// @param revisionBump the amount added to the backup's latest revision, which clients may have
+///   seen even if it is not restored. If non-zero, the store is also compacted at the new revision,
+///   so that clients' watchers and caches detect the restore
+public record BackupRestore(
+    Path file, DigestPolicy digest, OptionalLong toRevision, long revisionBump, Target target) {
   /// The maximum revision bump, which still leaves room for revisions to grow.
   public static final long MAX_REVISION_BUMP = 1L << 61;
 
@@ -50,10 +54,14 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
   /// @param logOptions options for the new log
   /// @param progress called periodically with the number of bytes restored
   /// @return the store's current revision
-  /// @throws io.kvorum.server.backup.CorruptBackupException if the file is not a complete backup
+  /// @throws CorruptBackupException if the file is not a complete backup
+  /// @throws IOException if the backup does not contain `toRevision`, or on an I/O error
   /// @throws DataDirectoryException if the directories are unusable
   public long run(LogOptions logOptions, LongConsumer progress)
       throws IOException, DataDirectoryException {
+    if (toRevision.isPresent()) {
+      checkContains(toRevision.getAsLong());
+    }
     BootstrapInfo bootstrapInfo = target.bootstrap();
     Optional<Path> internalLogDir = relativeLogDirectory();
     Optional<Path> externalLogDir =
@@ -69,7 +77,8 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
               DataDirectory.open(staging.stagedDataDirectory(), log, () -> bootstrapInfo)) {
         staging.markLogDirectory();
         try {
-          revision = restoreStore(directory, bootstrapInfo, backup, revisionBump, progress);
+          revision =
+              restoreStore(directory, bootstrapInfo, backup, toRevision, revisionBump, progress);
         } finally {
           backup.awaitDigestCheck();
         }
@@ -79,6 +88,17 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
       return revision;
     } catch (StoreOpenException | StorageException e) {
       throw new DataDirectoryException(e);
+    }
+  }
+
+  /// Fails before anything is written. The digest is checked later, along with the restore.
+  private void checkContains(long revision) throws IOException {
+    try (BackupFile backup = BackupFile.open(file, DigestPolicy.IGNORED)) {
+      long oldest = Math.max(1, backup.compactedRevision());
+      long latest = backup.latestRevision();
+      if (revision < oldest || revision > latest) {
+        throw new RevisionNotInBackupException(revision, oldest, latest);
+      }
     }
   }
 
@@ -121,6 +141,7 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
       DataDirectory directory,
       BootstrapInfo bootstrapInfo,
       BackupFile backup,
+      OptionalLong toRevision,
       long revisionBump,
       LongConsumer progress)
       throws IOException {
@@ -129,6 +150,7 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
             .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
             .withNativeLibraryDirectory(directory.tempDirectory())
             .withFlushBytes(Long.MAX_VALUE); // flushed on close
+    long lastRevision = toRevision.orElse(backup.latestRevision());
     long compacted =
         revisionBump == 0 ? backup.compactedRevision() : backup.latestRevision() + revisionBump;
     try (MvccStore store =
@@ -136,13 +158,13 @@ public record BackupRestore(Path file, DigestPolicy digest, long revisionBump, T
             directory.database(),
             options,
             backup,
-            compacted,
+            new StoreRestorer.Revisions(compacted, lastRevision),
             RESTORED_ENTRY_ID.index(),
             progress)) {
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
       ClusterState.bootstrap(batch, bootstrapInfo.members());
-      ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted));
+      ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted, lastRevision));
       batch.commit(RESTORED_ENTRY_ID.index(), RESTORED_ENTRY_ID.term());
       return store.currentRevision();
     }

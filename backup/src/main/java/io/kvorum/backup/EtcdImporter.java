@@ -19,6 +19,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,7 +87,8 @@ public final class EtcdImporter {
         log.atInfo().log("importing data directory restored by etcdutl");
         try (BackupFile backup =
             BackupFile.open(stagingDirectory.resolve(DATABASE), DigestPolicy.IGNORED)) {
-          BackupRestore.restoreStore(directory, bootstrap.get(), backup, 0, ignored -> {});
+          BackupRestore.restoreStore(
+              directory, bootstrap.get(), backup, OptionalLong.empty(), 0, ignored -> {});
         }
         BackupRestore.createLog(directory, bootstrap.get(), logOptions);
       }

@@ -7,9 +7,14 @@ import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.lease.Lease;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.BulkLoader;
+import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.Projection;
+import io.kvorum.mvcc.RangeCursor;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.proto.auth.Role;
 import io.kvorum.proto.auth.User;
@@ -28,6 +33,11 @@ import java.util.function.LongConsumer;
 /// Changes take the same code path as those applied from the log, so the store has the same hash as
 /// any other with the same history. Not thread-safe.
 public final class StoreRestorer {
+  /// The TTL of a lease that the backup no longer has. Its owner gets this long to renew it.
+  private static final long RECREATED_LEASE_TTL_SECONDS = 60;
+
+  private static final int CHUNK_KEYS = 1_000;
+  private static final int CHUNK_BYTES = 1 << 20;
   private static final byte[] ENABLED = {1};
   private static final Parser<UnknownFieldSet> ANY_MESSAGE =
       UnknownFieldSet.getDefaultInstance().getParserForType();
@@ -42,10 +52,15 @@ public final class StoreRestorer {
     this.batch = store.newBatch();
   }
 
+  /// The part of the history to restore.
+  ///
+  /// @param compacted the store's compacted revision: either the file's, or a revision beyond the
+  ///   file's latest one, at which the store then starts
+  /// @param last the last of the file's revisions to restore
+  public record Revisions(long compacted, long last) {}
+
   /// Creates and opens the store in `directory`, with an applied index of 0.
   ///
-  /// @param compactedRevision the store's compacted revision: either the file's, or a revision
-  ///   beyond the file's latest one, at which the store then starts
   /// @param grantIndex the log index to record as the grant index of all leases
   /// @param progress periodically receives the number of bytes restored
   /// @throws CorruptBackupException if the file is inconsistent, in which case the directory is
@@ -54,15 +69,18 @@ public final class StoreRestorer {
       Path directory,
       StoreOptions options,
       BackupFile file,
-      long compactedRevision,
+      Revisions revisions,
       long grantIndex,
       LongConsumer progress)
       throws CorruptBackupException {
     MvccStore store = MvccStore.open(directory, options);
     try {
-      restoreKeys(file, new BulkLoader(store, compactedRevision), compactedRevision, progress);
+      restoreKeys(file, new BulkLoader(store, revisions.compacted()), revisions, progress);
       StoreRestorer restorer = new StoreRestorer(file, store);
       restorer.restoreLeases(grantIndex);
+      if (revisions.last() < file.latestRevision()) {
+        restorer.recreateMissingLeases(grantIndex);
+      }
       restorer.restoreUsers();
       restorer.commit();
       return store;
@@ -73,13 +91,17 @@ public final class StoreRestorer {
   }
 
   private static void restoreKeys(
-      BackupFile file, BulkLoader loader, long compactedRevision, LongConsumer progress)
+      BackupFile file, BulkLoader loader, Revisions revisions, LongConsumer progress)
       throws CorruptBackupException {
     long bytes = 0;
     try (ChangeStream changes = new ChangeStream(file)) {
       for (List<StoredChange> chunk = changes.next(); !chunk.isEmpty(); chunk = changes.next()) {
         for (StoredChange change : chunk) {
-          if (change.revision().main() > compactedRevision) {
+          if (change.revision().main() > revisions.last()) {
+            loader.finish();
+            return;
+          }
+          if (change.revision().main() > revisions.compacted()) {
             replay(change, loader);
           } else if (change.isDelete()) {
             loader.restoreDelete(change.kv().key(), change.revision().main());
@@ -148,6 +170,23 @@ public final class StoreRestorer {
                   id, ttlSeconds, hasRemainingTtl ? 1000 * remainingSeconds : 0, grantIndex));
           commitIfLarge();
         });
+  }
+
+  /// Recreates the leases that ended after the restored revision. Leases have no history, so their
+  /// keys would otherwise never expire.
+  private void recreateMissingLeases(long grantIndex) {
+    RangeCursor keys;
+    try (ReadTxn txn = store.read()) {
+      keys = txn.cursor(RangeQuery.all(KeyRange.all()).withProjection(Projection.METADATA), 0);
+    }
+    while (!keys.isExhausted()) {
+      for (KeyValue kv : keys.next(CHUNK_KEYS, CHUNK_BYTES)) {
+        if (kv.lease() != 0 && batch.lease(kv.lease()).isEmpty()) {
+          batch.putLease(new LeaseRecord(kv.lease(), RECREATED_LEASE_TTL_SECONDS, 0, grantIndex));
+          commitIfLarge();
+        }
+      }
+    }
   }
 
   /// Returns the last value of an integer field, or 0 if it is absent.

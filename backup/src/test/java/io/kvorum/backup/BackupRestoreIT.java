@@ -1,5 +1,9 @@
 package io.kvorum.backup;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -58,9 +63,20 @@ class BackupRestoreIT {
 
   private long restore(String name, Path targetDir, DigestPolicy digest, long revisionBump)
       throws Exception {
+    return restore(name, targetDir, digest, OptionalLong.empty(), revisionBump);
+  }
+
+  private long restoreTo(Path targetDir, long revision, long revisionBump) throws Exception {
+    return restore("n1", targetDir, DigestPolicy.REQUIRED, OptionalLong.of(revision), revisionBump);
+  }
+
+  private long restore(
+      String name, Path targetDir, DigestPolicy digest, OptionalLong toRevision, long revisionBump)
+      throws Exception {
     return new BackupRestore(
             file,
             digest,
+            toRevision,
             revisionBump,
             new BackupRestore.Target(
                 BootstrapInfo.forNewCluster(name, CLUSTER, "token"), targetDir, Optional.empty()))
@@ -75,6 +91,7 @@ class BackupRestoreIT {
     return new BackupRestore(
             file,
             DigestPolicy.REQUIRED,
+            OptionalLong.empty(),
             0,
             new BackupRestore.Target(
                 BootstrapInfo.forNewCluster("n1", CLUSTER, "token"), data, Optional.of(log)))
@@ -118,6 +135,118 @@ class BackupRestoreIT {
         }
       }
     }
+  }
+
+  @Test
+  void randomHistory_restoredToRevision_equalsTheStoreAtThatRevision() throws Exception {
+    for (int seed = 0; seed < 4; seed++) {
+      RandomHistory history = new RandomHistory(seed, seed == 0 ? 8 : 200);
+      var _ = history.backup().writeTo(file);
+      long oldest = Math.max(1, history.compacted());
+      long latest = history.currentRevision();
+      long between = new SplittableRandom(seed).nextLong(oldest + 1, latest - 1);
+      for (long revision : List.of(oldest, between, latest - 1, latest)) {
+        Path targetDir = directory.resolve(seed + "-" + revision);
+
+        assertThat(restoreTo(targetDir, revision, 0)).isEqualTo(revision);
+
+        try (MvccStore store = open(targetDir);
+            ReadTxn txn = store.read()) {
+          assertThat(store.currentRevision()).isEqualTo(revision);
+          assertThat(store.compactedRevision()).isEqualTo(history.compacted());
+          for (long at = oldest; at <= revision; at++) {
+            assertThat(keyValues(txn, at)).as("seed %d at %d", seed, at).isEqualTo(history.at(at));
+          }
+          if (revision < latest) {
+            assertLeasesOwnTheirKeys(store, history.at(revision));
+          }
+        }
+      }
+    }
+  }
+
+  private static void assertLeasesOwnTheirKeys(MvccStore store, List<KeyValue> kvs) {
+    assertThat(
+            store.leases().stream()
+                .collect(toMap(LeaseRecord::id, lease -> store.attachedKeys(lease.id()))))
+        .isEqualTo(
+            kvs.stream()
+                .filter(kv -> kv.getLease() != 0)
+                .collect(groupingBy(KeyValue::getLease, mapping(KeyValue::getKey, toList()))));
+  }
+
+  @Test
+  void leaseEndedAfterTheRevision_restoredToRevision_isRecreatedAndOthersAreKept()
+      throws Exception {
+    UnknownFieldSet.Builder lease = UnknownFieldSet.newBuilder();
+    lease.mergeVarintField(1, 7).mergeVarintField(2, 900);
+    TestBackup backup =
+        new TestBackup(4096).put("lease", "\0\0\0\0\0\0\0\7", lease.build().toByteArray());
+    KeyValue.Builder kv =
+        KeyValue.newBuilder().setCreateRevision(2).setModRevision(2).setVersion(1);
+    for (int i = 0; i <= 2000; i++) { // the last key needs a third read
+      kv.setKey(ByteString.copyFromUtf8("k%04d".formatted(i))).setLease(i == 2000 ? 8 : 7);
+      var _ = backup.change(2, i, false, kv.build());
+    }
+    var _ =
+        backup.change(3, 0, true, KeyValue.newBuilder().setKey(kv.getKey()).build()).writeTo(file);
+
+    var _ = restoreTo(data, 2, 0);
+
+    try (MvccStore store = open(data)) {
+      assertThat(store.leases())
+          .containsExactly(new LeaseRecord(7, 900, 0, 2), new LeaseRecord(8, 60, 0, 2));
+      assertThat(store.leaseCount()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void earlierRevision_restoredWithBump_startsBeyondEveryRevisionInTheBackup() throws Exception {
+    RandomHistory history = new RandomHistory(2, 300);
+    var _ = history.backup().writeTo(file);
+
+    assertThat(restoreTo(data, 200, 1)).isEqualTo(301);
+
+    try (MvccStore store = open(data);
+        ReadTxn txn = store.read()) {
+      assertThat(store.compactedRevision()).isEqualTo(301);
+      assertThat(keyValues(txn, 301)).isEqualTo(history.at(200));
+      assertLeasesOwnTheirKeys(store, history.at(200));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-1, 0, 2, 5})
+  void revisionOutsideTheBackup_restored_namesTheRangeAndWritesNothing(long revision)
+      throws Exception {
+    var _ =
+        new TestBackup(4096)
+            .putNewKey(2, "a", "1")
+            .putNewKey(3, "b", "2")
+            .putNewKey(4, "c", "3")
+            .compacted(3)
+            .writeTo(file);
+
+    assertThatThrownBy(() -> restoreTo(data.resolve("nested"), revision, 0))
+        .hasMessage("revision %d is not in the backup, which contains revisions 3 to 4", revision);
+
+    assertThat(data).doesNotExist();
+  }
+
+  @Test
+  void twoMembers_restoredToDifferentRevisions_haveDifferentFingerprints() throws Exception {
+    var _ = new RandomHistory(1, 8).backup().writeTo(file);
+    List<Long> fingerprints = new ArrayList<>();
+
+    for (long revision : List.of(6L, 7L)) {
+      Path targetDir = directory.resolve("to-" + revision);
+      var _ = restoreTo(targetDir, revision, 100);
+      try (MvccStore store = open(targetDir)) {
+        fingerprints.add(ClusterState.backupFingerprint(store::meta).orElseThrow());
+      }
+    }
+
+    assertThat(fingerprints).doesNotHaveDuplicates();
   }
 
   @ParameterizedTest

@@ -54,7 +54,7 @@ public final class RandomHistory {
             .setCreateRevision(before == null ? main : before.getCreateRevision())
             .setModRevision(main)
             .setVersion(before == null ? 1 : before.getVersion() + 1)
-            .setLease(random.nextInt(4) == 0 ? 7 : 0)
+            .setLease(random.nextInt(4) == 0 ? 7 + main % 3 : 0)
             .build();
     state.put(key, next);
     return new Row(main, sub, false, next);

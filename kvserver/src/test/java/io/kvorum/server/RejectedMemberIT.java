@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -101,7 +102,7 @@ class RejectedMemberIT {
             member.data(),
             Optional.empty());
     var _ =
-        new BackupRestore(file, DigestPolicy.REQUIRED, 0, target)
+        new BackupRestore(file, DigestPolicy.REQUIRED, OptionalLong.empty(), 0, target)
             .run(LogOptions.defaults(System::nanoTime), _ -> {});
   }
 

@@ -15,8 +15,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -66,9 +68,16 @@ final class RestoreCommand implements Callable<Integer> {
   private boolean skipHashCheck;
 
   @Option(
+      names = "--to-revision",
+      paramLabel = "<revision>",
+      description = "Restore the keys as of this revision (default: the latest in the backup).")
+  private @Nullable String toRevision; // not a number, so that a time gets a helpful error
+
+  @Option(
       names = "--bump-revision",
       paramLabel = "<amount>",
-      description = "Increase the revision by this amount. Requires --mark-compacted.")
+      description =
+          "Increase the backup's latest revision by this amount. Requires --mark-compacted.")
   private long revisionBump;
 
   @Option(
@@ -115,10 +124,22 @@ final class RestoreCommand implements Callable<Integer> {
     RestoreProgress progress =
         new RestoreProgress(Files.size(file), System::nanoTime, context.host().err());
     try {
-      return new BackupRestore(file, digest, revisionBump, target)
+      return new BackupRestore(file, digest, parseToRevision(), revisionBump, target)
           .run(LogOptions.defaults(System::nanoTime), progress);
     } catch (DataDirectoryException e) {
       throw new CommandException(e);
+    }
+  }
+
+  private OptionalLong parseToRevision() {
+    try {
+      return toRevision == null
+          ? OptionalLong.empty()
+          : OptionalLong.of(Long.parseLong(toRevision));
+    } catch (NumberFormatException e) {
+      throw CommandException.badArguments(
+          "--to-revision must be a revision number, not \"%s\": a backup does not record times"
+              .formatted(toRevision));
     }
   }
 

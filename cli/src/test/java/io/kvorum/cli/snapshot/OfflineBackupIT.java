@@ -3,6 +3,7 @@ package io.kvorum.cli.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.invariant.FileOperations;
 import io.kvorum.server.KvorumServer;
@@ -10,6 +11,7 @@ import io.kvorum.server.KvorumServerBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +83,34 @@ class OfflineBackupIT {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
           .extracting(pair -> pair.getValue().toStringUtf8())
           .containsExactly(value("flushed"), value("logged"));
+    }
+  }
+
+  @Test
+  void backupTakenAfterRevocation_restoredToRevision_hasTheKeyUntilItsLeaseEnds() throws Exception {
+    Path data = directory.resolve("stopped");
+    try (KvorumServer server = member(data).start();
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
+      var _ = client.lease().grant(7, Duration.ofHours(1)).join();
+      var _ = client.kv().put(Put.of("leased", "v").lease(7)).join();
+      var _ = client.lease().revoke(7).join();
+    }
+    Path file = directory.resolve("backup.db");
+    Path restored = directory.resolve("restored");
+    assertThat(snapshot("save", file, "--data-dir", data)).isZero();
+    assertThat(snapshot("restore", file, "--data-dir", restored, "--to-revision=10m"))
+        .isEqualTo(128);
+    assertThat(snapshot("restore", file, "--data-dir", restored, "--to-revision=4")).isEqualTo(1);
+    assertThat(restored).doesNotExist();
+
+    assertThat(snapshot("restore", file, "--data-dir", restored, "--to-revision=2")).isZero();
+
+    try (KvorumServer server = member(restored).start();
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
+      assertThat(client.kv().get("leased").join().getKvs(0).getLease()).isEqualTo(7);
+      assertThat(client.lease().timeToLive(7).join().getGrantedTTL()).isEqualTo(60);
+      assertThat(client.lease().revoke(7).join().getHeader().getRevision()).isEqualTo(3);
+      assertThat(client.kv().get("leased").join().getCount()).isZero();
     }
   }
 

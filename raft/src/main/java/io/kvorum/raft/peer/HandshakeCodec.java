@@ -174,7 +174,8 @@ final class HandshakeCodec {
                   + " restored while the cluster was not"
                   + remedy);
       case DIFFERENT_BACKUP ->
-          Optional.of("restore all members from the same file, with the same --bump-revision");
+          Optional.of(
+              "restore all members from the same file, with the same --to-revision and --bump-revision");
       case STALE_EPOCH ->
           Optional.of(
               "the peer has seen a higher boot epoch for this member, so the volume was rolled back"
