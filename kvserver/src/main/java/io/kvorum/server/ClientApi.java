@@ -131,6 +131,7 @@ final class ClientApi {
     threads.scheduleAtFixedRate(TICK_MILLIS, nowNanos -> watch.tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, leases::tick);
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, nowNanos -> maintenance.tick());
+    threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, quota::tick);
     threads.scheduleAtFixedRate(
         config.consensus().electionTimeout().toMillis(), nowNanos -> calls.onElectionTimeout());
     return calls.bind(services, tracing, metrics.trafficTracerFactory());

@@ -4,7 +4,9 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -21,6 +23,7 @@ public final class StorageQuota {
   private final long quotaBytes;
   private final LongSupplier storedBytes;
   private final AtomicLong inFlightBytes = new AtomicLong();
+  private final GrowthEstimator growth = new GrowthEstimator();
 
   /// Creates a quota from the flag value: 0 selects the default, and a negative value disables the
   /// quota.
@@ -69,6 +72,19 @@ public final class StorageQuota {
 
   public void release(long costBytes) {
     inFlightBytes.addAndGet(-costBytes);
+  }
+
+  /// Samples the size of the store for [#timeUntilFull]. Called every few seconds or more often.
+  public void tick(long nowNanos) {
+    growth.sample(nowNanos, storedBytes.getAsLong());
+  }
+
+  /// Returns when the quota will be reached at the rate of growth of the last hour. Empty if there
+  /// is no quota, the store is not growing, or the member started less than a minute ago.
+  public Optional<Duration> timeUntilFull() {
+    return quotaBytes < 0
+        ? Optional.empty()
+        : growth.timeToGrow(Math.max(0, quotaBytes - storedBytes.getAsLong()));
   }
 
   /// Returns the effective quota, or a negative value if it is disabled.
