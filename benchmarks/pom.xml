@@ -35,6 +35,17 @@
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-replica</artifactId>
     </dependency>
+    <!-- For the request statistics, which need none of the server's other libraries. -->
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-server</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-e2e</artifactId>

@@ -4,6 +4,7 @@ import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.membership.VersionJson;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.http.HttpEndpoints;
@@ -16,6 +17,7 @@ import io.kvorum.server.net.PortLimits;
 import io.kvorum.server.rpc.TracingInterceptor;
 import io.kvorum.server.tls.Tls;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,7 +35,7 @@ final class ApiServer implements AutoCloseable {
   private final ClientApi api;
   private Optional<Tls> tls = Optional.empty();
   private Optional<TracingInterceptor> tracing = Optional.empty();
-  private @Nullable ClientPort port; // null until the port is open
+  private volatile @Nullable ClientPort port; // null until the port is open
 
   ApiServer(
       MemberConfig config,
@@ -110,7 +112,8 @@ final class ApiServer implements AutoCloseable {
     }
     tls = startTls();
     tracing = config.observability().traces().map(TracingInterceptor::create);
-    ListenerSpec.GrpcServices services = api.bind(watches, defragmentTask(), tracing, hooks);
+    ListenerSpec.GrpcServices services =
+        api.bind(watches, this::connections, defragmentTask(), tracing, hooks);
     HttpEndpoints http = httpEndpoints(services);
     try {
       port =
@@ -136,6 +139,11 @@ final class ApiServer implements AutoCloseable {
                   ? "serving client traffic securely"
                   : "serving client traffic insecurely; this is strongly discouraged!");
     }
+  }
+
+  private List<ConnectionAccount> connections() {
+    ClientPort open = port;
+    return open == null ? List.of() : open.budget().connections();
   }
 
   private Optional<Tls> startTls() throws StartupException {

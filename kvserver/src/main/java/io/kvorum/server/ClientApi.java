@@ -1,6 +1,7 @@
 package io.kvorum.server;
 
 import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
 import io.kvorum.backup.BackupDirectory;
 import io.kvorum.backup.BackupScheduler;
 import io.kvorum.backup.BackupVerifier;
@@ -16,8 +17,11 @@ import io.kvorum.replica.maintenance.CompactionPolicy;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.server.admin.AdminService;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.auth.AuthService;
+import io.kvorum.server.clients.ClientInspector;
+import io.kvorum.server.clients.LoadRecorder;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.inspect.StoreInspector;
@@ -44,6 +48,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Wires a member's components into the client-facing gRPC services.
 final class ClientApi {
@@ -82,11 +87,13 @@ final class ClientApi {
   /// Creates the gRPC services and starts their timers. The caller registers the services with the
   /// port.
   ///
+  /// @param connections supplies the port's open connections
   /// @param defragmentation rewrites the store's files
   /// @param tracing present if tracing is enabled
   /// @throws StartupException if the token signing keys are unusable
   ListenerSpec.GrpcServices bind(
       WatchHub watches,
+      Supplier<List<ConnectionAccount>> connections,
       Runnable defragmentation,
       Optional<TracingInterceptor> tracing,
       ServerHooks hooks)
@@ -119,11 +126,15 @@ final class ClientApi {
             metrics.backupRecorder(),
             defragmentation);
     var auth = new AuthService(context, tokens, requests.auth().bcryptCost());
+    var load = new LoadRecorder(context.nanoClock());
+    var clients =
+        new ClientInspector(context, cluster.fanOut(), load, connections, watch, new Random());
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
     services.addAll(CoordinationServices.create(context, kv, leases, watches));
     services.addAll(List.of(members, maintenance, auth));
-    services.add(new AdminService(new StoreInspector(context, InstantSource.system())));
+    services.add(new AdminService(new StoreInspector(context, InstantSource.system()), clients));
     services.replaceAll(service -> () -> hooks.decorate(service.bindService()));
+    services.replaceAll(service -> () -> ServerInterceptors.intercept(service, load));
     var calls =
         new ClientServices(context, requests.sizes(), replica.reads()::whenReady, metrics.calls());
 
@@ -134,7 +145,7 @@ final class ClientApi {
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, quota::tick);
     threads.scheduleAtFixedRate(
         config.consensus().electionTimeout().toMillis(), nowNanos -> calls.onElectionTimeout());
-    return calls.bind(services, tracing, metrics.trafficTracerFactory());
+    return calls.bind(services, tracing, List.of(metrics.trafficTracerFactory(), load));
   }
 
   private TokenProvider tokenProvider() throws StartupException {

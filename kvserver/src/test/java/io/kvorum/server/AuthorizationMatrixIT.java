@@ -24,6 +24,7 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
+import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.auth.UserAddOptions;
 import io.kvorum.proto.election.ElectionGrpc;
@@ -100,6 +101,7 @@ class AuthorizationMatrixIT {
               AuthGrpc.getServiceDescriptor(),
               LockGrpc.getServiceDescriptor(),
               ElectionGrpc.getServiceDescriptor(),
+              AdminGrpc.getServiceDescriptor(),
               HealthGrpc.getServiceDescriptor(),
               ServerReflectionGrpc.getServiceDescriptor(),
               io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor())

@@ -1,13 +1,40 @@
 package io.kvorum.server.admin;
 
+import io.grpc.stub.StreamObserver;
 import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.ClientsRequest;
+import io.kvorum.proto.admin.ClientsResponse;
+import io.kvorum.proto.admin.DisconnectRequest;
+import io.kvorum.proto.admin.DisconnectResponse;
+import io.kvorum.proto.admin.TopRequest;
+import io.kvorum.proto.admin.TopResponse;
+import io.kvorum.server.clients.ClientInspector;
 import io.kvorum.server.inspect.StoreInspector;
 
 /// The `kvorum.v1.Admin` service. Its methods run on the call's event loop.
 public final class AdminService extends AdminGrpc.AdminImplBase {
+  @SuppressWarnings("UnusedVariable") // no call is routed to it yet
   private final StoreInspector store;
 
-  public AdminService(StoreInspector store) {
+  private final ClientInspector clients;
+
+  public AdminService(StoreInspector store, ClientInspector clients) {
     this.store = store;
+    this.clients = clients;
+  }
+
+  @Override
+  public void top(TopRequest request, StreamObserver<TopResponse> observer) {
+    clients.top(request, observer);
+  }
+
+  @Override
+  public void clients(ClientsRequest request, StreamObserver<ClientsResponse> observer) {
+    clients.clients(request, observer);
+  }
+
+  @Override
+  public void disconnect(DisconnectRequest request, StreamObserver<DisconnectResponse> observer) {
+    clients.disconnect(request, observer);
   }
 }

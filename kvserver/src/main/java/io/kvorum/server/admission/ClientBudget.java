@@ -87,14 +87,18 @@ public final class ClientBudget {
     return new ClientBudget(Long.MAX_VALUE / 2, Integer.MAX_VALUE).open("", () -> {});
   }
 
+  /// Opens an account for a client that has no socket or event loop.
+  public ConnectionAccount open(String host, Runnable disconnect) {
+    return open(new ConnectionActivity(host, host, Runnable::run, () -> 0), disconnect);
+  }
+
   /// Opens an account for a new connection. If all slots are taken, an anonymous connection is
   /// evicted, the new one only as a last resort.
   ///
-  /// @param address the client's IP address
   /// @param disconnect closes the connection on eviction. It may be called from any thread in the
   ///   middle of an allocation, so it must only schedule the close
-  public ConnectionAccount open(String address, Runnable disconnect) {
-    Tenant tenant = new Tenant.Anonymous(address);
+  public ConnectionAccount open(ConnectionActivity activity, Runnable disconnect) {
+    Tenant tenant = new Tenant.Anonymous(activity.host());
     ConnectionAccount account;
     List<Eviction> evicted = new ArrayList<>(0);
     synchronized (lock) {
@@ -103,7 +107,8 @@ public final class ClientBudget {
       }
       Share share = shares.computeIfAbsent(tenant, Share::new);
       account =
-          new ConnectionAccount(this, new ClientId(tenant, ++slots.lastId), share, disconnect);
+          new ConnectionAccount(
+              this, new ClientId(tenant, ++slots.lastId), share, activity, disconnect);
       attach(share, account);
       if (slots.openCount > maxConnections) {
         evicted.add(evictForConnection(account));
@@ -287,6 +292,15 @@ public final class ClientBudget {
           .addKeyValue("bytes", bytes)
           .addKeyValue("reason", reason)
           .log("evicted a client connection");
+    }
+  }
+
+  /// Returns the open connections, in no particular order.
+  public List<ConnectionAccount> connections() {
+    synchronized (lock) {
+      List<ConnectionAccount> open = new ArrayList<>(slots.openCount);
+      shares.values().forEach(share -> open.addAll(share.connections));
+      return open;
     }
   }
 

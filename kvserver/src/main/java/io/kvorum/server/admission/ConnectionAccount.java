@@ -17,6 +17,7 @@ import java.util.function.Supplier;
 /// Thread-safe.
 public final class ConnectionAccount {
   private final ClientBudget budget;
+  private final ConnectionActivity activity;
   private final Runnable disconnect;
   private final AtomicInteger openCalls = new AtomicInteger();
   private final AtomicInteger tasks = new AtomicInteger();
@@ -43,8 +44,13 @@ public final class ConnectionAccount {
   }
 
   ConnectionAccount(
-      ClientBudget budget, ClientId client, ClientBudget.Share share, Runnable disconnect) {
+      ClientBudget budget,
+      ClientId client,
+      ClientBudget.Share share,
+      ConnectionActivity activity,
+      Runnable disconnect) {
     this.budget = budget;
+    this.activity = activity;
     this.client = client;
     this.share = share;
     this.disconnect = disconnect;
@@ -52,6 +58,10 @@ public final class ConnectionAccount {
 
   public ClientId client() {
     return client;
+  }
+
+  public ConnectionActivity activity() {
+    return activity;
   }
 
   /// Opens an account for a call. The caller must [finish][CallAccount#finish] it.
@@ -207,7 +217,8 @@ public final class ConnectionAccount {
     return share;
   }
 
-  void disconnect() {
+  /// Schedules the closing of the socket.
+  public void disconnect() {
     disconnect.run();
   }
 
@@ -223,5 +234,10 @@ public final class ConnectionAccount {
 
   /// Identifies the client that work is attributed to. Resources are shared equally among tenants,
   /// and then among the connections of each tenant.
-  public record ClientId(Tenant tenant, long connectionId) {}
+  public record ClientId(Tenant tenant, long connectionId) {
+    /// Returns the user name or certificate common name, or an empty string if there is none.
+    public String principal() {
+      return tenant instanceof Tenant.Authenticated(String name) ? name : "";
+    }
+  }
 }

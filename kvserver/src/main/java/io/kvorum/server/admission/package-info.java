@@ -2,7 +2,8 @@
 ///
 /// Start with `ClientBudget`. It tracks a `ConnectionAccount` per connection and a `CallAccount`
 /// per call, which also identifies the client (`ClientId`). Pending work waits in a `FairQueue`,
-/// either for a thread (`FairExecutor`) or for capacity (`FairLimiter`).
+/// either for a thread (`FairExecutor`) or for capacity (`FairLimiter`). Each connection's account
+/// also holds its `ConnectionActivity`, which the admin API reports.
 ///
 /// This package performs no I/O and is independent of request types.
 @NullMarked

@@ -137,6 +137,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             case KeepAliveResult.Renewed(var seconds) -> seconds;
             case KeepAliveResult.NotFound() -> 0;
           };
+      if (keepAlive instanceof KeepAliveResult.Renewed) {
+        account.connection().activity().recordLease(id);
+      }
       response =
           Optional.of(
               LeaseKeepAliveResponse.newBuilder()

@@ -109,8 +109,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         LogCommand.newBuilder().setLeaseGrant(grantPolicy.withDefaults(request)),
         StorageQuota.cost(request),
         reply,
-        (response, header) ->
-            ((LeaseGrantResponse) response).toBuilder().setHeader(header).build());
+        (response, header) -> {
+          LeaseGrantResponse granted = (LeaseGrantResponse) response;
+          CallAccount.current().connection().activity().recordLease(granted.getID());
+          return granted.toBuilder().setHeader(header).build();
+        });
   }
 
   @Override

@@ -3,11 +3,13 @@ package io.kvorum.server.net;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.ConnectionActivity;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.AttributeKey;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -29,6 +31,9 @@ import java.util.function.Consumer;
 /// Each event loop admits its own connections, but the bookkeeping is shared.
 final class ConnectionAdmitter {
   private static final AttributeKey<ConnectionAccount> ACCOUNT = AttributeKey.valueOf("account");
+
+  /// The clients of a Unix socket have no address of their own.
+  private static final String UNIX_ADDRESS = "unix";
 
   private final ClientBudget budget;
   private final Duration prefaceTimeout;
@@ -65,12 +70,16 @@ final class ConnectionAdmitter {
   /// connections.
   void admit(Channel channel) {
     EventLoop loop = channel.eventLoop();
-    String address =
+    ConnectionActivity activity =
         channel.remoteAddress() instanceof InetSocketAddress remote
-            ? remote.getAddress().getHostAddress()
-            : "unix";
+            ? new ConnectionActivity(
+                NetUtil.toAddressString(remote.getAddress()),
+                NetUtil.toSocketAddressString(remote),
+                loop,
+                System::nanoTime)
+            : new ConnectionActivity(UNIX_ADDRESS, UNIX_ADDRESS, loop, System::nanoTime);
     Runnable abort = () -> LingeringCloseHandler.closeNow(channel);
-    ConnectionAccount account = budget.open(address, () -> loop.execute(abort));
+    ConnectionAccount account = budget.open(activity, () -> loop.execute(abort));
     channel.attr(ACCOUNT).set(account);
     channel.config().setAllocator(new AccountingAllocator(channel, account));
     channel.pipeline().addFirst(new LingeringCloseHandler());
@@ -79,7 +88,7 @@ final class ConnectionAdmitter {
         .register(channel, account);
     openChannels.add(channel);
     Future<?> deadline = loop.schedule(abort, prefaceTimeout.toNanos(), TimeUnit.NANOSECONDS);
-    Optional<Channel> evicted = addPending(channel, new PendingState(address, deadline));
+    Optional<Channel> evicted = addPending(channel, new PendingState(activity.host(), deadline));
     channel
         .closeFuture()
         .addListener(

@@ -128,6 +128,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       case null, default -> {
         CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null && isGrpc(type)) {
+          account.activity().recordUserAgent(headers.get(HttpHeaderNames.USER_AGENT));
           GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall());
           stream.setProperty(streamKey, call);
           startTickTask(context);

@@ -130,6 +130,7 @@ public final class HttpExchange {
     this.transport = transport;
     this.body = new HttpBody(head, transport, listenerContext.maxBodyBytes(), this::reject);
     this.account = ConnectionAdmitter.getAccount(transport.context().channel()).openCall();
+    account.connection().activity().recordUserAgent(request.headers().get("user-agent"));
     account.charge(PortLimits.requestHeapBytes(head.headers()) + 2L * head.uri().length());
     listenerContext.inFlight().increment();
   }

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.kvorum.invariant.Invariant;
+import io.kvorum.proto.admin.MemberRef;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec;
 import io.kvorum.replica.peer.PeerRequest;
@@ -50,7 +51,11 @@ public final class AdminFanOut {
   ///
   /// @param response empty if the member is unreachable, too slow, still starting, or too old to
   ///   know the method
-  public record MemberResponse<RespT>(Member member, Optional<RespT> response) {}
+  public record MemberResponse<RespT>(Member member, Optional<RespT> response) {
+    public MemberRef ref() {
+      return MemberRef.newBuilder().setId(member.getId()).setName(member.getName()).build();
+    }
+  }
 
   /// @param cluster supplies the cluster state as of the last applied batch
   public AdminFanOut(MemberId self, Broadcaster peers, Supplier<ClusterState> cluster) {

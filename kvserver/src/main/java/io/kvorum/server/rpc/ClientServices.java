@@ -54,19 +54,18 @@ public final class ClientServices {
   ///
   /// @param tracing present if tracing is enabled; runs first, so that rejected calls are also
   ///   traced
-  /// @param trafficTracerFactory records the size of every message
+  /// @param trafficTracers record the size of every message
   public ListenerSpec.GrpcServices bind(
       List<BindableService> services,
       Optional<TracingInterceptor> tracing,
-      ServerStreamTracer.Factory trafficTracerFactory) {
+      List<ServerStreamTracer.Factory> trafficTracers) {
     List<ServerInterceptor> interceptors = new ArrayList<>();
     tracing.ifPresent(interceptors::add);
     interceptors.add(portInterceptor());
+    List<ServerStreamTracer.Factory> tracers = new ArrayList<>(List.of(new StreamResetTracer()));
+    tracers.addAll(trafficTracers);
     return new ListenerSpec.GrpcServices(
-        services.stream().map(this::intercept).toList(),
-        interceptors,
-        List.of(new StreamResetTracer(), trafficTracerFactory),
-        decoder::wrap);
+        services.stream().map(this::intercept).toList(), interceptors, tracers, decoder::wrap);
   }
 
   /// Closes the streams that require a leader if there has been none for too long. Called once per

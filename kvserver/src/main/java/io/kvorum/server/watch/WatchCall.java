@@ -13,6 +13,7 @@ import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.kv.WatchRequests;
 import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.ResponseMemoryLimiter;
 import io.kvorum.server.rpc.StreamAuthorizer;
@@ -76,6 +77,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     chargeWatchers();
     call.sendHeaders(new Metadata());
     call.request(1);
+  }
+
+  ConnectionAccount connection() {
+    return account.connection();
+  }
+
+  WatchStream stream() {
+    return stream;
   }
 
   @Override

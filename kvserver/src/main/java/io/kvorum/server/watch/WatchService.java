@@ -1,5 +1,9 @@
 package io.kvorum.server.watch;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
 import io.grpc.BindableService;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -7,9 +11,11 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.EventLoops;
@@ -18,6 +24,8 @@ import io.kvorum.server.rpc.ResponseHeaders;
 import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.StreamAuthorizer;
 import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -113,6 +121,18 @@ public final class WatchService implements BindableService {
 
   void onCallClosed(WatchCall call) {
     openCalls.remove(call);
+  }
+
+  /// Returns the number of watchers on this member. Thread-safe.
+  public long watcherCount() {
+    return hub.stats().watchers();
+  }
+
+  /// Returns the open streams. Thread-safe, but each stream is confined to the event loop of its
+  /// connection.
+  public Map<ConnectionAccount, List<WatchStream>> streamsByConnection() {
+    return openCalls.stream()
+        .collect(groupingBy(WatchCall::connection, mapping(WatchCall::stream, toList())));
   }
 
   /// Cancels watchers whose clients have lost read permission, and preempts calls that starve

@@ -2,6 +2,7 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.invariant.Invariant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /// The watcher groups of one stream. The *live* group follows new revisions as fast as the stream
@@ -62,6 +63,23 @@ final class StreamWatcherGroups {
       count += group.size();
     }
     return count;
+  }
+
+  /// Returns how many revisions `group` is behind `currentRevision`.
+  long lagRevisions(WatcherGroup group, long currentRevision) {
+    boolean isCaughtUp = liveGroupSynced && group == liveGroup;
+    return isCaughtUp ? 0 : Math.max(0, currentRevision + 1 - group.firstUnsentRevision());
+  }
+
+  /// Returns all groups, starting with the one that is furthest behind.
+  List<WatcherGroup> slowestFirst(long currentRevision) {
+    if (unsyncedGroups.isEmpty()) {
+      return List.of(liveGroup);
+    }
+    List<WatcherGroup> groups = new ArrayList<>(unsyncedGroups);
+    groups.add(liveGroup);
+    groups.sort(Comparator.comparingLong(group -> -lagRevisions(group, currentRevision)));
+    return groups;
   }
 
   int pendingEventCount() {

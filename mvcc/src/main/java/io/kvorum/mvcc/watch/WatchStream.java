@@ -34,6 +34,9 @@ public final class WatchStream {
   private boolean closed;
   private boolean reserved;
 
+  /// A watcher's key range, and how many revisions it is behind the store.
+  public record WatcherLag(KeyRange range, long revisions) {}
+
   WatchStream(WatchLoop loop, WatchSink sink, WatchStats stats) {
     this.loop = loop;
     this.sink = sink;
@@ -176,6 +179,35 @@ public final class WatchStream {
   /// Returns a watcher's key range, or empty if the watcher does not exist.
   public Optional<KeyRange> watcherRange(long watchId) {
     return Optional.ofNullable(watchers.get(watchId)).map(Watcher::range);
+  }
+
+  public int watcherCount() {
+    return watchers.size();
+  }
+
+  /// Returns how many revisions the slowest watchers are behind the store, or 0 if all are synced.
+  public long lagRevisions() {
+    long current = loop.latest().currentRevision();
+    return groups.lagRevisions(groups.slowestFirst(current).getFirst(), current);
+  }
+
+  /// Returns up to `limit` watchers, from the groups that are furthest behind. Omits watchers that
+  /// were canceled by a compaction.
+  public List<WatcherLag> slowestWatchers(int limit) {
+    long current = loop.latest().currentRevision();
+    List<WatcherLag> slowest = new ArrayList<>();
+    for (WatcherGroup group : groups.slowestFirst(current)) {
+      long groupLag = groups.lagRevisions(group, current);
+      watchers.values().stream()
+          .filter(watcher -> watcher.group() == group)
+          .limit(Math.min(group.size(), limit - slowest.size()))
+          .forEach(
+              watcher -> {
+                long lag = Math.clamp(current + 1 - watcher.minRevision(), 0, groupLag);
+                slowest.add(new WatcherLag(watcher.range(), lag));
+              });
+    }
+    return slowest;
   }
 
   /// Sends a stream-wide progress notification if all watchers are synced. Otherwise the request is

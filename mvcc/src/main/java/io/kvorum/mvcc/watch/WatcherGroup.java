@@ -69,6 +69,11 @@ final class WatcherGroup {
     return position;
   }
 
+  /// Returns the first revision that may have events that were not sent yet.
+  long firstUnsentRevision() {
+    return pending.isEmpty() ? position : replayFrom;
+  }
+
   /// Skips to `revision`. The intervening revisions were handled elsewhere or are not needed by
   /// this group.
   void skipTo(long revision) {

@@ -10,6 +10,7 @@ import io.kvorum.mvcc.watch.WatchMessage.Compacted;
 import io.kvorum.mvcc.watch.WatchMessage.Created;
 import io.kvorum.mvcc.watch.WatchMessage.Events;
 import io.kvorum.mvcc.watch.WatchMessage.StreamProgress;
+import io.kvorum.mvcc.watch.WatchStream.WatcherLag;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -75,6 +76,45 @@ class SlowConsumerTest {
 
     assertThat(count(events(sink))).isEqualTo(99);
     assertThat(member.history.readCount()).isPositive();
+  }
+
+  @Test
+  void streamNotReady_writesContinue_reportsLagUntilCaughtUp() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    RecordingSink sink = new RecordingSink(2);
+    WatchStream stream = member.hub.open(sink, member.loop);
+    stream.create(fromNow("a"));
+    for (int i = 0; i < 100; i++) {
+      member.put("a");
+    }
+    member.settle();
+    assertThat(stream.lagRevisions()).isEqualTo(99);
+    assertThat(stream.slowestWatchers(5)).containsExactly(lag("a", 99));
+
+    sink.allow(RecordingSink.UNBOUNDED);
+    stream.onReady();
+    member.settle();
+
+    assertThat(stream.lagRevisions()).isZero();
+    assertThat(stream.slowestWatchers(5)).containsExactly(lag("a", 0));
+  }
+
+  @Test
+  void lastWatcherReadsHistory_slowestWatchersListed_itComesFirst() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    for (int i = 0; i < 20; i++) {
+      member.put("d");
+    }
+    WatchStream stream = member.hub.open(new RecordingSink(0), member.loop);
+    List.of("a", "b", "c").forEach(key -> stream.create(fromNow(key)));
+    stream.create(fromRevision(15, "d"));
+    member.settle();
+
+    assertThat(stream.slowestWatchers(2)).containsExactly(lag("d", 7), lag("a", 0));
+  }
+
+  private static WatcherLag lag(String key, long revisions) {
+    return new WatcherLag(fromNow(key).range(), revisions);
   }
 
   // Case 33.
