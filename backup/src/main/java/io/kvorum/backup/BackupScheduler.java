@@ -36,6 +36,7 @@ public final class BackupScheduler {
   private final AtomicLong failures = new AtomicLong();
   private volatile OptionalLong nextRunNanos = OptionalLong.empty(); // empty means due now
   private volatile Optional<BackupDirectory.Backup> latest = Optional.empty();
+  private volatile boolean isFailing;
 
   /// @param clock the wall clock, used for file names
   public BackupScheduler(
@@ -78,11 +79,13 @@ public final class BackupScheduler {
       } else {
         write();
       }
+      isFailing = false;
     } catch (IOException e) {
       if (Thread.currentThread().isInterrupted()) {
         return; // shutting down
       }
       failures.incrementAndGet();
+      isFailing = true;
       delay = interval.compareTo(MAX_RETRY_DELAY) < 0 ? interval : MAX_RETRY_DELAY;
       log.atError().setCause(e).addKeyValue("next-attempt-in", delay).log("failed to write backup");
     }
@@ -138,6 +141,11 @@ public final class BackupScheduler {
   /// Returns the latest complete backup, including one written by an earlier process.
   public Optional<BackupDirectory.Backup> latest() {
     return latest;
+  }
+
+  /// Returns whether the latest attempt failed.
+  public boolean isFailing() {
+    return isFailing;
   }
 
   /// Returns the number of failed backups.

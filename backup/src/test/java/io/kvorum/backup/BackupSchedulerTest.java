@@ -136,10 +136,13 @@ class BackupSchedulerTest {
     injectedError = "damaged";
     tick(backups, Duration.ofMinutes(5));
     List<String> afterFailures = names();
+    boolean wasFailing = backups.isFailing();
     injectedError = "";
     tick(backups, Duration.ofMinutes(5));
 
     assertThat(afterFailures).isEmpty();
+    assertThat(wasFailing).isTrue();
+    assertThat(backups.isFailing()).isFalse();
     assertThat(backups.failures()).isEqualTo(2);
     assertThat(names()).containsExactly("n1-20261222T012935Z-4711.db");
   }

@@ -24,6 +24,7 @@ import io.kvorum.server.clients.ClientInspector;
 import io.kvorum.server.clients.LoadRecorder;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.doctor.Doctor;
 import io.kvorum.server.inspect.StoreInspector;
 import io.kvorum.server.kv.KvService;
 import io.kvorum.server.lease.LeaseService;
@@ -132,7 +133,9 @@ final class ClientApi {
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
     services.addAll(CoordinationServices.create(context, kv, leases, watches));
     services.addAll(List.of(members, maintenance, auth));
-    services.add(new AdminService(new StoreInspector(context, InstantSource.system()), clients));
+    var doctor = new Doctor(context, auth, cluster.healthReporter(), InstantSource.system());
+    services.add(
+        new AdminService(new StoreInspector(context, InstantSource.system()), clients, doctor));
     services.replaceAll(service -> () -> hooks.decorate(service.bindService()));
     services.replaceAll(service -> () -> ServerInterceptors.intercept(service, load));
     var calls =

@@ -16,12 +16,15 @@ import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.peer.PeerResponse;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.doctor.HealthRecorder;
+import io.kvorum.server.doctor.HealthReporter;
 import io.kvorum.server.peer.AdminFanOut;
+import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /// A member's cluster-level services: lease forwarding, membership change validation, leadership
-/// transfer, corruption checks and cluster version upgrades. The client-facing counterpart is
-/// [ApiServer].
+/// transfer, corruption checks, cluster version upgrades and health reports. The client-facing
+/// counterpart is [ApiServer].
 final class ClusterServices implements AutoCloseable {
   private final KeyspaceHasher hasher;
   private final AdminFanOut fanOut;
@@ -32,9 +35,14 @@ final class ClusterServices implements AutoCloseable {
   private final PeerHashFetcher peerHashFetcher;
   private final CorruptionChecker corruptionChecker;
   private final ClusterVersionMonitor versionMonitor;
+  private final HealthReporter healthReporter;
 
   ClusterServices(
-      MemberConfig config, Replica replica, LongSupplier nanoClock, Lifecycle lifecycle) {
+      MemberConfig config,
+      Replica replica,
+      HealthRecorder health,
+      LongSupplier nanoClock,
+      Lifecycle lifecycle) {
     MemberConfig.Consensus consensus = config.consensus();
     MemberConfig.CorruptionCheckConfig checkConfig = config.checks();
     PeerResponse.Version localVersion =
@@ -98,6 +106,17 @@ final class ClusterServices implements AutoCloseable {
             replica.raft()::status,
             broadcaster,
             replica.proposals());
+    this.healthReporter =
+        new HealthReporter(
+            config,
+            new HealthReporter.Sources(
+                replica.storage().store(),
+                replica.raft()::status,
+                replica::clusterState,
+                replica.disk(),
+                InstantSource.system()),
+            health,
+            fanOut);
   }
 
   /// Returns the handler for peer requests.
@@ -107,6 +126,10 @@ final class ClusterServices implements AutoCloseable {
 
   AdminFanOut fanOut() {
     return fanOut;
+  }
+
+  HealthReporter healthReporter() {
+    return healthReporter;
   }
 
   /// Returns a lessor that works on any member by forwarding to the leader.
@@ -137,6 +160,7 @@ final class ClusterServices implements AutoCloseable {
     lessor.tick(nowNanos);
     corruptionChecker.tick(nowNanos);
     versionMonitor.tick(nowNanos);
+    healthReporter.tick(nowNanos);
   }
 
   /// Fails all pending and future lease requests to the leader.

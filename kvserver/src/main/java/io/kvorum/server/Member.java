@@ -119,7 +119,7 @@ final class Member implements AutoCloseable {
                 threads.pools().background(),
                 CLOCK));
     this.replica = new Replica(config, storage, watches, metrics, hooks, CLOCK, lifecycle);
-    this.cluster = new ClusterServices(config, replica, CLOCK, lifecycle);
+    this.cluster = new ClusterServices(config, replica, metrics.health(), CLOCK, lifecycle);
     this.startupChecks = new StartupChecks(config, replica, cluster.peerHashFetcher(), lifecycle);
     this.apiServer = new ApiServer(config, replica, cluster, metrics, threads, hooks);
   }

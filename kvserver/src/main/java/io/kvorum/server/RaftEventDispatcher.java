@@ -87,6 +87,7 @@ final class RaftEventDispatcher implements RaftListener {
     replica.proposals().onLeaderChanged(status.leader());
     replica.reads().onLeaderChanged(status.leader());
     transfers.onStatusChange(status);
+    metrics.health().recordLeader(status.term(), status.leader());
     if (status.leader().isPresent()) {
       metrics.recordLeaderChange();
     }

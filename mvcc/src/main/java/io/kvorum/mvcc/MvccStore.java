@@ -195,6 +195,12 @@ public final class MvccStore implements AutoCloseable {
     return Math.max(1, publishedState.state().logicalBytes());
   }
 
+  /// Returns the part of [#sizeBytes] that a compaction at the current revision would free.
+  public long historyBytes() {
+    StateRecord state = publishedState.state();
+    return state.cumulativeHistoryBytes() - state.compactedHistoryBytes();
+  }
+
   /// Returns the size of this member's SST and blob files.
   public long fileBytes() {
     return withPinnedState(pinnedState -> pinnedState.database().fileBytes());

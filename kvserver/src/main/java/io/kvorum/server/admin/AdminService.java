@@ -6,9 +6,12 @@ import io.kvorum.proto.admin.ClientsRequest;
 import io.kvorum.proto.admin.ClientsResponse;
 import io.kvorum.proto.admin.DisconnectRequest;
 import io.kvorum.proto.admin.DisconnectResponse;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.server.clients.ClientInspector;
+import io.kvorum.server.doctor.Doctor;
 import io.kvorum.server.inspect.StoreInspector;
 
 /// The `kvorum.v1.Admin` service. Its methods run on the call's event loop.
@@ -17,10 +20,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final StoreInspector store;
 
   private final ClientInspector clients;
+  private final Doctor doctor;
 
-  public AdminService(StoreInspector store, ClientInspector clients) {
+  public AdminService(StoreInspector store, ClientInspector clients, Doctor doctor) {
     this.store = store;
     this.clients = clients;
+    this.doctor = doctor;
   }
 
   @Override
@@ -36,5 +41,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void disconnect(DisconnectRequest request, StreamObserver<DisconnectResponse> observer) {
     clients.disconnect(request, observer);
+  }
+
+  @Override
+  public void doctor(DoctorRequest request, StreamObserver<DoctorResponse> observer) {
+    doctor.examine(request, observer);
   }
 }

@@ -107,6 +107,12 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         : simpleTokens;
   }
 
+  /// Checks a password as `Authenticate` does, but against this member's auth state, which can be
+  /// stale. Fails the call, or runs `onVerified` on the call's event loop.
+  public void verifyPassword(String name, String password, Reply<?> reply, Runnable onVerified) {
+    authenticator.verify(access.state(), name, password, reply, onVerified);
+  }
+
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {

@@ -91,29 +91,37 @@ final class Authenticator {
   /// auth changes that were committed when the call arrived.
   void authenticate(AuthenticateRequest request, Reply<AuthenticateResponse> reply) {
     AuthState state = access.state();
-    Optional<User> user = state.user(request.getName());
-    if (!state.isEnabled()) {
-      reply.fail(GrpcErrors.toStatus(AuthError.NOT_ENABLED));
-    } else if (user.isPresent() && user.get().getOptions().getNoPassword()) {
-      reply.fail(GrpcErrors.toStatus(AuthError.NO_PASSWORD));
-    } else {
-      continueWith(
-          passwordHasher.matches(
-              request.getPassword(),
-              user.map(User::getPassword).orElse(ByteString.EMPTY),
-              reply::isCancelled),
+    if (state.isEnabled()) {
+      verify(
+          state,
+          request.getName(),
+          request.getPassword(),
           reply,
-          matches -> {
-            if (matches) {
-              issueToken(request, state.revision(), reply);
-            } else {
-              log.atWarn()
-                  .addKeyValue("user", request.getName())
-                  .log("rejected authentication attempt");
-              reply.fail(GrpcErrors.toStatus(AuthError.AUTH_FAILED));
-            }
-          });
+          () -> issueToken(request, state.revision(), reply));
+    } else {
+      reply.fail(GrpcErrors.toStatus(AuthError.NOT_ENABLED));
     }
+  }
+
+  /// Runs `onVerified` if the password is correct in `state`, and otherwise fails the call.
+  void verify(AuthState state, String name, String password, Reply<?> reply, Runnable onVerified) {
+    Optional<User> user = state.user(name);
+    if (user.isPresent() && user.get().getOptions().getNoPassword()) {
+      reply.fail(GrpcErrors.toStatus(AuthError.NO_PASSWORD));
+      return;
+    }
+    continueWith(
+        passwordHasher.matches(
+            password, user.map(User::getPassword).orElse(ByteString.EMPTY), reply::isCancelled),
+        reply,
+        matches -> {
+          if (matches) {
+            onVerified.run();
+          } else {
+            log.atWarn().addKeyValue("user", name).log("rejected authentication attempt");
+            reply.fail(GrpcErrors.toStatus(AuthError.AUTH_FAILED));
+          }
+        });
   }
 
   /// Issues a token. If the auth revision has changed since the password was verified, verifies it

@@ -1,6 +1,7 @@
 package io.kvorum.server.metrics;
 
 import io.kvorum.server.config.MemberConfig.Observability;
+import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.rpc.CallRecorder;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
@@ -45,15 +46,20 @@ final class CallMetrics implements CallRecorder {
 
   private final Meters meters;
   private final Observability observability;
+  private final HealthRecorder health;
   private final Map<ClientKey, Counter> clientCounters = new ConcurrentHashMap<>();
   private final Map<String, LatencyRecorders> recordersByMethod = new TreeMap<>();
 
   /// Records the latency of one method, by outcome.
   private record LatencyRecorders(LongConsumer succeeded, LongConsumer failed) {}
 
-  CallMetrics(Meters meters, Observability observability) {
+  CallMetrics(Meters meters, Observability observability, HealthRecorder health) {
     this.meters = meters;
     this.observability = observability;
+    this.health = health;
+    recordersByMethod.put(
+        "etcdserverpb.Maintenance/Snapshot",
+        new LatencyRecorders(nanos -> health.recordDownload(), CallMetrics::ignore));
     recordersByMethod.put(
         "etcdserverpb.KV/Range", new LatencyRecorders(rangeLatency("true"), rangeLatency("false")));
     recordersByMethod.put(
@@ -144,6 +150,7 @@ final class CallMetrics implements CallRecorder {
                       Meters.defaultBuckets(),
                       tags));
         };
+    boolean isKvRequest = type.equals("unary") && service.equals("etcdserverpb.KV");
     return new MethodRecorder() {
       @Override
       public void recordStarted() {
@@ -167,6 +174,9 @@ final class CallMetrics implements CallRecorder {
           counter.increment();
         }
         handlingLatency.accept(nanos);
+        if (isKvRequest) {
+          health.recordRequest(nanos);
+        }
         if (type.equals("unary") && nanos > observability.slowRequestThreshold().toNanos()) {
           LOG.atWarn()
               .addKeyValue("time spent", Duration.ofNanos(nanos))

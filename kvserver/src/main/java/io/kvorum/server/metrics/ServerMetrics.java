@@ -20,6 +20,7 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.config.MemberConfig.FeatureGates;
 import io.kvorum.server.config.MemberConfig.Observability;
+import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.rpc.CallRecorder;
 import io.kvorum.server.rpc.WriteExecutor;
 import io.kvorum.server.tls.Tls;
@@ -41,7 +42,8 @@ import java.util.function.Supplier;
 public final class ServerMetrics {
   private final Meters meters = new Meters();
   private final ClientTrafficMetrics clientTraffic = new ClientTrafficMetrics(meters);
-  private final StorageMetrics storage = new StorageMetrics(meters);
+  private final HealthRecorder health;
+  private final StorageMetrics storage;
   private final ApplyMetrics applyMetrics;
   private final CallMetrics calls;
   private final RequestMetrics requests;
@@ -62,10 +64,17 @@ public final class ServerMetrics {
       meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
   public ServerMetrics(Observability observability, LongSupplier nanoClock) {
+    this.health = new HealthRecorder(nanoClock);
+    this.storage = new StorageMetrics(meters, health);
     this.applyMetrics = new ApplyMetrics(meters, observability.slowApplyThreshold());
-    this.calls = new CallMetrics(meters, observability);
+    this.calls = new CallMetrics(meters, observability, health);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
+  }
+
+  /// Returns the recorder for the Doctor call. These metrics pass it the events that both need.
+  public HealthRecorder health() {
+    return health;
   }
 
   /// Returns the tracer factory that counts gRPC message bytes.
@@ -327,6 +336,7 @@ public final class ServerMetrics {
 
   /// Registers the certificate metrics for client or peer TLS.
   public void register(Tls tls) {
+    health.register(tls);
     String endpoint = tls.endpointType().toString();
     meters.gauge(
         "kvorum_certificate_expiry_days",
@@ -350,6 +360,7 @@ public final class ServerMetrics {
 
   /// Registers the metrics for scheduled backups.
   public void register(BackupScheduler backups) {
+    health.register(backups);
     meters.gauge(
         "kvorum_backup_interval_seconds",
         "Backup interval in seconds.",

@@ -1,6 +1,7 @@
 package io.kvorum.server.metrics;
 
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.server.doctor.HealthRecorder;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -16,8 +17,10 @@ final class StorageMetrics implements LogOptions.DiskListener {
   private final Timer walWrite;
   private final Timer defragmentation;
   private final Timer backup;
+  private final HealthRecorder health;
 
-  StorageMetrics(Meters meters) {
+  StorageMetrics(Meters meters, HealthRecorder health) {
+    this.health = health;
     walSync =
         meters.histogram(
             "etcd_disk_wal_fsync_duration_seconds",
@@ -51,6 +54,7 @@ final class StorageMetrics implements LogOptions.DiskListener {
   @Override
   public void onSync(long durationNanos) {
     walSync.record(durationNanos, TimeUnit.NANOSECONDS);
+    health.recordSync(durationNanos);
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.LinearizableReads.Requirement;
 import io.kvorum.replica.read.ReadFailure;
@@ -18,8 +19,11 @@ import java.util.function.Consumer;
 ///
 /// A client can present a token issued by another member before this member has applied the entry
 /// that created it. In that case, the handler starts only after everything committed before the
-/// call has been applied. May be called from any event loop.
+/// call has been applied. Doctor is exempt, because it must work without a quorum. May be called
+/// from any event loop.
 final class CallStarter implements CallValidationInterceptor.HandlerStarter {
+  private static final String DOCTOR = AdminGrpc.getDoctorMethod().getFullMethodName();
+
   private final AccessControl access;
   private final LinearizableReads.Barrier barrier;
   private final EventLoops loops;
@@ -34,7 +38,8 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
   public <ReqT, RespT> ServerCall.Listener<ReqT> start(
       ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
     ClientCredentials clientCredentials = ClientCredentials.of(headers, call.getAttributes());
-    if (!access.requiresCatchUp(clientCredentials)) {
+    if (!access.requiresCatchUp(clientCredentials)
+        || call.getMethodDescriptor().getFullMethodName().equals(DOCTOR)) {
       return clientCredentials.start(call, headers, handler);
     }
     DelayedListener<ReqT> delayedListener = new DelayedListener<>();

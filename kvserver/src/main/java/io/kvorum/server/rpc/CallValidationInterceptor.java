@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.election.ElectionGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
@@ -33,6 +34,7 @@ final class CallValidationInterceptor implements ServerInterceptor {
 
   private static final Set<String> LEARNER_METHODS =
       Set.of(
+          AdminGrpc.getDoctorMethod().getFullMethodName(),
           KVGrpc.getRangeMethod().getFullMethodName(),
           KVGrpc.getRangeStreamMethod().getFullMethodName(),
           MaintenanceGrpc.getStatusMethod().getFullMethodName(),

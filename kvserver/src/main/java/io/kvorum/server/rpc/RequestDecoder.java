@@ -11,6 +11,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
+import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.replica.auth.RequiredAccess;
@@ -106,6 +107,7 @@ final class RequestDecoder {
   /// Returns whether calls to a method are admitted even if the client exceeds its share.
   private static boolean isLivenessCritical(MethodDescriptor<?, ?> method) {
     return method.getFullMethodName().equals(KEEP_ALIVE)
+        || method.getFullMethodName().equals(AdminGrpc.getDoctorMethod().getFullMethodName())
         || ClusterGrpc.SERVICE_NAME.equals(method.getServiceName())
         || HealthGrpc.SERVICE_NAME.equals(method.getServiceName());
   }

@@ -345,11 +345,15 @@ public final class Tls implements AutoCloseable {
     return endpointType;
   }
 
+  /// Returns the earliest expiry among this member's certificates, or empty if it has none.
+  public Optional<Instant> expiry() {
+    return tlsCredentials.expiry();
+  }
+
   /// Returns the days until the earliest expiry among this member's certificates, or infinity if it
   /// has none.
   public double daysUntilExpiry() {
-    return tlsCredentials
-        .expiry()
+    return expiry()
         .map(expiry -> Duration.between(Instant.now(), expiry).toSeconds() / 86_400.0)
         .orElse(Double.POSITIVE_INFINITY);
   }

@@ -78,11 +78,17 @@ public final class DiskMonitor {
     return checkStall(LIVENESS_TIMEOUT);
   }
 
+  /// Returns the disk latency if the disk is stalled.
+  public Optional<Duration> stall() {
+    return Optional.of(raftHooks.latency().get()).filter(this::isStalled);
+  }
+
   private Optional<String> checkStall(Duration threshold) {
-    Duration latency = raftHooks.latency().get();
-    return isStalled(latency) && latency.compareTo(threshold) >= 0
-        ? Optional.of("disk is stalled: a write has been pending for " + latency.toMillis() + " ms")
-        : Optional.empty();
+    return stall()
+        .filter(latency -> latency.compareTo(threshold) >= 0)
+        .map(
+            latency ->
+                "disk is stalled: a write has been pending for " + latency.toMillis() + " ms");
   }
 
   private boolean isStalled(Duration latency) {

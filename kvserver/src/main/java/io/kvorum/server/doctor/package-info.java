@@ -1,0 +1,8 @@
+/// Implements the Doctor call (spec/admin.md §6). Start at [Doctor].
+///
+/// [HealthRecorder] observes a member, and [HealthReporter] turns its state into a report and
+/// collects those of all members. [Diagnosis] and its checks are pure functions of the reports.
+@NullMarked
+package io.kvorum.server.doctor;
+
+import org.jspecify.annotations.NullMarked;
