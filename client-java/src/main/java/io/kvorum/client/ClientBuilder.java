@@ -39,8 +39,9 @@ public final class ClientBuilder {
 
   /// Makes the client read the member list periodically, and use the URLs that the voting members
   /// advertise in addition to the configured endpoints. If any endpoint uses TLS, only `https` URLs
-  /// count. Default: off, because from outside a container or behind a load balancer those URLs are
-  /// often unreachable, and one such as `localhost` might even lead to another cluster.
+  /// count. A URL is used only after it has responded with the same cluster ID as the configured
+  /// endpoints. Default: off, because from outside a container or behind a load balancer those URLs
+  /// are often unreachable.
   public ClientBuilder discoverMembers() {
     rpc.discoverMembers();
     return this;

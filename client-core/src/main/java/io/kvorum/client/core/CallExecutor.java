@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 /// fails with a non-retryable error, or exceeds its deadline. A write is retried only if the
 /// previous attempt is known to have had no effect. A call that the caller has abandoned
 /// ([RpcFuture]) is canceled and never retried.
+///
+/// A member that hangs reports no error. Therefore, if another member is available, a read waits
+/// for only half of its timeout before it fails over.
 final class CallExecutor {
   /// Maximum number of re-authentications per call. Users and roles can change between
   /// authentication and the call.
@@ -99,10 +102,10 @@ final class CallExecutor {
     return kind == Kind.LOCAL_READ ? connection.channel() : connection.leaderChannel();
   }
 
-  private CallOptions options(MemberConnection connection, CallLifecycle<?> call) {
+  private CallOptions options(MemberConnection connection, long timeoutNanos) {
     return clientContext
         .callOptions(connection)
-        .withDeadlineAfter(call.remainingNanos(), TimeUnit.NANOSECONDS);
+        .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
   /// A server-streaming call. It is not retried, except once to re-authenticate. Its consumer may
@@ -132,7 +135,8 @@ final class CallExecutor {
         return;
       }
       MemberConnection connection = choose(kind);
-      CallOptions options = options(connection, call).withExecutor(clientContext.executor());
+      CallOptions options =
+          options(connection, call.remainingNanos()).withExecutor(clientContext.executor());
       ClientCall<ReqT, R> attempt = channel(connection, kind).newCall(method, options);
       ClientCalls.asyncServerStreamingCall(
           attempt,
@@ -179,6 +183,8 @@ final class CallExecutor {
     private int failures;
     private int tlsFailures; // consecutive
     private int reauthentications;
+    private boolean savesTimeForRetry; // the current attempt ends before the call's deadline
+    private boolean hasTimedOut;
 
     UnaryCall(MethodDescriptor<ReqT, R> method, ReqT request, Kind kind) {
       this.method = method;
@@ -199,7 +205,9 @@ final class CallExecutor {
       MemberConnection connection = choose(kind);
       int number = failures + reauthentications;
       SendTracer tracer = new SendTracer();
-      CallOptions options = options(connection, call).withStreamTracerFactory(tracer);
+      savesTimeForRetry = isRead() && !hasTimedOut && pool.hasAlternativeTo(connection);
+      long timeoutNanos = savesTimeForRetry ? call.remainingNanos() / 2 : call.remainingNanos();
+      CallOptions options = options(connection, timeoutNanos).withStreamTracerFactory(tracer);
       ClientCall<ReqT, R> attempt = channel(connection, kind).newCall(method, options);
       connection.outstandingCalls().incrementAndGet();
       ClientCalls.asyncUnaryCall(
@@ -242,9 +250,12 @@ final class CallExecutor {
       }
       tlsFailures = StatusClassifier.isTlsFailure(status) ? tlsFailures + 1 : 0;
       Outcome outcome = mayHaveBeenSent ? outcomeIfSent(status) : Outcome.NOT_APPLIED;
+      boolean timedOutEarly =
+          savesTimeForRetry && status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+      hasTimedOut |= timedOutEarly;
       long delayNanos = clientContext.backoffNanos(++failures);
       if (outcome == Outcome.NOT_APPLIED
-          && StatusClassifier.isTransient(status)
+          && (StatusClassifier.isTransient(status) || timedOutEarly)
           && !pool.shouldFailFast(tlsFailures)
           && !pool.isClosed()
           && delayNanos < call.remainingNanos()) {
@@ -252,6 +263,10 @@ final class CallExecutor {
       } else {
         call.fail(new RpcException(outcome, status));
       }
+    }
+
+    private boolean isRead() {
+      return kind == Kind.READ || kind == Kind.LOCAL_READ;
     }
 
     private void retryAfter(long delayNanos) {

@@ -82,6 +82,12 @@ final class EndpointPool implements AutoCloseable {
     return best;
   }
 
+  /// Whether another member is known to be able to take over a call from `connection`.
+  boolean hasAlternativeTo(MemberConnection connection) {
+    return balancesLoad
+        && connections.stream().anyMatch(other -> other != connection && other.isAvailable());
+  }
+
   /// Avoids a member that has failed a call, until it passes a health check or no other is left.
   void failOver(MemberConnection failed) {
     if (failed.health() == Health.HEALTHY) {
@@ -100,6 +106,10 @@ final class EndpointPool implements AutoCloseable {
     if (health == Health.UNKNOWN || health == Health.UNREACHABLE) {
       setHealth(connection, Health.HEALTHY);
     }
+  }
+
+  boolean hasSucceeded() {
+    return hasSucceeded;
   }
 
   void setHealth(MemberConnection connection, Health health) {
@@ -135,6 +145,11 @@ final class EndpointPool implements AutoCloseable {
   /// second attempt (decision 44).
   boolean shouldFailFast(int tlsFailures) {
     return !hasSucceeded && tlsFailures >= 2 * connections.size();
+  }
+
+  /// Opens a connection that is not part of the pool. The caller must shut it down.
+  MemberConnection connectUnpooled(Endpoint endpoint) {
+    return connector.connect(endpoint);
   }
 
   /// Replaces the discovered endpoints. The configured ones always remain. Calls and streams on a

@@ -87,7 +87,7 @@ public final class RpcClient implements AutoCloseable {
       // It retries until its next run, so a client that starts before its cluster does not wait.
       ClusterClient cluster = new ClusterClient(callExecutor.withTimeout(MemberDiscovery.INTERVAL));
       boolean usesTls = endpoints.stream().anyMatch(Endpoint::usesTls);
-      repeat(new MemberDiscovery(cluster, endpointPool, usesTls), MemberDiscovery.INTERVAL);
+      repeat(new MemberDiscovery(cluster, clientContext, usesTls), MemberDiscovery.INTERVAL);
     }
   }
 
@@ -165,6 +165,11 @@ public final class RpcClient implements AutoCloseable {
 
   public Connectivity connectivity() {
     return endpointPool.connectivity();
+  }
+
+  /// Whether any call has succeeded, which shows that the client's settings were once correct.
+  public boolean hasSucceeded() {
+    return endpointPool.hasSucceeded();
   }
 
   public boolean isClosed() {

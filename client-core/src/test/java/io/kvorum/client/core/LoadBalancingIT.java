@@ -4,7 +4,12 @@ import static io.kvorum.client.core.ScriptedServer.WAIT_SECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.InsecureServerCredentials;
 import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.MemberListResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +27,10 @@ class LoadBalancingIT {
 
   @BeforeEach
   void start() throws Exception {
-    first = new ScriptedServer();
+    first =
+        new ScriptedServer(
+            ScriptedServer.builderForPort(0, InsecureServerCredentials.create())
+                .addService(new HealthOfFirst()));
     second = new ScriptedServer();
     client =
         RpcClient.builder(first.endpoint(), second.endpoint())
@@ -40,6 +48,17 @@ class LoadBalancingIT {
     client.close();
     first.close();
     second.close();
+  }
+
+  /// Passes health checks unless the first server hangs.
+  private final class HealthOfFirst extends ClusterGrpc.ClusterImplBase {
+    @Override
+    public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
+      if (!first.isUnresponsive) {
+        observer.onNext(MemberListResponse.getDefaultInstance());
+        observer.onCompleted();
+      }
+    }
   }
 
   private void putUntilReceivedBy(ScriptedServer server) throws Exception {
@@ -63,6 +82,21 @@ class LoadBalancingIT {
 
     for (int i = 0; i < CALLS; i++) {
       client.kv().put("k", "v").get(WAIT_SECONDS, SECONDS);
+    }
+
+    assertThat(first.received).hasSize(1);
+  }
+
+  @Test
+  void memberHangs_read_failsOverAndLaterCallsAvoidIt() throws Exception {
+    first.isUnresponsive = true;
+    KvClient kv = client.kv().withTimeout(Duration.ofSeconds(3));
+
+    while (first.received.isEmpty()) {
+      assertThat(kv.get("k").get(WAIT_SECONDS, SECONDS).getCount()).isEqualTo(7);
+    }
+    for (int i = 0; i < CALLS; i++) {
+      kv.put("k", "v").get(WAIT_SECONDS, SECONDS);
     }
 
     assertThat(first.received).hasSize(1);
