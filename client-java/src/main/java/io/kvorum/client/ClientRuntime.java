@@ -3,6 +3,7 @@ package io.kvorum.client;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.coordination.DurablePermitTracker;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,12 +31,14 @@ final class ClientRuntime {
 
   private final RpcClient rpc;
   private final CallbackExecutor callbacks;
+  private final DurablePermitTracker durablePermits;
   private final Set<Resource> resources = new LinkedHashSet<>(); // guarded by itself
   private volatile boolean closed;
 
   ClientRuntime(RpcClient rpc, CallbackExecutor callbacks) {
     this.rpc = rpc;
     this.callbacks = callbacks;
+    this.durablePermits = new DurablePermitTracker(rpc);
   }
 
   RpcClient rpc() {
@@ -45,6 +48,10 @@ final class ClientRuntime {
   /// The executor for everything that can run application code.
   Executor callbacks() {
     return callbacks;
+  }
+
+  DurablePermitTracker durablePermits() {
+    return durablePermits;
   }
 
   boolean isClosed() {

@@ -4,6 +4,7 @@ import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.core.coordination.Contender;
 import io.kvorum.client.core.coordination.DurablePermit;
 import io.kvorum.client.core.coordination.LockHandle;
+import io.kvorum.client.core.coordination.QueuedKey;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,21 +31,19 @@ final class DefaultSemaphore implements DistributedSemaphore {
     Contender durable = contender.heldBy(holder);
     Deadline deadline = Deadline.after(wait);
     runtime.checkOpen();
-    Optional<DurablePermit> permit =
+    Optional<QueuedKey> detached =
         await(DurablePermit.find(runtime.rpc(), durable), Outcome.NOT_APPLIED);
-    while (permit.isEmpty()) {
+    while (detached.isEmpty()) {
       Optional<LockHandle> acquired = coordinator.acquire(durable, deadline);
       if (acquired.isEmpty()) {
         return Optional.empty();
       }
       // Closing the handle deletes the key only if it is still attached to the session.
       try (LockHandle handle = acquired.get()) {
-        permit =
-            await(
-                DurablePermit.detach(runtime.rpc(), durable, handle.queuedKey()), Outcome.UNKNOWN);
+        detached = await(DurablePermit.detach(runtime.rpc(), handle.queuedKey()), Outcome.UNKNOWN);
       }
     }
-    return permit.map(coordinator::permit);
+    return detached.map(key -> coordinator.permit(runtime.durablePermits().track(durable, key)));
   }
 
   @Override

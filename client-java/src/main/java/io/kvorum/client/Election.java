@@ -8,12 +8,15 @@ import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.coordination.Contender;
 import io.kvorum.client.core.coordination.LockHandle;
 import io.kvorum.client.core.coordination.QueuedKey;
+import java.lang.System.Logger.Level;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// The implementation of [KvorumClient#lead] and [KvorumClient#leader].
 final class Election {
+  private static final System.Logger log = System.getLogger(Election.class.getName());
+
   private final Coordinator coordinator;
   private final ClientRuntime runtime;
   private final KvClient kv;
@@ -38,10 +41,9 @@ final class Election {
 
   void lead(String value, LeaderTask task) {
     Contender candidate = Contender.exclusive(name, ByteString.copyFromUtf8(value));
-    Deadline never = Deadline.after(ChronoUnit.FOREVER.getDuration());
     boolean isDone = false;
     while (!isDone) {
-      LockHandle handle = coordinator.acquire(candidate, never).orElseThrow();
+      LockHandle handle = campaign(candidate);
       DefaultPermit leadership = coordinator.permit(handle);
       try {
         isDone = runTerm(task, handle, leadership);
@@ -49,6 +51,29 @@ final class Election {
         resign(leadership);
       }
     }
+  }
+
+  /// Waits for leadership, and backs off after each failure that can heal.
+  private LockHandle campaign(Contender candidate) {
+    Deadline never = Deadline.after(ChronoUnit.FOREVER.getDuration());
+    for (int failures = 1; ; failures++) {
+      try {
+        return coordinator.acquire(candidate, never).orElseThrow();
+      } catch (ClientException e) {
+        if (!Failures.isTransient(e) && !isCertificateRotation(e)) {
+          throw e;
+        }
+        log.log(failures == 1 ? Level.WARNING : Level.DEBUG, "failed to campaign; retrying", e);
+        CompletableFuture<Void> backoff = new CompletableFuture<>();
+        runtime.rpc().retryLater(failures, () -> backoff.complete(null));
+        runtime.await(backoff, Outcome.NOT_APPLIED);
+      }
+    }
+  }
+
+  /// Once TLS has worked, its failure is more likely to be temporary than a wrong setting.
+  private boolean isCertificateRotation(ClientException failure) {
+    return failure.reason() == Reason.TLS_FAILED && runtime.rpc().hasSucceeded();
   }
 
   /// Returns true if the task has returned as the leader, and false if leadership was lost.
@@ -62,6 +87,7 @@ final class Election {
       return false;
     }
     if (failure.isPresent()) {
+      runtime.checkOpen(); // closing the client also fails the task's calls
       throw new ClientException(
           Reason.CALLBACK_FAILED, Outcome.UNKNOWN, "the leader's task failed", failure.get());
     }
@@ -80,6 +106,7 @@ final class Election {
         };
     runtime.register(term);
     Thread thread = new Thread(() -> exited.complete(run(task, leadership)), "kvorum-leader");
+    coordinator.session().delayCloseFor(thread, exited);
     thread.start();
     try {
       runtime.await(termEnded, Outcome.NOT_APPLIED);
@@ -115,7 +142,10 @@ final class Election {
 
   /// Waits for the resignation even if the thread has been interrupted, which is the usual way to
   /// stop leading.
-  private static void resign(Permit leadership) {
+  private void resign(Permit leadership) {
+    if (runtime.isClosed()) {
+      return; // the session is about to end, which also completes Permit.lost
+    }
     boolean interrupted = Thread.interrupted();
     leadership.close();
     if (interrupted) {

@@ -81,6 +81,9 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// waiter whose session expires joins the queue again. The cluster has at least the call timeout
   /// to respond, and to confirm that the caller has left, so this method can outlast `wait`.
   ///
+  /// A request to join the queue that got no response might still arrive later. The client keeps a
+  /// watch on that key until its session ends, and deletes the key if it appears.
+  ///
   /// @param name every key that starts with the name and a slash counts as a contender, so no data
   ///   and no other lock, semaphore, or election may use that prefix
   /// @param wait zero acquires the lock only if it is free
@@ -96,13 +99,18 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// leader. If leadership is lost, this method interrupts the task, waits for it to exit, and
   /// campaigns again, for as long as it takes. It resigns before it returns or throws.
   ///
+  /// A campaign that fails is retried with backoff if the failure can heal, as after an outage, an
+  /// exceeded quota, or an internal error. A TLS failure is retried only if the client has
+  /// connected before.
+  ///
   /// Returns when the task returns while it is still the leader. To stop earlier, interrupt the
   /// calling thread or close the client. The election interoperates with `etcdctl elect` and Go's
   /// `concurrency.Election`.
   ///
   /// @param value what [#leader] returns while this client leads, such as its address
   /// @throws ClientException with the reason `CALLBACK_FAILED` if the task throws while it is the
-  ///   leader, `INTERRUPTED` or `CLOSED` if it was stopped, or that of a permanent rejection
+  ///   leader, `INTERRUPTED` or `CLOSED` if it was stopped, or that of a permanent rejection such
+  ///   as `PERMISSION_DENIED`
   void lead(String name, String value, LeaderTask task);
 
   /// Like [#lead(String, String, LeaderTask)], with an empty value.
@@ -124,8 +132,9 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// fails its in-flight calls with the reason `CLOSED`. Waits briefly for the cluster to confirm
   /// the releases, except when it is called from a callback. Subsequent calls have no effect.
   ///
-  /// It gives up a leadership without waiting for the task to exit. To wait, first interrupt the
-  /// thread that called [#lead], and join it.
+  /// A leader's task is interrupted, and has three seconds to exit before the leadership and the
+  /// client's other permits are released. To wait longer, first interrupt the thread that called
+  /// [#lead], and join it.
   @Override
   void close();
 }

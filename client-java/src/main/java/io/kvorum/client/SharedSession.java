@@ -6,14 +6,22 @@ import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.coordination.Session;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The session under which a client holds all of its locks, permits, and leaderships. It is opened
 /// on first use, and again on the first use after it has been lost. Thread-safe.
 final class SharedSession implements ClientRuntime.Resource {
+  /// How long closing the client waits for leaders' tasks to exit. The rest of the client's grace
+  /// period is left for revoking the lease.
+  private static final Duration TASK_EXIT_TIMEOUT = Duration.ofSeconds(3);
+
   private final ClientRuntime runtime;
   private final Duration ttl;
+  private final Map<Thread, CompletableFuture<?>> taskExits = new ConcurrentHashMap<>();
   private @Nullable CompletableFuture<Session> current; // guarded by this; null before first use
 
   SharedSession(ClientRuntime runtime, Duration ttl) {
@@ -56,6 +64,16 @@ final class SharedSession implements ClientRuntime.Resource {
         .thenApply(keepAlive -> new Session(rpc, keepAlive));
   }
 
+  /// Makes closing the client keep the session until a leader's task has exited, so that the next
+  /// leader does not overlap with it.
+  ///
+  /// @throws ClientException if the client has been closed
+  synchronized void delayCloseFor(Thread task, CompletableFuture<?> exited) {
+    runtime.checkOpen();
+    taskExits.put(task, exited);
+    var unused = exited.thenRun(() -> taskExits.remove(task));
+  }
+
   @Override
   public CompletableFuture<?> onClientClose(ClientException reason) {
     CompletableFuture<Session> session;
@@ -66,6 +84,10 @@ final class SharedSession implements ClientRuntime.Resource {
       return CompletableFuture.completedFuture(null);
     }
     session.completeExceptionally(reason); // if it is still opening, it has no keys to release
-    return session.thenCompose(Session::closeAsync);
+    taskExits.remove(Thread.currentThread()); // a task that closes the client cannot exit first
+    return CompletableFuture.allOf(taskExits.values().toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, TASK_EXIT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+        .thenCompose(exited -> session)
+        .thenCompose(Session::closeAsync);
   }
 }

@@ -13,10 +13,14 @@ import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -211,5 +215,89 @@ class CoordinationFaultsIT {
 
       assertThat(terms.take().fencingToken()).isGreaterThan(first.fencingToken());
     }
+  }
+
+  @Test
+  void durablePermit_acquiredRepeatedly_isTrackedOnce() {
+    assertThat(other.semaphore("queue", 1).tryAcquireDurable("db", ZERO)).isPresent();
+    List<String> calls = new CopyOnWriteArrayList<>();
+    try (KvorumClient holder =
+        KvorumClient.builder(kvorum.endpoints())
+            .timeout(LONG)
+            .callListener((method, latency, failure) -> calls.add(method))
+            .build()) {
+      List<Permit> permits =
+          Stream.generate(() -> holder.semaphore("queue", 1).tryAcquireDurable("db", ZERO))
+              .limit(5)
+              .map(Optional::orElseThrow)
+              .toList();
+
+      other.semaphore("queue", 1).releaseDurable("db");
+
+      permits.forEach(permit -> assertThat(permit.lost()).succeedsWithin(LONG));
+      assertThat(calls)
+          .as("one read before each watch, and one after it has fired")
+          .filteredOn("etcdserverpb.KV/Range"::equals)
+          .hasSizeLessThanOrEqualTo(2);
+    }
+  }
+
+  @Test
+  void noSpace_alarmCleared_candidateLeads() {
+    AtomicInteger rejections = new AtomicInteger();
+    try (KvorumClient candidate =
+        KvorumClient.builder(kvorum.endpoints())
+            .callListener(
+                (method, latency, failure) ->
+                    failure.ifPresent(reason -> rejections.incrementAndGet()))
+            .build()) {
+      Background<Boolean> leader;
+
+      try (Fault ignored = kvorum.raiseNoSpace()) {
+        leader = Background.run(() -> candidate.lead("queue", leadership -> {}));
+        await().atMost(LONG).until(() -> rejections.get() >= 2 || leader.result().isDone());
+      }
+
+      assertThat(leader.join()).isTrue();
+    }
+  }
+
+  @Test
+  void leader_clientClosed_leadsUntilItsTaskHasExited() throws Exception {
+    CountDownLatch leading = new CountDownLatch(1);
+    CompletableFuture<Boolean> heldDuringCleanup = new CompletableFuture<>();
+    LeaderTask task =
+        leadership -> {
+          try {
+            leading.countDown();
+            new CountDownLatch(1).await();
+          } catch (InterruptedException e) {
+            heldDuringCleanup.complete(other.leader("queue").isPresent() && leadership.isHeld());
+          }
+        };
+    Background.run(() -> client.lead("queue", task));
+    leading.await();
+
+    client.close();
+
+    assertThat(heldDuringCleanup).succeedsWithin(LONG).isEqualTo(true);
+    awaitQueueLength(0);
+  }
+
+  @Test
+  void taskIgnoresInterrupts_clientClosed_releasesTheLeadershipAnyway() throws Exception {
+    CountDownLatch leading = new CountDownLatch(1);
+    LeaderTask task =
+        leadership -> {
+          leading.countDown();
+          leadership.lost().toCompletableFuture().join();
+        };
+    var leader = Background.run(() -> client.lead("queue", task));
+    leading.await();
+
+    client.close();
+
+    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, leader::join);
+    awaitQueueLength(0);
   }
 }

@@ -34,7 +34,7 @@ class StoreAuthIT {
   }
 
   @Test
-  void missingOrWrongCredentials_put_isUnauthenticated(Kvorum kvorum) {
+  void missingOrWrongCredentials_putOrLead_isUnauthenticated(Kvorum kvorum) {
     for (ClientBuilder builder :
         List.of(
             builder(kvorum),
@@ -42,6 +42,7 @@ class StoreAuthIT {
             builder(kvorum).token("wrong"))) {
       try (KvorumClient client = builder.build()) {
         assertFails(Reason.UNAUTHENTICATED, NOT_APPLIED, () -> client.put("k", "v"));
+        assertFails(Reason.UNAUTHENTICATED, NOT_APPLIED, () -> client.lead("e", leadership -> {}));
       }
     }
   }

@@ -2,17 +2,21 @@ package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
 import static io.kvorum.client.RecordingListener.TIMEOUT;
+import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.Member;
 import io.kvorum.testkit.KvorumTest;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +52,7 @@ class TlsSettingsIT {
   private static void assertRejectsServer(ClientBuilder builder) {
     try (KvorumClient client = builder.build()) {
       assertFails(Reason.TLS_FAILED, Outcome.NOT_APPLIED, () -> client.put("k", "v"));
+      assertFails(Reason.TLS_FAILED, Outcome.NOT_APPLIED, () -> client.lead("e", leadership -> {}));
     }
   }
 
@@ -75,6 +80,34 @@ class TlsSettingsIT {
   @Test
   void sslContext_trustsOtherCas_fails(Kvorum kvorum) throws Exception {
     assertRejectsServer(builder(kvorum).sslContext(SSLContext.getDefault()));
+  }
+
+  @Test
+  @SuppressWarnings("try") // the impostor only occupies the port
+  void connectedCandidate_certificateIsUntrustedForAWhile_leadsAfterward(Kvorum kvorum) {
+    Member member = kvorum.leader();
+    AtomicInteger tlsFailures = new AtomicInteger();
+    CallListener listener =
+        (method, latency, failure) ->
+            failure
+                .filter(Reason.TLS_FAILED::equals)
+                .ifPresent(reason -> tlsFailures.incrementAndGet());
+    try (KvorumClient client =
+        builder(kvorum).sslContext(kvorum.sslContext()).callListener(listener).build()) {
+      client.put("k", "v");
+      member.stop();
+      Background<Boolean> leader;
+
+      try (Kvorum impostor = Kvorum.builder().tls().clientUrl(member.endpoint()).start()) {
+        leader =
+            Background.run(
+                () -> client.withTimeout(Duration.ofMillis(500)).lead("e", leadership -> {}));
+        eventually().until(() -> tlsFailures.get() >= 2 || leader.result().isDone());
+      }
+      member.restart();
+
+      assertThat(leader.join()).isTrue();
+    }
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.kvorum.proto.mvcc.KeyValue;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /// A semaphore permit whose key has no lease, and therefore outlives its client.
 ///
@@ -32,18 +33,20 @@ public final class DurablePermit implements PermitHandle {
   private final RequestSequencer sequencer;
   private final CompletableFuture<LockLostException> lost = new CompletableFuture<>();
   private final CompletableFuture<Void> deleted = new CompletableFuture<>();
+  private final Consumer<DurablePermit> onUntracked;
   private volatile boolean released;
 
-  private DurablePermit(CoordinationStore store, QueuedKey key) {
+  /// @param onUntracked called when the permit stops watching its key
+  DurablePermit(CoordinationStore store, QueuedKey key, Consumer<DurablePermit> onUntracked) {
+    this.onUntracked = onUntracked;
     this.store = store;
     this.key = key;
     this.sequencer = new RequestSequencer(store);
   }
 
-  /// Returns the permit that a [holder][Contender#heldBy] already has. If it has none, deletes the
-  /// keys that it has left waiting, so that an earlier [#detach] can no longer succeed.
-  public static CompletableFuture<Optional<DurablePermit>> find(
-      RpcClient client, Contender holder) {
+  /// Returns the key of the permit that a [holder][Contender#heldBy] already has. If it has none,
+  /// deletes the keys that it has left waiting, so that an earlier [#detach] can no longer succeed.
+  public static CompletableFuture<Optional<QueuedKey>> find(RpcClient client, Contender holder) {
     KeyRange keys = QueuedKey.queueRange(holder.keyParent());
     Txn txn =
         Txn.when(Guard.lease(keys, CompareResult.NOT_EQUAL, NO_LEASE))
@@ -60,13 +63,12 @@ public final class DurablePermit implements PermitHandle {
                         QueuedKey.lastRange(response).getKvsList().stream()
                             .filter(DurablePermit::isDetached)
                             .findFirst()
-                            .map(kv -> track(store, holder, QueuedKey.of(holder.name(), kv)))),
+                            .map(kv -> QueuedKey.of(holder.name(), kv))),
                 result::completeExceptionally));
   }
 
   /// Detaches an acquired key from its lease. The result is empty if the key has been deleted.
-  public static CompletableFuture<Optional<DurablePermit>> detach(
-      RpcClient client, Contender holder, QueuedKey key) {
+  public static CompletableFuture<Optional<QueuedKey>> detach(RpcClient client, QueuedKey key) {
     Txn txn = Txn.when(key.guard()).then(Put.leaseOnly(key.key(), NO_LEASE));
     CoordinationStore store = new RemoteCoordinationStore(client);
     return RequestSequencer.run(
@@ -75,10 +77,7 @@ public final class DurablePermit implements PermitHandle {
             sequencer.submit(
                 ignored -> store.txn(txn),
                 response ->
-                    result.complete(
-                        response.getSucceeded()
-                            ? Optional.of(track(store, holder, key))
-                            : Optional.empty()),
+                    result.complete(response.getSucceeded() ? Optional.of(key) : Optional.empty()),
                 result::completeExceptionally));
   }
 
@@ -111,24 +110,26 @@ public final class DurablePermit implements PermitHandle {
   }
 
   /// Must be called on the store's serial executor.
-  private static DurablePermit track(CoordinationStore store, Contender holder, QueuedKey key) {
-    DurablePermit permit = new DurablePermit(store, key);
+  void track(int permits) {
+    if (released) {
+      return; // a new request would cancel the deletion
+    }
     key.track(
-        holder.maxHolders(),
-        permit.sequencer,
+        permits,
+        sequencer,
         new QueuedKey.Listener() {
           @Override
           public void onAcquired(ResponseHeader header) {}
 
           @Override
           public void onLost(Throwable reason) {
+            onUntracked.accept(DurablePermit.this);
             // Any other failure, such as closing the client, leaves the key in place.
-            if (reason instanceof LockLostException keyDeleted && !permit.released) {
-              permit.lost.complete(keyDeleted);
+            if (reason instanceof LockLostException keyDeleted && !released) {
+              lost.complete(keyDeleted);
             }
           }
         });
-    return permit;
   }
 
   @Override
@@ -150,6 +151,7 @@ public final class DurablePermit implements PermitHandle {
   @Override
   public CompletableFuture<Void> release() {
     released = true;
+    onUntracked.accept(this);
     store
         .serialExecutor()
         .execute(
