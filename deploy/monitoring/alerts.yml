@@ -206,6 +206,15 @@ groups:
           summary: '{{ $labels.instance }} has not written a backup for {{ $value | humanizeDuration }}.'
           description: 'Its log gives the reason ("failed to write backup"). Often the --snapshot-dir volume is full: enlarge it, or lower --snapshot-keep and delete old backups.'
 
+  - name: kvorum-audit
+    rules:
+      - alert: KvorumAuditRecordsDropped
+        expr: increase(kvorum_audit_dropped_records_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is dropping audit records.'
+          description: 'The --audit-log file is on a full or slow disk, or is a pipe that is not being read. The log of the member gives the reason for a failure ("failed to write audit log").'
+
   - name: kvorum-certificates
     rules:
       - alert: KvorumCertificateExpires

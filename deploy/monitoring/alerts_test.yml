@@ -92,6 +92,9 @@ tests:
       - {series: 'kvorum_backup_last_success_timestamp_seconds{instance="late-backup"}', values: '2400x90'}
       - {series: 'kvorum_backup_interval_seconds{instance="late-backup"}', values: '1000x90'}
 
+      - {series: 'kvorum_audit_dropped_records_total{instance="dropping"}', values: '0x80 1x10'}
+      - {series: 'kvorum_audit_dropped_records_total{instance="dropped-earlier"}', values: '0x60 9x30'}
+
       - {series: 'kvorum_certificate_expiry_days{instance="expires-soon", endpoint="peer"}', values: '13.9x90'}
       - {series: 'kvorum_certificate_expiry_days{instance="expires-later", endpoint="peer"}', values: '14x90'}
       - {series: 'kvorum_certificate_files_unusable{instance="broken-files", endpoint="client"}', values: '0x80 1x10'}
@@ -140,6 +143,7 @@ tests:
           - {labels: '{alertname="KvorumQuotaSoonUsedUp", severity="warning", instance="growing-fast"}', value: 1}
           - {labels: '{alertname="KvorumFilesLarge", severity="warning", instance="fragmented"}', value: 1}
           - {labels: '{alertname="KvorumBackupOld", severity="warning", instance="without-backup"}', value: 1}
+          - {labels: '{alertname="KvorumAuditRecordsDropped", severity="warning", instance="dropping"}', value: 1}
           - {labels: '{alertname="KvorumCertificateExpires", severity="warning", instance="expires-soon"}', value: 1}
           - {labels: '{alertname="KvorumCertificateUnusable", severity="warning", instance="broken-files"}', value: 1}
           - {labels: '{alertname="KvorumRestarts", severity="warning", instance="crashing"}', value: 1}

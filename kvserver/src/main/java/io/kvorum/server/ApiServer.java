@@ -5,6 +5,7 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.http.HttpEndpoints;
@@ -93,7 +94,7 @@ final class ApiServer implements AutoCloseable {
   /// Opens the port and starts serving clients.
   ///
   /// @throws StartupException if the port cannot be opened
-  void serve(WatchHub watches) throws StartupException {
+  void serve(WatchHub watches, Optional<AuditLog> auditLog) throws StartupException {
     metrics.register(
         new ServerMetrics.Sources(
             replica.storage().store(),
@@ -113,7 +114,7 @@ final class ApiServer implements AutoCloseable {
     tls = startTls();
     tracing = config.observability().traces().map(TracingInterceptor::create);
     ListenerSpec.GrpcServices services =
-        api.bind(watches, this::connections, defragmentTask(), tracing, hooks);
+        api.bind(watches, this::connections, defragmentTask(), tracing, auditLog, hooks);
     HttpEndpoints http = httpEndpoints(services);
     try {
       port =

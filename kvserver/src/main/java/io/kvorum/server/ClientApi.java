@@ -19,6 +19,7 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.server.admin.AdminService;
 import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.clients.ClientInspector;
 import io.kvorum.server.clients.LoadRecorder;
@@ -91,12 +92,14 @@ final class ClientApi {
   /// @param connections supplies the port's open connections
   /// @param defragmentation rewrites the store's files
   /// @param tracing present if tracing is enabled
+  /// @param auditLog present if the audit log is enabled
   /// @throws StartupException if the token signing keys are unusable
   ListenerSpec.GrpcServices bind(
       WatchHub watches,
       Supplier<List<ConnectionAccount>> connections,
       Runnable defragmentation,
       Optional<TracingInterceptor> tracing,
+      Optional<AuditLog> auditLog,
       ServerHooks hooks)
       throws StartupException {
     MemberConfig.Requests requests = config.requests();
@@ -139,7 +142,8 @@ final class ClientApi {
     services.replaceAll(service -> () -> hooks.decorate(service.bindService()));
     services.replaceAll(service -> () -> ServerInterceptors.intercept(service, load));
     var calls =
-        new ClientServices(context, requests.sizes(), replica.reads()::whenReady, metrics.calls());
+        new ClientServices(
+            context, requests.sizes(), replica.reads()::whenReady, metrics.calls(), auditLog);
 
     threads.scheduleAtFixedRate(TICK_MILLIS, nowNanos -> context.readBudget().tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, nowNanos -> watch.tick());

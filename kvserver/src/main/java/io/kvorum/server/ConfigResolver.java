@@ -296,7 +296,8 @@ final class ConfigResolver {
         settings.tracing.map(
             t ->
                 new MemberConfig.TraceCollector(
-                    t.address(), t.serviceName(), t.instanceId(), t.samplesPerMillion())));
+                    t.address(), t.serviceName(), t.instanceId(), t.samplesPerMillion())),
+        settings.auditLog);
   }
 
   private CorruptionCheckConfig corruptionChecks() {

@@ -115,6 +115,7 @@ public final class KvorumServerBuilder {
   Duration warningUnaryRequestDuration = Duration.ofMillis(300);
   Duration warningApplyDuration = Duration.ofMillis(100);
   Optional<TracingOptions> tracing = Optional.empty();
+  Optional<Path> auditLog = Optional.empty();
   FeatureGates featureGates = FeatureGates.defaults();
   String etcdVersion = "3.7.0";
 
@@ -646,6 +647,14 @@ public final class KvorumServerBuilder {
   @CanIgnoreReturnValue
   public KvorumServerBuilder tracing(TracingOptions options) {
     tracing = Optional.of(options);
+    return this;
+  }
+
+  /// Appends a line of JSON to `file` for each write, administrative call, and denied request that
+  /// this member receives. The file's directory must exist. Default: disabled.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder auditLog(Path file) {
+    auditLog = Optional.of(file);
     return this;
   }
 

@@ -5,11 +5,16 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.limits.HeapLimits;
+import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.metrics.ServerMetrics;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +43,7 @@ final class Member implements AutoCloseable {
   private final Lifecycle lifecycle;
   private final ServerMetrics metrics;
   private final MemberStorage storage;
+  private final Optional<AuditLog> auditLog;
   private final MemberThreads threads;
   private final WatchHub watches;
   private final Replica replica;
@@ -110,6 +116,7 @@ final class Member implements AutoCloseable {
     this.storage = lifecycle.add(openStorage());
     lifecycle.add(this::skipFlushIfCrashing);
     storage.store().addFailureListener(lifecycle::fail);
+    this.auditLog = openAuditLog(); // outlives the threads that append to it
     this.threads = new MemberThreads(lifecycle, CLOCK);
     this.watches =
         lifecycle.add(
@@ -131,6 +138,20 @@ final class Member implements AutoCloseable {
       return Bootstrapper.open(config, logOptions());
     } catch (DataDirectoryException e) {
       throw new StartupException(e);
+    }
+  }
+
+  private Optional<AuditLog> openAuditLog() throws StartupException {
+    Optional<Path> path = config.observability().auditLog();
+    if (path.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      AuditLog opened = lifecycle.add(AuditLog.open(path.get(), InstantSource.system()));
+      metrics.register(opened);
+      return Optional.of(opened);
+    } catch (IOException e) {
+      throw new StartupException("cannot open the audit log", e);
     }
   }
 
@@ -217,7 +238,7 @@ final class Member implements AutoCloseable {
   }
 
   private void serve() throws StartupException {
-    apiServer.serve(watches);
+    apiServer.serve(watches, auditLog);
     if (config.identity().discovery() instanceof Discovery.Join join && replica.isLearner()) {
       lifecycle.add(Bootstrapper.startPromotion(replica.self(), join, replica::isLearner));
     }

@@ -132,6 +132,7 @@ final class BuilderConfigurer {
         flagValues::getDuration,
         builder::warningUnaryRequestDuration);
     applyIfSet("warning-apply-duration", flagValues::getDuration, builder::warningApplyDuration);
+    flagValues.getPath("audit-log").ifPresent(builder::auditLog);
     if (flagValues.getBoolean("enable-distributed-tracing")) {
       builder.tracing(
           new TracingOptions(

@@ -442,6 +442,7 @@ class ServerFlagsTest {
     MemberConfig config =
         config(
             "--snapshot-dir=b",
+            "--audit-log=a",
             "--enable-distributed-tracing",
             "--auto-tls",
             "--discovery-token=t",
@@ -450,6 +451,7 @@ class ServerFlagsTest {
     KvorumServerBuilder builder =
         KvorumServer.builder()
             .backups(BackupOptions.in(Path.of("b")))
+            .auditLog(Path.of("a"))
             .tracing(TracingOptions.defaults())
             .clientTls(TlsOptions.selfSigned())
             .discoveryService("t", ConnectionOptions.to("d:1"));

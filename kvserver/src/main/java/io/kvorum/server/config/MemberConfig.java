@@ -366,11 +366,13 @@ public record MemberConfig(
   /// Logging, metrics and tracing settings.
   ///
   /// @param traces the trace collector, if tracing is enabled
+  /// @param auditLog the file of the audit log, if it is enabled
   public record Observability(
       MetricsDetail metrics,
       Duration slowRequestThreshold,
       Duration slowApplyThreshold,
-      Optional<TraceCollector> traces) {}
+      Optional<TraceCollector> traces,
+      Optional<Path> auditLog) {}
 
   /// The OpenTelemetry collector that traces are exported to (`--enable-distributed-tracing`).
   ///

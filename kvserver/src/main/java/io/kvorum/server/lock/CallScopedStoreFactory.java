@@ -171,18 +171,22 @@ final class CallScopedStoreFactory {
       return call(KVGrpc.getTxnMethod(), txn.request());
     }
 
-    /// Executes a transaction on behalf of this member, bypassing the caller's permissions.
+    /// Executes a transaction on behalf of this member, bypassing the caller's permissions. The
+    /// audit log still attributes it to the call.
     CompletableFuture<ApplyResult> internalTxn(Txn txn) {
       CompletableFuture<ApplyResult> result = new CompletableFuture<>();
-      writeExecutor.submitInternal(
-          LogCommand.newBuilder().setTxn(txn.request()),
-          outcome -> {
-            switch (outcome) {
-              case Outcome.Completed(var applyResult) -> result.complete(applyResult);
-              case Outcome.Failed(var failure) ->
-                  result.completeExceptionally(GrpcErrors.toStatus(failure).asRuntimeException());
-            }
-          });
+      context.run(
+          () ->
+              writeExecutor.submitInternal(
+                  LogCommand.newBuilder().setTxn(txn.request()),
+                  outcome -> {
+                    switch (outcome) {
+                      case Outcome.Completed(var applyResult) -> result.complete(applyResult);
+                      case Outcome.Failed(var failure) ->
+                          result.completeExceptionally(
+                              GrpcErrors.toStatus(failure).asRuntimeException());
+                    }
+                  }));
       return result;
     }
 

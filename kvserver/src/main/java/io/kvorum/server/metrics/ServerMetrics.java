@@ -18,6 +18,7 @@ import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
+import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.config.MemberConfig.FeatureGates;
 import io.kvorum.server.config.MemberConfig.Observability;
 import io.kvorum.server.doctor.HealthRecorder;
@@ -375,6 +376,14 @@ public final class ServerMetrics {
         () -> backups.latest().map(BackupDirectory.Backup::bytes).orElse(0L));
     meters.functionCounter(
         "kvorum_backup_failures_total", "Total number of failed backups.", backups::failures);
+  }
+
+  /// Registers the metrics of the audit log.
+  public void register(AuditLog auditLog) {
+    meters.functionCounter(
+        "kvorum_audit_dropped_records_total",
+        "Total number of audit records dropped because the queue was full.",
+        auditLog::droppedCount);
   }
 
   private void registerFeatureGate(String name, boolean isEnabled) {

@@ -192,7 +192,11 @@ public final class AccessControl {
     Consumer<Optional<AuthError>> onResult =
         rejection ->
             rejection.ifPresentOrElse(
-                reason -> onDenied.accept(GrpcErrors.toStatus(reason)), onAllowed);
+                reason -> {
+                  AuditedCall.current().ifPresent(call -> call.recordDenial(access, reason));
+                  onDenied.accept(GrpcErrors.toStatus(reason));
+                },
+                onAllowed);
     Optional<AuthError> rejection = Optional.empty();
     if (isEnabled()) {
       try (ReadTxn readTxn = store.read()) {

@@ -12,6 +12,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.net.ListenerSpec;
 import java.util.ArrayList;
@@ -35,12 +36,14 @@ public final class ClientServices {
       ServiceContext context,
       RequestSizes sizes,
       LinearizableReads.Barrier readIndex,
-      CallRecorder recorder) {
+      CallRecorder recorder,
+      Optional<AuditLog> auditLog) {
     EventLoops loops = context.loops();
     this.leaderStreams = new LeaderRequiredStreams(context.servingState()::hasLeader, loops);
     this.access = context.access();
     this.decoder =
-        new RequestDecoder(sizes.maxDecodedBytes(), access, context.pools().decompression(), loops);
+        new RequestDecoder(
+            sizes.maxDecodedBytes(), access, context.pools().decompression(), loops, auditLog);
     this.validator =
         new CallValidationInterceptor(
             context.servingState(), leaderStreams, new CallStarter(access, readIndex, loops));

@@ -147,6 +147,20 @@ public final class GrpcErrors {
         .map(Status.UNAVAILABLE::withDescription);
   }
 
+  /// Returns whether a status reports that authentication or authorization failed. Locks and
+  /// elections replace the code, so the message decides.
+  static boolean isDenial(Status failure) {
+    return Stream.of(
+            AuthError.USER_EMPTY,
+            AuthError.INVALID_TOKEN,
+            AuthError.OLD_REVISION,
+            AuthError.PERMISSION_DENIED,
+            AuthError.AUTH_FAILED,
+            AuthError.NO_PASSWORD)
+        .anyMatch(
+            error -> Objects.equals(toStatus(error).getDescription(), failure.getDescription()));
+  }
+
   public static Status toStatus(AuthError rejection) {
     return switch (rejection) {
       case USER_EMPTY -> invalidArgument("etcdserver: user name is empty");

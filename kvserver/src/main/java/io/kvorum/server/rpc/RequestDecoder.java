@@ -16,6 +16,7 @@ import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.net.CallStream;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.rpc.RequestMarshaller.Decoded;
@@ -31,7 +32,8 @@ import java.util.function.Supplier;
 /// exceeds its memory share, and given a [UnaryDeadline].
 ///
 /// Each method's [MethodAuthPolicy] is enforced in both directions: unauthorized requests do not
-/// reach the handler, and unauthorized responses do not reach the client.
+/// reach the handler, and unauthorized responses do not reach the client. If the audit log is
+/// enabled, an [AuditedCall] observes the result.
 ///
 /// The transport's message size limit must be higher than this class's. Otherwise the transport
 /// rejects the message first, with a different error.
@@ -46,10 +48,16 @@ final class RequestDecoder {
   private final AccessControl access;
   private final Executor decompressionExecutor;
   private final EventLoops loops;
+  private final Optional<AuditLog> auditLog;
 
   /// @param decompressionExecutor the executor for request decompression
   RequestDecoder(
-      int maxRequestBytes, AccessControl access, Executor decompressionExecutor, EventLoops loops) {
+      int maxRequestBytes,
+      AccessControl access,
+      Executor decompressionExecutor,
+      EventLoops loops,
+      Optional<AuditLog> auditLog) {
+    this.auditLog = auditLog;
     this.decompressionExecutor = decompressionExecutor;
     this.loops = loops;
     this.maxRequestBytes = maxRequestBytes;
@@ -74,13 +82,15 @@ final class RequestDecoder {
     MethodDescriptor<Decoded<ReqT>, RespT> wrapped =
         original.toBuilder(marshaller(original), original.getResponseMarshaller()).build();
     MethodAuthPolicy policy = MethodAuthPolicy.of(original.getFullMethodName());
-    DecodingCallHandler<ReqT, RespT> callHandler =
+    ServerCallHandler<Decoded<ReqT>, RespT> decoding =
         new DecodingCallHandler<>(
             original,
             method.getServerCallHandler(),
             policy.requestAccess(),
             policy.responseAccess(),
             access);
+    ServerCallHandler<Decoded<ReqT>, RespT> callHandler =
+        auditLog.map(log -> AuditedCall.intercept(decoding, log, access)).orElse(decoding);
     return ServerMethodDefinition.create(
         wrapped,
         (call, headers) ->

@@ -16,6 +16,7 @@ import java.util.Optional;
 public final class StreamAuthorizer {
   private final AccessControl access;
   private final ClientCredentials clientCredentials;
+  private final Optional<AuditedCall> auditedCall = AuditedCall.current();
   private Optional<AuthenticatedUser> authenticatedUser = Optional.empty();
 
   private StreamAuthorizer(AccessControl access, ClientCredentials clientCredentials) {
@@ -34,7 +35,7 @@ public final class StreamAuthorizer {
     AuthState state = access.state();
     Optional<Principal> principal = access.principal(clientCredentials, state);
     if (principal.isEmpty()) {
-      return Optional.of(AuthError.INVALID_TOKEN);
+      return audit(range, Optional.of(AuthError.INVALID_TOKEN));
     }
     Optional<AuthError> rejection = checkPermission(state, principal.get(), range);
     if (rejection.isEmpty() && principal.get() instanceof Principal.User user) {
@@ -61,10 +62,19 @@ public final class StreamAuthorizer {
     return access.hasRecentlyIssuedToken(clientCredentials);
   }
 
-  private static Optional<AuthError> checkPermission(
+  private Optional<AuthError> checkPermission(
       AuthState state, Principal principal, KeyRange range) {
     return state.isEnabled()
-        ? state.authorize(principal, RequiredAccess.forRange(range), (lease, condition) -> false)
+        ? audit(
+            range,
+            state.authorize(principal, RequiredAccess.forRange(range), (lease, condition) -> false))
         : Optional.empty();
+  }
+
+  private Optional<AuthError> audit(KeyRange range, Optional<AuthError> rejection) {
+    if (rejection.isPresent() && auditedCall.isPresent()) {
+      auditedCall.get().recordDenial(range, rejection.get());
+    }
+    return rejection;
   }
 }

@@ -176,8 +176,10 @@ public final class WriteExecutor {
     submit(Principal.MEMBER, command, onOutcome);
   }
 
-  private void submit(
-      Principal principal, LogCommand.Builder command, Consumer<Outcome> onOutcome) {
+  private void submit(Principal principal, LogCommand.Builder command, Consumer<Outcome> next) {
+    Optional<AuditedCall> audit = AuditedCall.current();
+    Consumer<Outcome> onOutcome =
+        audit.isPresent() ? audit.get().recordProposal(principal, command, next) : next;
     submitter.submit(
         principal,
         command,

@@ -14,6 +14,6 @@ public final class TestObservability {
 
   private static Observability of(MetricsDetail detail) {
     return new Observability(
-        detail, Duration.ofMillis(300), Duration.ofMillis(100), Optional.empty());
+        detail, Duration.ofMillis(300), Duration.ofMillis(100), Optional.empty(), Optional.empty());
   }
 }

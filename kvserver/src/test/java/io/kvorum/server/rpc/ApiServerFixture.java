@@ -161,7 +161,7 @@ public final class ApiServerFixture implements AutoCloseable {
             new OnlineBackupSource(store, Files.createDirectories(directory.resolveSibling("tmp"))),
             _ -> {},
             defragmentations::incrementAndGet);
-    ClientServices calls = new ClientServices(context, sizes, this::whenReady, meters);
+    ClientServices calls = new ClientServices(context, sizes, this::whenReady, meters, Optional.empty());
     this.streams = calls.leaderStreams;
     this.server = serve(services(context).stream().map(calls::intercept).toList());
     this.channel = newChannel();

@@ -1,0 +1,53 @@
+package io.kvorum.server.rpc;
+
+import com.google.protobuf.MessageLite;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+
+/// Defines which calls the audit log records (spec/admin.md §7). A method that is not listed in
+/// [#of] is recorded.
+enum AuditPolicy {
+  /// Ordinary reads, and calls that monitoring tools poll.
+  IF_DENIED,
+  /// Each write that the call proposes is recorded, or the call itself if it proposes none.
+  ALWAYS,
+  /// The call is recorded in addition to its writes.
+  WITH_WRITES;
+
+  /// Returns the policy for a call.
+  ///
+  /// @param method the full method name, such as `etcdserverpb.KV/Range`
+  static AuditPolicy of(String method, MessageLite request) {
+    return switch (method) {
+      case "etcdserverpb.KV/Range",
+          "etcdserverpb.KV/RangeStream",
+          "etcdserverpb.Watch/Watch",
+          "etcdserverpb.Lease/LeaseKeepAlive",
+          "etcdserverpb.Lease/LeaseTimeToLive",
+          "etcdserverpb.Lease/LeaseLeases",
+          "etcdserverpb.Cluster/MemberList",
+          "etcdserverpb.Maintenance/Status",
+          "etcdserverpb.Auth/AuthStatus",
+          "etcdserverpb.Auth/Authenticate",
+          "v3electionpb.Election/Leader",
+          "v3electionpb.Election/Observe",
+          "kvorum.v1.Admin/Revisions",
+          "kvorum.v1.Admin/Top",
+          "kvorum.v1.Admin/Doctor" ->
+          IF_DENIED;
+      case "kvorum.v1.Admin/Rollback" -> WITH_WRITES;
+      default -> method.startsWith("grpc.") || isReadOnly(request) ? IF_DENIED : ALWAYS;
+    };
+  }
+
+  private static boolean isReadOnly(MessageLite request) {
+    return switch (request) {
+      case AlarmRequest alarm -> alarm.getAction() == AlarmRequest.AlarmAction.GET;
+      case TxnRequest txn ->
+          txn.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
+              && txn.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
+      default -> false;
+    };
+  }
+}
