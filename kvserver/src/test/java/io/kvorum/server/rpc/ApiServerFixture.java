@@ -40,6 +40,7 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.kv.KvService;
@@ -139,6 +140,11 @@ public final class ApiServerFixture implements AutoCloseable {
   }
 
   public ApiServerFixture(Path directory, ReadBudget.Limits limits) throws IOException {
+    this(directory, limits, Optional.empty());
+  }
+
+  ApiServerFixture(Path directory, ReadBudget.Limits limits, Optional<AuditLog> auditLog)
+      throws IOException {
     this.budget = new ReadBudget(limits, clock);
     this.store =
         MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
@@ -161,7 +167,7 @@ public final class ApiServerFixture implements AutoCloseable {
             new OnlineBackupSource(store, Files.createDirectories(directory.resolveSibling("tmp"))),
             _ -> {},
             defragmentations::incrementAndGet);
-    ClientServices calls = new ClientServices(context, sizes, this::whenReady, meters, Optional.empty());
+    ClientServices calls = new ClientServices(context, sizes, this::whenReady, meters, auditLog);
     this.streams = calls.leaderStreams;
     this.server = serve(services(context).stream().map(calls::intercept).toList());
     this.channel = newChannel();
