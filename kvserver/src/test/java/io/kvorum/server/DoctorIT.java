@@ -4,9 +4,9 @@ import static io.kvorum.proto.admin.Finding.Severity.CRITICAL;
 import static io.kvorum.proto.admin.Finding.Severity.INFO;
 import static io.kvorum.proto.admin.Finding.Severity.OK;
 import static io.kvorum.proto.admin.Finding.Severity.WARNING;
-import static io.kvorum.server.rpc.Calls.await;
 import static io.kvorum.server.rpc.Calls.failureOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -79,17 +79,11 @@ class DoctorIT {
 
   private static DoctorResponse awaitDiagnosis(
       Channel channel, DoctorRequest request, Predicate<DoctorResponse> condition) {
-    List<DoctorResponse> latest = new ArrayList<>(List.of(DoctorResponse.getDefaultInstance()));
-    try {
-      await(
-          () -> {
-            latest.set(0, doctor(channel, request));
-            return condition.test(latest.getFirst());
-          });
-    } catch (AssertionError e) {
-      throw new AssertionError("the last diagnosis was " + latest.getFirst(), e);
-    }
-    return latest.getFirst();
+    return await()
+        .atMost(Duration.ofMinutes(1))
+        .pollDelay(Duration.ZERO)
+        .dontCatchUncaughtExceptions()
+        .until(() -> doctor(channel, request), condition);
   }
 
   private static List<String> messages(DoctorResponse response, String check, Severity severity) {
