@@ -4,6 +4,7 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,19 @@ final class IntervalTree {
   /// Passes the watcher list of every range containing `key` to `action`, in (start, end) order.
   void find(ByteString key, Consumer<WatcherList> action) {
     find(root, key, action);
+  }
+
+  /// Appends watchers to `result`, in (start, end) order, until it has `limit` of them.
+  void collect(List<Watcher> result, int limit) {
+    collect(root, result, limit);
+  }
+
+  private static void collect(@Nullable Node node, List<Watcher> result, int limit) {
+    if (node != null && result.size() < limit) {
+      collect(node.left, result, limit);
+      node.watchers.collect(result, limit);
+      collect(node.right, result, limit);
+    }
   }
 
   int size() {

@@ -198,14 +198,10 @@ public final class WatchStream {
     List<WatcherLag> slowest = new ArrayList<>();
     for (WatcherGroup group : groups.slowestFirst(current)) {
       long groupLag = groups.lagRevisions(group, current);
-      watchers.values().stream()
-          .filter(watcher -> watcher.group() == group)
-          .limit(Math.min(group.size(), limit - slowest.size()))
-          .forEach(
-              watcher -> {
-                long lag = Math.clamp(current + 1 - watcher.minRevision(), 0, groupLag);
-                slowest.add(new WatcherLag(watcher.range(), lag));
-              });
+      for (Watcher watcher : group.sample(limit - slowest.size())) {
+        long lag = Math.clamp(current + 1 - watcher.minRevision(), 0, groupLag);
+        slowest.add(new WatcherLag(watcher.range(), lag));
+      }
     }
     return slowest;
   }

@@ -65,6 +65,11 @@ final class WatcherGroup {
     return index.size();
   }
 
+  /// Returns up to `limit` of the watchers.
+  List<Watcher> sample(int limit) {
+    return index.sample(limit);
+  }
+
   long position() {
     return position;
   }

@@ -1,7 +1,9 @@
 package io.kvorum.mvcc.watch;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -9,7 +11,7 @@ import java.util.function.Consumer;
 /// Watchers of the same key or range share an entry, so 10,000 watchers on one prefix do not slow
 /// down lookups of other keys.
 final class WatcherIndex {
-  // Used only for lookups, never iterated.
+  // Its iteration order never affects the delivery of events.
   private final Map<ByteString, WatcherList> keys = new HashMap<>();
   private final IntervalTree ranges = new IntervalTree();
   private int size;
@@ -45,6 +47,16 @@ final class WatcherIndex {
       exact.forEach(action);
     }
     ranges.find(key, watchers -> watchers.forEach(action));
+  }
+
+  /// Returns any `limit` watchers, or all if there are fewer, without visiting the others.
+  List<Watcher> sample(int limit) {
+    List<Watcher> sample = new ArrayList<>();
+    ranges.collect(sample, limit);
+    for (var lists = keys.values().iterator(); lists.hasNext() && sample.size() < limit; ) {
+      lists.next().collect(sample, limit);
+    }
+    return sample;
   }
 
   int size() {

@@ -2,6 +2,7 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.KeyRange;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,15 @@ final class WatcherList {
   void forEach(Consumer<Watcher> action) {
     for (Link link = sentinel.next; link.watcher != null; link = link.next) {
       action.accept(link.watcher);
+    }
+  }
+
+  /// Appends watchers to `result` until it has `limit` of them.
+  void collect(List<Watcher> result, int limit) {
+    for (Link link = sentinel.next;
+        link.watcher != null && result.size() < limit;
+        link = link.next) {
+      result.add(link.watcher);
     }
   }
 

@@ -110,7 +110,23 @@ class SlowConsumerTest {
     stream.create(fromRevision(15, "d"));
     member.settle();
 
-    assertThat(stream.slowestWatchers(2)).containsExactly(lag("d", 7), lag("a", 0));
+    assertThat(stream.slowestWatchers(1)).containsExactly(lag("d", 7));
+    assertThat(stream.slowestWatchers(3))
+        .extracting(WatcherLag::revisions)
+        .containsExactly(7L, 0L, 0L);
+  }
+
+  @Test
+  void manyRanges_slowestWatchersListed_firstRangesAreReturned() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    WatchStream stream = member.hub.open(new RecordingSink(0), member.loop);
+    for (String start : List.of("e", "b", "a", "d", "c", "a", "c")) {
+      stream.create(watch(start, "z", new CreateWatchRequest.Start.Now()));
+    }
+
+    assertThat(stream.slowestWatchers(4))
+        .extracting(watcher -> watcher.range().start().toStringUtf8())
+        .containsExactly("a", "a", "b", "c");
   }
 
   private static WatcherLag lag(String key, long revisions) {
