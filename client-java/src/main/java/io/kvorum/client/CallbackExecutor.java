@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -15,15 +16,8 @@ final class CallbackExecutor implements Executor {
   private static final ThreadLocal<Boolean> IN_CALLBACK = ThreadLocal.withInitial(() -> false);
   private static final ThreadLocal<Boolean> SUBMITTING = ThreadLocal.withInitial(() -> false);
 
-  /// Never shut down, because callbacks outlive the client. Its threads time out instead.
-  private final Executor defaultThreads =
-      new ThreadPoolExecutor(
-          0,
-          Integer.MAX_VALUE,
-          IDLE_SECONDS,
-          TimeUnit.SECONDS,
-          new SynchronousQueue<>(),
-          CallbackExecutor::newThread);
+  /// Never shut down, because callbacks outlive the client. Its threads end when they are idle.
+  private final Executor defaultThreads = newDefaultThreads();
 
   private final Executor executor;
 
@@ -66,6 +60,22 @@ final class CallbackExecutor implements Executor {
       task.run();
     } finally {
       IN_CALLBACK.set(nested);
+    }
+  }
+
+  /// Returns an executor on which a blocked callback delays no other. Virtual threads provide that
+  /// without a context switch per task, but this library is compiled for Java 17, which lacks them.
+  private static Executor newDefaultThreads() {
+    try {
+      return (Executor) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+    } catch (ReflectiveOperationException e) {
+      return new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          CallbackExecutor::newThread);
     }
   }
 

@@ -113,7 +113,8 @@ public final class ClientBuilder {
 
   /// Sets the executor for listeners and for the completion of futures. The client's own work, such
   /// as keep-alives and blocking calls, never depends on it. If it rejects a task or runs it on the
-  /// calling thread, the default takes over. Default: daemon threads on demand.
+  /// calling thread, the default takes over. Default: virtual threads, or daemon threads on demand
+  /// before Java 21.
   public ClientBuilder executor(Executor executor) {
     this.executor = requireNonNull(executor, "executor");
     return this;
