@@ -138,7 +138,11 @@ final class ClientApi {
     services.addAll(List.of(members, maintenance, auth));
     var doctor = new Doctor(context, auth, cluster.healthReporter(), InstantSource.system());
     services.add(
-        new AdminService(new StoreInspector(context, InstantSource.system()), clients, doctor));
+        new AdminService(
+            new StoreInspector(
+                context, InstantSource.system(), requests.sizes(), requests.maxTxnOperations()),
+            clients,
+            doctor));
     services.replaceAll(service -> () -> hooks.decorate(service.bindService()));
     services.replaceAll(service -> () -> ServerInterceptors.intercept(service, load));
     var calls =

@@ -4,10 +4,16 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.ClientsRequest;
 import io.kvorum.proto.admin.ClientsResponse;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.DisconnectRequest;
 import io.kvorum.proto.admin.DisconnectResponse;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.server.clients.ClientInspector;
@@ -16,7 +22,6 @@ import io.kvorum.server.inspect.StoreInspector;
 
 /// The `kvorum.v1.Admin` service. Its methods run on the call's event loop.
 public final class AdminService extends AdminGrpc.AdminImplBase {
-  @SuppressWarnings("UnusedVariable") // no call is routed to it yet
   private final StoreInspector store;
 
   private final ClientInspector clients;
@@ -46,5 +51,20 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void doctor(DoctorRequest request, StreamObserver<DoctorResponse> observer) {
     doctor.examine(request, observer);
+  }
+
+  @Override
+  public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
+    store.history(request, observer);
+  }
+
+  @Override
+  public void diff(DiffRequest request, StreamObserver<DiffResponse> observer) {
+    store.diff(request, observer);
+  }
+
+  @Override
+  public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
+    store.rollback(request, observer);
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.server.inspect;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.Version;
 import io.kvorum.proto.admin.KeyVersion;
 import io.kvorum.proto.admin.Value;
 import io.kvorum.proto.admin.ValueOptions;
@@ -37,6 +38,15 @@ final class ValueFormatter {
     return maxContentBytes;
   }
 
+  /// Formats a put. If no content is wanted, reports only the size, without loading the value.
+  KeyVersion format(Version version) {
+    return maxContentBytes == 0
+        ? toVersion(
+            version.metadata(),
+            Value.newBuilder().setSize(version.valueSize()).setTruncated(version.valueSize() > 0))
+        : format(version.load());
+  }
+
   KeyVersion format(KeyValue kv) {
     Value.Builder value = decode(kv, maxContentBytes).setSize(kv.value().size());
     ByteString content = value.getContent();
@@ -48,6 +58,10 @@ final class ValueFormatter {
       // A substring would keep the whole value in memory.
       value.setContent(ByteString.copyFrom(start.asReadOnlyByteBuffer())).setTruncated(true);
     }
+    return toVersion(kv, value);
+  }
+
+  private static KeyVersion toVersion(KeyValue kv, Value.Builder value) {
     return KeyVersion.newBuilder()
         .setCreateRevision(kv.createRevision())
         .setModRevision(kv.modRevision())

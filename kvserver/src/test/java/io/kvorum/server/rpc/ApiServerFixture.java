@@ -73,6 +73,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Serves the client API on a loopback port from a real store. The rest of the member is faked, and
 /// tests write directly to the store.
@@ -131,6 +133,9 @@ public final class ApiServerFixture implements AutoCloseable {
   /// Runs while a read awaits confirmation, to simulate concurrently applied entries.
   public volatile Runnable applyBeforeReads = () -> {};
 
+  /// Runs before each task on the bulk read pool, such as a step of a scan.
+  public volatile Runnable beforeBulkReads = () -> {};
+
   public volatile boolean hasTooManyLeases;
 
   private final AtomicLong quotaUsedBytes = new AtomicLong();
@@ -144,6 +149,25 @@ public final class ApiServerFixture implements AutoCloseable {
   }
 
   ApiServerFixture(Path directory, ReadBudget.Limits limits, Optional<AuditLog> auditLog)
+      throws IOException {
+    this(directory, limits, auditLog, _ -> Stream.empty());
+  }
+
+  /// Starts a server with one more service.
+  public static ApiServerFixture serving(
+      Path directory, Function<ServiceContext, BindableService> service) throws IOException {
+    return new ApiServerFixture(
+        directory,
+        ReadBudget.Limits.ofBytes(256L << 20),
+        Optional.empty(),
+        service.andThen(Stream::of));
+  }
+
+  private ApiServerFixture(
+      Path directory,
+      ReadBudget.Limits limits,
+      Optional<AuditLog> auditLog,
+      Function<ServiceContext, Stream<BindableService>> moreServices)
       throws IOException {
     this.budget = new ReadBudget(limits, clock);
     this.store =
@@ -169,7 +193,11 @@ public final class ApiServerFixture implements AutoCloseable {
             defragmentations::incrementAndGet);
     ClientServices calls = new ClientServices(context, sizes, this::whenReady, meters, auditLog);
     this.streams = calls.leaderStreams;
-    this.server = serve(services(context).stream().map(calls::intercept).toList());
+    this.server =
+        serve(
+            Stream.concat(services(context).stream(), moreServices.apply(context))
+                .map(calls::intercept)
+                .toList());
     this.channel = newChannel();
   }
 
@@ -310,6 +338,7 @@ public final class ApiServerFixture implements AutoCloseable {
 
   private void recordCaller(Runnable read) {
     bulkReadTokens.add(ClientCredentials.current().token());
+    beforeBulkReads.run();
     read.run();
   }
 
