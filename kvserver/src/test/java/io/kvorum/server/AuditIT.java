@@ -11,6 +11,13 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.RevisionSelector;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.TopRequest;
+import io.kvorum.proto.admin.ValueOptions;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.election.ElectionGrpc;
@@ -62,6 +69,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AuditIT {
   private static final String SECRET = "hunter2";
   private static final String DENIED = "result:denied,error:etcdserver: permission denied";
+  private static final String WRONG_PASSWORD =
+      "result:denied,error:etcdserver: authentication failed, invalid user ID or password";
 
   private static Path file;
   private static RunningMember member;
@@ -254,7 +263,7 @@ class AuditIT {
             "RangeStream,principal:alice,keys:[{op:read,key:/b}]," + DENIED,
             "Snapshot,principal:alice," + DENIED,
             "Status,result:denied,error:etcdserver: user name is empty",
-            "Authenticate,user:root,result:denied,error:etcdserver: authentication failed, invalid user ID or password",
+            "Authenticate,user:root," + WRONG_PASSWORD,
             "Leader,principal:alice,keys:[{op:read,prefix:/b}]," + DENIED);
   }
 
@@ -322,11 +331,55 @@ class AuditIT {
     call(root, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
     call(root, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance());
     call(root, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+    call(root, AdminGrpc.getTopMethod(), TopRequest.getDefaultInstance());
+    call(
+        "",
+        AdminGrpc.getDoctorMethod(),
+        DoctorRequest.newBuilder().setName("alice").setPassword(SECRET).build());
     call("", HealthGrpc.getCheckMethod(), HealthCheckRequest.getDefaultInstance());
     call("", AuthGrpc.getAuthenticateMethod(), login("root", SECRET));
     call(root, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance());
 
     assertThat(newLines()).containsExactly("Snapshot,principal:root,result:ok");
+  }
+
+  @Test
+  void adminCalls_made_areRecordedWithTheirWrites() throws Exception {
+    long target =
+        call(alice, KVGrpc.getPutMethod(), put("/a/other")).orElseThrow().getHeader().getRevision();
+    call(alice, KVGrpc.getPutMethod(), put("/a/r/new"));
+    var _ = newLines();
+    ByteString prefix = copyFromUtf8("/a/r/");
+
+    call(
+        alice,
+        AdminGrpc.getRollbackMethod(),
+        RollbackRequest.newBuilder()
+            .setPrefix(prefix)
+            .setTo(RevisionSelector.newBuilder().setRevision(target))
+            .build());
+    call(
+        alice,
+        AdminGrpc.getHistoryMethod(),
+        HistoryRequest.newBuilder()
+            .setKey(prefix)
+            .setPrefix(true)
+            .setValues(ValueOptions.newBuilder().setRevealSecrets(true))
+            .build());
+    call(alice, AdminGrpc.getTopMethod(), TopRequest.getDefaultInstance());
+    call(
+        "",
+        AdminGrpc.getDoctorMethod(),
+        DoctorRequest.newBuilder().setName("root").setPassword(SECRET + "?").build());
+
+    assertThat(newLines())
+        .containsExactly(
+            "Rollback,principal:alice,keys:[{op:delete,key:/a/r/new}],result:ok,succeeded:true",
+            "Rollback,principal:alice,keys:[{op:rollback,prefix:/a/r/}],to_revision:%d,dry_run:false,result:ok"
+                .formatted(target),
+            "History,principal:alice,keys:[{op:read,prefix:/a/r/}],reveal_secrets:true,result:ok",
+            "Top,principal:alice," + DENIED,
+            "Doctor,user:root," + WRONG_PASSWORD);
   }
 
   @Test
