@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.KeyUsage;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
@@ -91,13 +92,28 @@ public final class ReadTxn implements AutoCloseable {
     return at(revision).count(range);
   }
 
-  /// Returns the total length of the live keys in `range` and their uncompressed values, at the
-  /// current revision. Scans at most two blocks of keys (mvcc-N2).
-  public long liveBytes(KeyRange range) {
+  /// Returns the number and size of the live keys in `range`, at the current revision. Scans at
+  /// most two blocks of keys (mvcc-N2).
+  public KeyUsage usage(KeyRange range) {
+    return range.isEmpty() ? KeyUsage.ZERO : measure(range, cursor -> cursor.advancePast(range));
+  }
+
+  /// Measures the parts of a non-empty range at the current revision, with a cursor that is valid
+  /// only while `body` runs.
+  public <T> T measure(KeyRange range, Function<UsageCursor, T> body) {
     checkOpen();
-    CurrentKeySpace keys = currentKeys(CachePolicy.FILL);
     return runReportingFailures(
-        () -> keys.counts().bytes(keys.view(), range.startBytes(), range.endBytes()));
+        () -> new UsageCursor(currentKeys(CachePolicy.FILL), range).run(body));
+  }
+
+  /// Returns the size that counts against the quota (decision 22).
+  public long sizeBytes() {
+    return pinnedState.state().logicalBytes();
+  }
+
+  /// Returns the part of [#sizeBytes] that consists of replaced versions.
+  public long historyBytes() {
+    return pinnedState.state().historyBytes();
   }
 
   /// Returns when, by whom and why `revision` was created. The result is empty for the initial

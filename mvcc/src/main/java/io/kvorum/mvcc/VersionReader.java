@@ -59,13 +59,16 @@ public final class VersionReader {
     return row == null ? null : StoredRecord.parse(row);
   }
 
-  /// Visits, in key order, the keys of `range` that were put or deleted after revision `since`.
-  /// Throws [RevisionOutOfRangeException] if that revision is not available.
+  /// Visits, in key order, the keys of `range` that were put or deleted after revision `since`, or
+  /// all of them if it is 0. Throws [RevisionOutOfRangeException] if that revision is not
+  /// available.
   ///
   /// @return the key at which to resume, or empty at the end of the range
   public Optional<ByteString> scanKeys(
       KeyRange range, long since, Predicate<VersionChain> visitor) {
-    txn.checkReadable(since);
+    if (since > 0) {
+      txn.checkReadable(since);
+    }
     byte[] resumeKey = txn.runReportingFailures(() -> mergeKeys(range, since, visitor));
     return Optional.ofNullable(resumeKey)
         .map(UnsafeByteOperations::unsafeWrap)

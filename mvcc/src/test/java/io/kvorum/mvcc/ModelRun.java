@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.LogScript.Entry;
+import io.kvorum.mvcc.rocks.KeyUsage;
 import io.kvorum.mvcc.rocks.StateRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -171,6 +172,11 @@ final class ModelRun implements AutoCloseable {
     return member.store().currentRevision() == model.currentRevision();
   }
 
+  private void checkUsage(ReadTxn txn, KeyRange range) {
+    assertThat(txn.usage(range))
+        .isEqualTo(new KeyUsage(txn.count(range, 0), model.liveBytes(range)));
+  }
+
   private void checkReads() {
     long compacted = model.compacted();
     long oldest = Math.max(1, compacted);
@@ -179,8 +185,7 @@ final class ModelRun implements AutoCloseable {
       checkRange(txn, revision);
       checkRange(txn, random.nextInt(4) == 0 ? oldest : 0);
       assertThat(txn.metadata(revision)).isEqualTo(model.metadata(revision));
-      KeyRange range = script.range(random);
-      assertThat(txn.liveBytes(range)).isEqualTo(model.liveBytes(range));
+      checkUsage(txn, script.range(random));
       if (random.nextInt(8) == 0) {
         checkRejections(txn, compacted);
         checkCursor(txn, revision);

@@ -141,7 +141,7 @@ class RestoredStoreIT {
             .isEqualTo(model.read(query, revision).count());
         assertThat(txn.metadata(revision)).isEmpty();
       }
-      assertThat(txn.liveBytes(KeyRange.all())).isEqualTo(model.liveBytes(KeyRange.all()));
+      assertThat(txn.usage(KeyRange.all()).bytes()).isEqualTo(model.liveBytes(KeyRange.all()));
       assertThat(txn.hashKv(0).hash()).isEqualTo(model.hashKv(model.currentRevision()));
       assertThat(txn.hashWithEvents(model.currentRevision()).hash())
           .isEqualTo(model.hashWithEvents(model.currentRevision()));

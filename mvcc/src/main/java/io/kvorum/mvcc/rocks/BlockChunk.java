@@ -67,6 +67,10 @@ final class BlockChunk {
     return bytes[block];
   }
 
+  KeyUsage usage(int block) {
+    return new KeyUsage(counts[block], bytes[block]);
+  }
+
   boolean isShared() {
     return shared;
   }

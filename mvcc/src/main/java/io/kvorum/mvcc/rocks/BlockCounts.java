@@ -23,20 +23,6 @@ public final class BlockCounts {
   /// Returns the number of live keys in `[from, end)`. `view` must reflect the same state as these
   /// counts (mvcc-N2).
   public long count(StateView view, byte[] from, byte @Nullable [] end) {
-    return sum(Unit.KEYS, view, from, end);
-  }
-
-  /// Like [#count], but returns the total length of the keys and their uncompressed values.
-  public long bytes(StateView view, byte[] from, byte @Nullable [] end) {
-    return sum(Unit.BYTES, view, from, end);
-  }
-
-  private enum Unit {
-    KEYS,
-    BYTES
-  }
-
-  private long sum(Unit unit, StateView view, byte[] from, byte @Nullable [] end) {
     if (!KeyLayout.isBefore(from, end)) {
       return 0;
     }
@@ -46,12 +32,47 @@ public final class BlockCounts {
     if (!Arrays.equals(chunks[chunk].fenceKey(block), from)) {
       byte[] next = nextFenceKey(chunk, block);
       if (next == null || !KeyLayout.isBefore(next, end)) {
-        return countByScan(unit, view, from, end);
+        return countByScan(view, from, end);
       }
-      count += countByScan(unit, view, from, next);
+      count += countByScan(view, from, next);
       block++;
     }
-    return count + countFromBlock(unit, view, chunk, block, end);
+    return count + countFromBlock(view, chunk, block, end);
+  }
+
+  /// A block, which covers `[start, end)`.
+  ///
+  /// @param end `null` for the last block
+  /// @param preceding the usage of all earlier blocks
+  @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
+  public record Block(byte[] start, byte @Nullable [] end, KeyUsage preceding, KeyUsage usage) {}
+
+  /// Returns the block that contains `key`. The caller must not modify its bounds.
+  public Block blockAt(byte[] key) {
+    int chunk = findChunk(key);
+    BlockChunk blocks = chunks[chunk];
+    int block = blocks.findBlock(key);
+    KeyUsage preceding = sumChunks(chunk);
+    for (int i = 0; i < block; i++) {
+      preceding = preceding.plus(blocks.usage(i));
+    }
+    return new Block(
+        blocks.fenceKey(block), nextFenceKey(chunk, block), preceding, blocks.usage(block));
+  }
+
+  /// Returns the usage of all blocks.
+  public KeyUsage total() {
+    return sumChunks(chunks.length);
+  }
+
+  private KeyUsage sumChunks(int endChunk) {
+    long keys = 0;
+    long bytes = 0;
+    for (int chunk = 0; chunk < endChunk; chunk++) {
+      keys += chunks[chunk].sum();
+      bytes += chunks[chunk].totalBytes();
+    }
+    return new KeyUsage(keys, bytes);
   }
 
   /// Returns whether the blocks overlapping `[from, end)` contain at least `keys` live keys. Does
@@ -85,13 +106,13 @@ public final class BlockCounts {
   /// Counts from the start of a block to `end`. `startBlock` can be one past the last block of its
   /// chunk.
   private long countFromBlock(
-      Unit unit, StateView view, int startChunk, int startBlock, byte @Nullable [] end) {
+      StateView view, int startChunk, int startBlock, byte @Nullable [] end) {
     long count = 0;
     int block = startBlock;
     for (int chunk = startChunk; chunk < chunks.length; chunk++) {
       BlockChunk blocks = chunks[chunk];
       if (block == 0 && endsWithin(nextFenceKey(chunk, blocks.size() - 1), end)) {
-        count += unit == Unit.KEYS ? blocks.sum() : blocks.totalBytes();
+        count += blocks.sum();
         continue;
       }
       for (; block < blocks.size(); block++) {
@@ -99,9 +120,9 @@ public final class BlockCounts {
           return count;
         }
         if (!endsWithin(nextFenceKey(chunk, block), end)) {
-          return count + countByScan(unit, view, blocks.fenceKey(block), end);
+          return count + countByScan(view, blocks.fenceKey(block), end);
         }
-        count += unit == Unit.KEYS ? blocks.count(block) : blocks.bytes(block);
+        count += blocks.count(block);
       }
       block = 0;
     }
@@ -134,11 +155,11 @@ public final class BlockCounts {
     return high;
   }
 
-  private static long countByScan(Unit unit, StateView view, byte[] from, byte @Nullable [] end) {
+  private static long countByScan(StateView view, byte[] from, byte @Nullable [] end) {
     long count = 0;
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, from, end)) {
       while (rows.isValid()) {
-        count += unit == Unit.KEYS ? 1 : liveBytes(rows);
+        count++;
         rows.next();
       }
     }

@@ -93,6 +93,11 @@ public record StateRecord(
   /// (decision 22). It is identical on all members at the same applied index, and drops as soon as
   /// a compaction is applied.
   public long logicalBytes() {
-    return liveBytes + cumulativeHistoryBytes - compactedHistoryBytes + LEASE_BYTES * leaseCount;
+    return liveBytes + historyBytes() + LEASE_BYTES * leaseCount;
+  }
+
+  /// Returns the part of [#logicalBytes] that a compaction at the current revision would free.
+  public long historyBytes() {
+    return cumulativeHistoryBytes - compactedHistoryBytes;
   }
 }

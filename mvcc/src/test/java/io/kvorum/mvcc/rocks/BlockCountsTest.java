@@ -196,16 +196,26 @@ class BlockCountsTest {
 
   private void check(BlockCounts counts, String from, @Nullable String end) {
     long keys = 0;
-    long bytes = 0;
     for (Map.Entry<String, Integer> entry : model.tailMap(from).entrySet()) {
       if (end == null || entry.getKey().compareTo(end) < 0) {
         keys++;
-        bytes += entry.getKey().length() + entry.getValue();
       }
     }
     byte[] endKey = end == null ? null : bytes(end);
     assertThat(counts.count(batch, bytes(from), endKey)).as("[%s, %s)", from, end).isEqualTo(keys);
-    assertThat(counts.bytes(batch, bytes(from), endKey)).as("[%s, %s)", from, end).isEqualTo(bytes);
+    BlockCounts.Block block = counts.blockAt(bytes(from));
+    assertThat(block.preceding()).isEqualTo(usage(model.headMap(text(block.start()))));
+    assertThat(block.preceding().plus(block.usage()))
+        .isEqualTo(usage(block.end() == null ? model : model.headMap(text(block.end()))));
+    assertThat(counts.total()).isEqualTo(usage(model));
+  }
+
+  private static KeyUsage usage(Map<String, Integer> valueSizes) {
+    long bytes = 0;
+    for (Map.Entry<String, Integer> entry : valueSizes.entrySet()) {
+      bytes += entry.getKey().length() + entry.getValue();
+    }
+    return new KeyUsage(valueSizes.size(), bytes);
   }
 
   private List<String> rows() {
