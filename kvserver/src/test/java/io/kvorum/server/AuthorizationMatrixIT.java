@@ -134,6 +134,7 @@ class AuthorizationMatrixIT {
     NO_FALSE_TOKEN("plain", "plain"),
     USER("plain", "plain"),
     READ("reader", "other-reader"),
+    READ_SOME("reader", "writer"),
     WRITE("writer", "other-writer"),
     READ_AND_WRITE("owner", "plain"),
     TO_BE_SHOWN("reader", "owner"),
@@ -209,7 +210,7 @@ class AuthorizationMatrixIT {
     /// As in etcd, only KV requests check the token's auth revision.
     private boolean checksAuthRevision() {
       return switch (requirement) {
-        case READ, WRITE, READ_AND_WRITE -> true;
+        case READ, READ_SOME, WRITE, READ_AND_WRITE -> true;
         case NO_FALSE_TOKEN -> KVGrpc.SERVICE_NAME.equals(method.getServiceName());
         case NOTHING, USER, TO_BE_SHOWN, ROOT -> false;
       };

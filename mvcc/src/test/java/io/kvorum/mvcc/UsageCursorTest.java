@@ -70,10 +70,10 @@ class UsageCursorTest {
               cursor -> {
                 for (int from = start; from < end; ) {
                   int to = from + random.nextInt(1, random.nextBoolean() ? 12 : 1_500);
-                  long keys = Math.min(to, end) - from;
+                  int keys = Math.min(to, end) - from;
                   assertThat(cursor.peek()).contains(key(from));
                   assertThat(cursor.advancePast(range(from, to)))
-                      .isEqualTo(new KeyUsage(keys, 7 * keys));
+                      .isEqualTo(new KeyUsage(keys, 7L * keys));
                   from = to;
                 }
                 assertThat(cursor.peek()).isEmpty();

@@ -12,8 +12,16 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.ListRequest;
+import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.RevisionsRequest;
+import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.SearchResponse;
+import io.kvorum.proto.admin.ShowRequest;
+import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.server.clients.ClientInspector;
@@ -23,7 +31,6 @@ import io.kvorum.server.inspect.StoreInspector;
 /// The `kvorum.v1.Admin` service. Its methods run on the call's event loop.
 public final class AdminService extends AdminGrpc.AdminImplBase {
   private final StoreInspector store;
-
   private final ClientInspector clients;
   private final Doctor doctor;
 
@@ -31,6 +38,26 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.store = store;
     this.clients = clients;
     this.doctor = doctor;
+  }
+
+  @Override
+  public void revisions(RevisionsRequest request, StreamObserver<RevisionsResponse> observer) {
+    store.revisions(request, observer);
+  }
+
+  @Override
+  public void show(ShowRequest request, StreamObserver<ShowResponse> observer) {
+    store.show(request, observer);
+  }
+
+  @Override
+  public void list(ListRequest request, StreamObserver<ListResponse> observer) {
+    store.list(request, observer);
+  }
+
+  @Override
+  public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
+    store.search(request, observer);
   }
 
   @Override

@@ -9,8 +9,17 @@ import java.util.function.Predicate;
 
 /// A scan's position among the readable keys that have changed since some revision.
 final class ChangedKeys {
-  private KeyRange remaining = KeyRange.all();
+  private KeyRange remaining;
   private boolean isDone;
+
+  ChangedKeys() {
+    this(KeyRange.all());
+  }
+
+  /// Skips the keys before the start of `range`.
+  ChangedKeys(KeyRange range) {
+    this.remaining = range;
+  }
 
   /// Returns whether a key has the same value in both states, or is absent in both.
   static boolean isSame(Optional<Version> first, Optional<Version> second) {
@@ -20,7 +29,7 @@ final class ChangedKeys {
   }
 
   /// Visits the next keys that were put or deleted after revision `since`, until the visitor
-  /// returns false or the step has done enough work.
+  /// returns false or the step has done enough work. If `since` is 0, this visits every key.
   void advance(Scan.View view, long since, Predicate<VersionChain> visitor) {
     Optional<KeyRange> part = nextPart(view);
     Optional<ByteString> resumeKey =

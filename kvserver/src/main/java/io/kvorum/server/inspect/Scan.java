@@ -3,6 +3,7 @@ package io.kvorum.server.inspect;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.rocks.KeyUsage;
 import io.kvorum.proto.etcd.ResponseHeader;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +25,11 @@ interface Scan<T> {
     return 2L * TARGET_RESPONSE_BYTES;
   }
 
+  /// The heap that the scan keeps between steps, which is charged to its client.
+  default long retainedBytes() {
+    return 0;
+  }
+
   /// Runs the next step.
   ///
   /// @throws io.grpc.StatusRuntimeException to fail the call
@@ -37,10 +43,24 @@ interface Scan<T> {
     onSuccess.accept(step);
   }
 
+  /// Validates the `limit` field of a request.
+  static void checkLimit(long limit) {
+    if (limit < 0) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription("kvorum: the limit is negative")
+          .asRuntimeException();
+    }
+  }
+
   /// The state that one step reads. It is valid only during that step.
   ///
   /// @param readable the parts of the scan's range that the caller may currently read, in key order
-  record View(ReadTxn txn, List<KeyRange> readable, ResponseHeader header, Timeline timeline) {}
+  record View(ReadTxn txn, List<KeyRange> readable, ResponseHeader header, Timeline timeline) {
+    /// Returns the number and size of the readable keys at the current revision.
+    KeyUsage readableUsage() {
+      return readable.stream().map(txn::usage).reduce(KeyUsage.ZERO, KeyUsage::plus);
+    }
+  }
 
   /// The result of a step.
   ///

@@ -6,12 +6,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.ResponseMemoryLimiter;
 import io.kvorum.server.rpc.ServiceContext;
-import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 
 /// Runs a [Scan] and sends its responses (decision 54).
 ///
@@ -25,7 +26,7 @@ import java.util.concurrent.RejectedExecutionException;
 /// checks its permissions again. Confined to the call's event loop, except for [#runStep].
 final class ScanStream<T> {
   private final ServiceContext context;
-  private final InstantSource clock;
+  private final Function<ReadTxn, Timeline> timelines;
   private final Scan<T> scan;
   private final ServerCallStreamObserver<T> call;
   private final Executor loop;
@@ -36,9 +37,12 @@ final class ScanStream<T> {
   private boolean isDone;
 
   ScanStream(
-      ServiceContext context, InstantSource clock, Scan<T> scan, ServerCallStreamObserver<T> call) {
+      ServiceContext context,
+      Function<ReadTxn, Timeline> timelines,
+      Scan<T> scan,
+      ServerCallStreamObserver<T> call) {
     this.context = context;
-    this.clock = clock;
+    this.timelines = timelines;
     this.scan = scan;
     this.call = call;
     this.loop = context.loops().current();
@@ -51,6 +55,10 @@ final class ScanStream<T> {
     call.setOnCancelHandler(this::onClose);
     call.setOnCloseHandler(this::onClose);
     call.setOnReadyHandler(this::advance);
+    if (scan.retainedBytes() > 0 && !CallAccount.current().tryCharge(scan.retainedBytes())) {
+      fail(GrpcErrors.TOO_MANY_REQUESTS);
+      return;
+    }
     context.reads().runLinearizable(this::resume, this::fail);
   }
 
@@ -80,7 +88,7 @@ final class ScanStream<T> {
       return;
     }
     try (ReadTxn txn = context.access().pinUnchecked()) {
-      Timeline timeline = new Timeline(txn, clock.millis());
+      Timeline timeline = timelines.apply(txn);
       try {
         Scan.Step<T> step =
             scan.next(

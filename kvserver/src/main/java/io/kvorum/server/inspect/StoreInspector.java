@@ -1,24 +1,43 @@
 package io.kvorum.server.inspect;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.ListRequest;
+import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.RevisionsRequest;
+import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.SearchResponse;
+import io.kvorum.proto.admin.ShowRequest;
+import io.kvorum.proto.admin.ShowResponse;
+import io.kvorum.proto.admin.StoreUsage;
+import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ServiceContext;
 import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
 /// Validates the admin calls that work on keys, and starts a [Scan] for each. Its methods must be
 /// called from the call's handler.
 public final class StoreInspector {
+  private static final int MAX_SELECTORS = 256;
+
   private final ServiceContext context;
   private final InstantSource clock;
+  private final long startMillis;
   private final RequestSizes sizes;
   private final int maxTxnOperations;
 
@@ -27,8 +46,78 @@ public final class StoreInspector {
       ServiceContext context, InstantSource clock, RequestSizes sizes, int maxTxnOperations) {
     this.context = context;
     this.clock = clock;
+    this.startMillis = clock.millis();
     this.sizes = sizes;
     this.maxTxnOperations = maxTxnOperations;
+  }
+
+  /// Reads no keys, and so is not a scan.
+  public void revisions(RevisionsRequest request, StreamObserver<RevisionsResponse> observer) {
+    Reply<RevisionsResponse> reply = Reply.to(observer);
+    if (request.getSelectorsCount() > MAX_SELECTORS) {
+      reply.fail(
+          Status.INVALID_ARGUMENT.withDescription(
+              "kvorum: there are more than " + MAX_SELECTORS + " selectors"));
+      return;
+    }
+    context
+        .reads()
+        .runLinearizable(
+            reply,
+            () -> {
+              try {
+                context.pools().bulkReads().execute(() -> resolve(request, reply));
+              } catch (RejectedExecutionException e) {
+                reply.fail(GrpcErrors.STOPPED);
+              }
+            });
+  }
+
+  private void resolve(RevisionsRequest request, Reply<RevisionsResponse> reply) {
+    if (reply.isCancelled()) {
+      return;
+    }
+    RevisionsResponse.Builder response = RevisionsResponse.newBuilder();
+    try (ReadTxn txn = context.access().pinUnchecked()) {
+      Timeline timeline = timeline(txn);
+      response
+          .setHeader(context.headers().at(txn.currentRevision()))
+          .setOldest(timeline.time(timeline.oldest()))
+          .setCurrent(timeline.time(txn.currentRevision()));
+      request
+          .getSelectorsList()
+          .forEach(selector -> response.addRevisions(timeline.time(timeline.resolve(selector))));
+    } catch (StatusRuntimeException e) {
+      reply.fail(e.getStatus());
+      return;
+    }
+    reply.send(response.build());
+  }
+
+  public void show(ShowRequest request, StreamObserver<ShowResponse> observer) {
+    start(() -> new ShowScan(request), observer);
+  }
+
+  public void list(ListRequest request, StreamObserver<ListResponse> observer) {
+    start(() -> new ListScan(request, this::storeUsage), observer);
+  }
+
+  /// Returns empty unless the caller has the root role, because the sizes cover all keys.
+  private Optional<StoreUsage> storeUsage(ReadTxn txn) {
+    if (context.access().authorize(txn, RequiredAccess.ROOT).isPresent()) {
+      return Optional.empty();
+    }
+    StoreUsage.Builder usage =
+        StoreUsage.newBuilder()
+            .setLiveBytes(txn.sizeBytes() - txn.historyBytes())
+            .setHistoryBytes(txn.historyBytes())
+            .setQuotaBytes(Math.max(0, context.quota().quotaBytes()));
+    context.quota().timeUntilFull().ifPresent(time -> usage.setSecondsUntilQuota(time.toSeconds()));
+    return Optional.of(usage.build());
+  }
+
+  public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
+    start(() -> new SearchScan(request, context.nanoClock()), observer);
   }
 
   public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
@@ -53,6 +142,10 @@ public final class StoreInspector {
   }
 
   <T> void start(Scan<T> scan, StreamObserver<T> observer) {
-    new ScanStream<>(context, clock, scan, (ServerCallStreamObserver<T>) observer).start();
+    new ScanStream<>(context, this::timeline, scan, (ServerCallStreamObserver<T>) observer).start();
+  }
+
+  private Timeline timeline(ReadTxn txn) {
+    return new Timeline(txn, startMillis, clock.millis());
   }
 }

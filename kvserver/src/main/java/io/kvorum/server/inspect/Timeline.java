@@ -13,8 +13,9 @@ import java.util.Optional;
 
 /// Converts between the revisions of a pinned state and their times (spec/admin.md §1).
 ///
+/// @param startMillis when this member started
 /// @param nowMillis the time that ages are measured from
-record Timeline(ReadTxn txn, long nowMillis) {
+record Timeline(ReadTxn txn, long startMillis, long nowMillis) {
   /// Returns the oldest revision that can be read.
   long oldest() {
     return Math.min(Math.max(1, txn.compactedRevision()), txn.currentRevision());
@@ -32,7 +33,10 @@ record Timeline(ReadTxn txn, long nowMillis) {
     };
   }
 
-  private long checkAvailable(long revision) {
+  /// Returns `revision`.
+  ///
+  /// @throws StatusRuntimeException if it is not available
+  long checkAvailable(long revision) {
     if (revision < oldest() || revision > txn.currentRevision()) {
       throw unavailable(revision);
     }
@@ -49,7 +53,8 @@ record Timeline(ReadTxn txn, long nowMillis) {
   }
 
   /// Searches for the last revision that is not later than a time. Times never decrease, and the
-  /// revisions without one come first (mvcc-T1). Of those, only revision 1 is known to have been
+  /// revisions without one come first (mvcc-T1). Those after revision 1 were restored from a
+  /// backup, at an unknown time before this member started. From then on, the last of them was
   /// current until its successor.
   private long revisionAt(long timeMillis) {
     long low = oldest() - 1;
@@ -62,7 +67,7 @@ record Timeline(ReadTxn txn, long nowMillis) {
         high = middle - 1;
       }
     }
-    if (low < oldest() || (low > 1 && metadata(low).isEmpty())) {
+    if (low < oldest() || (low > 1 && timeMillis < startMillis && metadata(low).isEmpty())) {
       throw outOfRange("no revision is known for " + Instant.ofEpochMilli(timeMillis));
     }
     return low;
@@ -127,6 +132,6 @@ record Timeline(ReadTxn txn, long nowMillis) {
         + revision
         + metadata(revision)
             .map(known -> " (" + Instant.ofEpochMilli(known.timeMillis()) + ")")
-            .orElse("");
+            .orElse(revision > 1 ? " (time unknown)" : "");
   }
 }

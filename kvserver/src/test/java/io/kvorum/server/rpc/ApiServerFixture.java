@@ -64,6 +64,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -74,6 +75,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Serves the client API on a loopback port from a real store. The rest of the member is faked, and
@@ -454,6 +456,27 @@ public final class ApiServerFixture implements AutoCloseable {
           });
     }
     await(all);
+  }
+
+  /// Waits for the event loop to finish all submitted tasks.
+  public void awaitEventLoop() {
+    var _ = group.next().submit(() -> {}).syncUninterruptibly();
+  }
+
+  /// Makes a call, and runs `action` before each of its bulk reads but the first. The action runs
+  /// on the current thread, which owns the store.
+  public <T> T interleave(Supplier<T> call, Runnable action) {
+    Queue<Runnable> actions = new ConcurrentLinkedQueue<>();
+    beforeBulkReads =
+        () -> beforeBulkReads = () -> CompletableFuture.runAsync(action, actions::add).join();
+    CompletableFuture<T> result = CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
+    Calls.await(
+        () -> {
+          Optional.ofNullable(actions.poll()).ifPresent(Runnable::run);
+          return result.isDone();
+        });
+    beforeBulkReads = () -> {};
+    return result.join();
   }
 
   public static void await(CountDownLatch latch) {

@@ -1,0 +1,164 @@
+package io.kvorum.server.inspect;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.kvorum.proto.auth.Permission.Type.READ;
+import static io.kvorum.replica.auth.AuthRecords.allow;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.Child;
+import io.kvorum.proto.admin.ListRequest;
+import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.replica.auth.AuthRecords;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.rpc.ApiServerFixture;
+import io.kvorum.server.rpc.Calls;
+import io.kvorum.server.rpc.ServiceContext;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs a scan that never ends, as the implementation of `List`.
+class ScanStreamIT {
+  private static final ListResponse LARGE =
+      ListResponse.newBuilder()
+          .addChildren(Child.newBuilder().setKey(ByteString.copyFrom(new byte[256 << 10])))
+          .build();
+
+  private final AtomicInteger steps = new AtomicInteger();
+  private final Set<CallAccount> stepAccounts = ConcurrentHashMap.newKeySet();
+  private final CallAccount account = CallAccount.current();
+  private final Context.CancellableContext client = Context.current().withCancellation();
+  private volatile Optional<ListResponse> response = Optional.empty();
+  private volatile List<KeyRange> readable = List.of();
+  private ApiServerFixture fixture;
+
+  private final class EndlessScan implements Scan<ListResponse> {
+    @Override
+    public KeyRange range() {
+      return KeyRange.prefix(copyFromUtf8("a"));
+    }
+
+    @Override
+    public Step<ListResponse> next(View view) {
+      stepAccounts.add(CallAccount.current());
+      readable = view.readable();
+      steps.incrementAndGet();
+      return new Step<>(response, false);
+    }
+  }
+
+  private AdminGrpc.AdminImplBase service(ServiceContext context) {
+    StoreInspector inspector = InspectorService.inspector(context);
+    return new AdminGrpc.AdminImplBase() {
+      @Override
+      public void list(ListRequest request, StreamObserver<ListResponse> observer) {
+        Context.current()
+            .withValue(CallAccount.KEY, account) // as the client port does
+            .run(() -> inspector.start(new EndlessScan(), observer));
+      }
+    };
+  }
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws Exception {
+    fixture = ApiServerFixture.serving(directory.resolve("db"), this::service);
+    grant("a", "c");
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    fixture.close();
+  }
+
+  private void grant(String key, String rangeEnd) {
+    fixture.apply(
+        new AuthRecords().withRole("reader", allow(READ, key, rangeEnd)).withUser("alice", "reader")
+            ::store);
+  }
+
+  private Iterator<ListResponse> startScan() throws Exception {
+    return client.call(
+        () ->
+            fixture
+                .as("alice", AdminGrpc.newBlockingStub(fixture.channel()))
+                .list(ListRequest.getDefaultInstance()));
+  }
+
+  /// Waits until no step has run while the pool and the event loop each took many turns.
+  private void awaitNoSteps() {
+    Calls.await(
+        () -> {
+          int before = steps.get();
+          for (int i = 0; i < 20; i++) {
+            fixture.awaitRangeThreads();
+            fixture.awaitEventLoop();
+          }
+          return steps.get() == before;
+        });
+  }
+
+  @Test
+  void scanThatFindsNothing_canceled_stopsAndReleasesItsMemory() throws Exception {
+    var _ = startScan();
+    Calls.await(() -> steps.get() > 10);
+
+    client.close();
+
+    awaitNoSteps();
+    Calls.await(() -> fixture.budget.reservedBytes() == 0);
+  }
+
+  @Test
+  void slowConsumer_stopsReading_pausesTheScanAndHoldsOneReservation() throws Exception {
+    response = Optional.of(LARGE);
+    Iterator<ListResponse> responses = startScan();
+    Calls.await(() -> steps.get() > 0);
+
+    awaitNoSteps();
+
+    assertThat(steps.get()).isLessThan(100);
+    assertThat(fixture.budget.reservedBytes()).isEqualTo(new EndlessScan().maxResponseBytes());
+    for (int i = 0; i < 100; i++) {
+      assertThat(responses.next().getChildrenCount()).isEqualTo(1);
+    }
+    client.close();
+    Calls.await(() -> fixture.budget.reservedBytes() == 0);
+  }
+
+  @Test
+  void everyStep_runsOnBehalfOfTheCall_soThatThePoolChargesItsTenant() throws Exception {
+    var _ = startScan();
+
+    Calls.await(() -> steps.get() > 10);
+
+    assertThat(stepAccounts).containsExactly(account);
+  }
+
+  @Test
+  void permissions_revokedDuringTheScan_narrowAndThenEndIt() throws Exception {
+    Iterator<ListResponse> responses = startScan();
+    Calls.await(() -> readable.equals(List.of(KeyRange.prefix(copyFromUtf8("a")))));
+
+    grant("a1", "a2");
+    Calls.await(() -> readable.equals(List.of(KeyRange.prefix(copyFromUtf8("a1")))));
+    grant("b", "c");
+
+    assertThat(Calls.failureOf(responses::next).getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+    Calls.await(() -> fixture.budget.reservedBytes() == 0);
+  }
+}
