@@ -30,11 +30,7 @@ final class DiffScan implements Scan<DiffResponse> {
           .withDescription("kvorum: the revision to compare from is not provided")
           .asRuntimeException();
     }
-    if (request.getLimit() < 0) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the limit is negative")
-          .asRuntimeException();
-    }
+    Scan.checkLimit(request.getLimit());
     this.request = request;
     this.formatter = new ValueFormatter(request.getValues());
   }

@@ -1,6 +1,5 @@
 package io.kvorum.server.inspect;
 
-import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.Version;
@@ -33,11 +32,7 @@ final class HistoryScan implements Scan<HistoryResponse> {
     if (!request.getPrefix() && request.getKey().isEmpty()) {
       throw GrpcErrors.toStatus(ValidationError.EMPTY_KEY).asRuntimeException();
     }
-    if (request.getLimit() < 0) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the limit is negative")
-          .asRuntimeException();
-    }
+    Scan.checkLimit(request.getLimit());
     this.request = request;
     this.range =
         request.getPrefix() ? KeyRange.prefix(request.getKey()) : KeyRange.single(request.getKey());

@@ -68,11 +68,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
           .withDescription("kvorum: the revision to return to is not provided")
           .asRuntimeException();
     }
-    if (request.getReportLimit() < 0) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the limit is negative")
-          .asRuntimeException();
-    }
+    Scan.checkLimit(request.getReportLimit());
     this.request = request;
     this.context = context;
     this.queue = queue;

@@ -6,11 +6,17 @@ import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.SearchResponse;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.DiffResponse;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.server.rpc.ServiceContext;
 import java.time.InstantSource;
 
-/// Serves listings and searches without the rest of a member.
+/// Serves the streaming calls on keys without the rest of a member.
 final class InspectorService extends AdminGrpc.AdminImplBase {
   private final StoreInspector inspector;
 
@@ -31,4 +37,19 @@ final class InspectorService extends AdminGrpc.AdminImplBase {
   public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
     inspector.search(request, observer);
   }
+
+      @Override
+      public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
+        inspector.history(request, observer);
+      }
+
+      @Override
+      public void diff(DiffRequest request, StreamObserver<DiffResponse> observer) {
+        inspector.diff(request, observer);
+      }
+
+      @Override
+      public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
+        inspector.rollback(request, observer);
+      }
 }

@@ -9,9 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.BindableService;
 import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.KeyRange;
@@ -19,9 +17,7 @@ import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.WriteTxn;
-import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DiffRequest;
-import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.RevisionInfo;
@@ -36,14 +32,11 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.server.rpc.ApiServerFixture;
-import io.kvorum.server.rpc.ServiceContext;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -70,7 +63,7 @@ class UndoFailureIT {
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
-    server = ApiServerFixture.serving(directory.resolve("store"), UndoFailureIT::service);
+    server = ApiServerFixture.serving(directory.resolve("store"), InspectorService::new);
     client = new UndoClient(server.channel());
     server.commands.delegateTo(this::apply);
   }
@@ -278,27 +271,6 @@ class UndoFailureIT {
     assertFails(
         "INVALID_ARGUMENT",
         () -> client.rollback(rollbackOf("p/", compacted + 2).setBaseRevision(compacted + 1)));
-  }
-
-  private static BindableService service(ServiceContext context) {
-    var inspector =
-        new StoreInspector(context, InstantSource.system(), new RequestSizes(1 << 20), TXN_OPS);
-    return new AdminGrpc.AdminImplBase() {
-      @Override
-      public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
-        inspector.history(request, observer);
-      }
-
-      @Override
-      public void diff(DiffRequest request, StreamObserver<DiffResponse> observer) {
-        inspector.diff(request, observer);
-      }
-
-      @Override
-      public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
-        inspector.rollback(request, observer);
-      }
-    };
   }
 
   private static void assertFails(String code, Runnable call) {
