@@ -24,18 +24,18 @@ public final class VersionChain {
   }
 
   /// Returns the version that is live at the transaction's current revision.
-  public Optional<Version> current() {
+  public Optional<StoredVersion> current() {
     return live(latest);
   }
 
   /// Returns the version that was live at `revision`. Throws [RevisionOutOfRangeException].
-  public Optional<Version> at(long revision) {
+  public Optional<StoredVersion> at(long revision) {
     return live(reader.resolve(key, latest, revision));
   }
 
-  private Optional<Version> live(@Nullable StoredRecord record) {
+  private Optional<StoredVersion> live(@Nullable StoredRecord record) {
     return record != null && record.isLive()
-        ? Optional.of(new Version(reader, key, record))
+        ? Optional.of(new StoredVersion(reader, key, record))
         : Optional.empty();
   }
 }

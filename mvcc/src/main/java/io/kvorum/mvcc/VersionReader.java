@@ -125,7 +125,7 @@ public final class VersionReader {
   /// @param end at most the end of the current revision
   /// @return the `end` at which to resume, or empty if there are no older changes
   public Optional<Revision> scanChanges(
-      long firstRevision, Revision end, Predicate<Version> visitor) {
+      long firstRevision, Revision end, Predicate<StoredVersion> visitor) {
     return readRetained(
         () -> {
           try (ReverseHistoryIterator entries =
@@ -133,7 +133,7 @@ public final class VersionReader {
             int count = 0;
             for (HistoryEntry entry = entries.next(); entry != null; entry = entries.next()) {
               bytesRead += entry.key().length;
-              Version change = new Version(this, entry.key(), entry.newRecord());
+              StoredVersion change = new StoredVersion(this, entry.key(), entry.newRecord());
               boolean isPlaceholder = entry.key().length == 0; // spec/mvcc.md §11.6
               if ((!isPlaceholder && !visitor.test(change)) || isExhausted(++count)) {
                 return Optional.of(change.position());
@@ -147,7 +147,7 @@ public final class VersionReader {
   /// Like [#scanChanges(long, Revision, Predicate)], for one key. Follows the key's chain, so the
   /// cost does not depend on other keys.
   public Optional<Revision> scanChanges(
-      ByteString key, long firstRevision, Revision end, Predicate<Version> visitor) {
+      ByteString key, long firstRevision, Revision end, Predicate<StoredVersion> visitor) {
     byte[] bytes = key.toByteArray();
     long oldest = oldest(firstRevision);
     if (end.isAtOrBefore(oldest, 0)) {
@@ -159,7 +159,7 @@ public final class VersionReader {
           StoredRecord record = latest == null ? null : resolver.lastBefore(bytes, latest, end);
           for (int count = 1; record != null && record.modRevision() >= oldest; count++) {
             bytesRead += bytes.length;
-            Version change = new Version(this, bytes, record);
+            StoredVersion change = new StoredVersion(this, bytes, record);
             if (!visitor.test(change) || isExhausted(count)) {
               return Optional.of(change.position());
             }

@@ -136,7 +136,7 @@ class VersionReaderTest {
   /// Returns `key@revision=value` for a put and `key@revision` for a delete.
   private List<String> changes(Optional<String> key) {
     List<String> changes = new ArrayList<>();
-    Predicate<Version> visitor =
+    Predicate<StoredVersion> visitor =
         change ->
             changes.add(
                 change.key().toStringUtf8()

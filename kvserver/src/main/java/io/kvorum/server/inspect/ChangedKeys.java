@@ -2,7 +2,7 @@ package io.kvorum.server.inspect;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionChain;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -22,7 +22,7 @@ final class ChangedKeys {
   }
 
   /// Returns whether a key has the same value in both states, or is absent in both.
-  static boolean isSame(Optional<Version> first, Optional<Version> second) {
+  static boolean isSame(Optional<StoredVersion> first, Optional<StoredVersion> second) {
     return (first.isPresent() && second.isPresent())
         ? first.get().hasSameValue(second.get())
         : (first.isEmpty() && second.isEmpty());

@@ -2,7 +2,7 @@ package io.kvorum.server.inspect;
 
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionChain;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
@@ -67,8 +67,8 @@ final class DiffScan implements Scan<DiffResponse> {
 
   /// Adds the key's difference, if any, and returns whether there is room for another.
   private boolean compare(VersionChain key, DiffResponse.Builder response) {
-    Optional<Version> first = key.at(from.getRevision());
-    Optional<Version> second = key.at(to.getRevision());
+    Optional<StoredVersion> first = key.at(from.getRevision());
+    Optional<StoredVersion> second = key.at(to.getRevision());
     if (ChangedKeys.isSame(first, second)) {
       return true;
     }

@@ -2,7 +2,7 @@ package io.kvorum.server.inspect;
 
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.Revision;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionReader;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
@@ -59,7 +59,8 @@ final class HistoryScan implements Scan<HistoryResponse> {
     }
     HistoryResponse.Builder response = HistoryResponse.newBuilder().setHeader(view.header());
     responseBytes = 0;
-    Predicate<Version> visitor = change -> !isVisible(change, view) || add(change, view, response);
+    Predicate<StoredVersion> visitor =
+        change -> !isVisible(change, view) || add(change, view, response);
     VersionReader versions = view.txn().versions();
     Optional<Revision> next =
         request.getPrefix()
@@ -79,12 +80,12 @@ final class HistoryScan implements Scan<HistoryResponse> {
         isLast);
   }
 
-  private static boolean isVisible(Version change, View view) {
+  private static boolean isVisible(StoredVersion change, View view) {
     return view.readable().stream().anyMatch(part -> part.contains(change.key()));
   }
 
   /// Adds a change, and returns whether there is room for another.
-  private boolean add(Version change, View view, HistoryResponse.Builder response) {
+  private boolean add(StoredVersion change, View view, HistoryResponse.Builder response) {
     if (request.getLimit() > 0 && changeCount == request.getLimit()) {
       response.setMore(true);
       return false;

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.Revision;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.rocks.KeyUsage;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +63,7 @@ final class NetCreations {
     return position.isEmpty() && lastRevision == txn.currentRevision();
   }
 
-  private boolean count(Version change) {
+  private boolean count(StoredVersion change) {
     changesRead++;
     Map.Entry<ByteString, KeyRange> part = readableByStart.floorEntry(change.key());
     if (part != null && part.getValue().contains(change.key())) {

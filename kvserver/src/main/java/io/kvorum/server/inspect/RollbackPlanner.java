@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionChain;
 import io.kvorum.proto.admin.RollbackAction;
 import io.kvorum.proto.admin.RollbackAction.Kind;
@@ -39,7 +39,8 @@ final class RollbackPlanner {
   ///
   /// @param target the version to put, or empty to delete the key
   /// @param guardRevision the mod revision that the key must still have; 0 if it must be absent
-  record Plan(RollbackAction action, Optional<Version> target, long guardRevision, long lease) {
+  record Plan(
+      RollbackAction action, Optional<StoredVersion> target, long guardRevision, long lease) {
     /// Adds the guard and the write to a transaction. This loads the value.
     void addTo(TxnRequest.Builder txn) {
       ByteString key = action.getKey();
@@ -75,8 +76,8 @@ final class RollbackPlanner {
 
   /// Returns the plan for a key, or empty if there is nothing to undo.
   Optional<Plan> plan(VersionChain key, ReadTxn txn) {
-    Optional<Version> target = key.at(targetRevision);
-    Optional<Version> base = key.at(baseRevision);
+    Optional<StoredVersion> target = key.at(targetRevision);
+    Optional<StoredVersion> base = key.at(baseRevision);
     boolean hasChanged = modRevision(key.current()) != modRevision(base);
     if (ChangedKeys.isSame(target, base)
         || (hasChanged && ChangedKeys.isSame(target, key.current()))) {
@@ -102,12 +103,12 @@ final class RollbackPlanner {
     leasePermissions.clear();
   }
 
-  private static long modRevision(Optional<Version> version) {
-    return version.map(Version::modRevision).orElse(0L);
+  private static long modRevision(Optional<StoredVersion> version) {
+    return version.map(StoredVersion::modRevision).orElse(0L);
   }
 
-  private static long lease(Optional<Version> version) {
-    return version.map(Version::lease).orElse(0L);
+  private static long lease(Optional<StoredVersion> version) {
+    return version.map(StoredVersion::lease).orElse(0L);
   }
 
   /// The guard is a read, so a write needs both permissions.

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionReader;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RevisionSelector.SelectorCase;
@@ -133,7 +133,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
   private void enqueueOrSkip(Plan plan) {
     Result result = plan.action().getResult();
     if (result == Result.APPLIED || result == Result.CONFLICT) {
-      queue.add(plan.action().getKey(), plan.target().map(Version::valueSize).orElse(0));
+      queue.add(plan.action().getKey(), plan.target().map(StoredVersion::valueSize).orElse(0));
     } else {
       report.add(plan.action());
     }

@@ -2,7 +2,7 @@ package io.kvorum.server.inspect;
 
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.proto.admin.SearchMatch;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.SearchRequest.Scope;
@@ -81,7 +81,7 @@ final class SearchScan implements Scan<SearchResponse> {
         isLast);
   }
 
-  private Optional<SearchMatch> match(SearchPattern compiled, Version version) {
+  private Optional<SearchMatch> match(SearchPattern compiled, StoredVersion version) {
     SearchMatch.Builder match =
         SearchMatch.newBuilder().setKey(version.key()).setModRevision(version.modRevision());
     if (request.getScope() != Scope.VALUES_ONLY) {

@@ -3,7 +3,7 @@ package io.kvorum.server.inspect;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyValue;
-import io.kvorum.mvcc.Version;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.proto.admin.KeyVersion;
 import io.kvorum.proto.admin.Value;
 import io.kvorum.proto.admin.ValueOptions;
@@ -39,7 +39,7 @@ final class ValueFormatter {
   }
 
   /// Formats a put. If no content is wanted, reports only the size, without loading the value.
-  KeyVersion format(Version version) {
+  KeyVersion format(StoredVersion version) {
     return maxContentBytes == 0
         ? toVersion(
             version.metadata(),

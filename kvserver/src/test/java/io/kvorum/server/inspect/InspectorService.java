@@ -2,16 +2,16 @@ package io.kvorum.server.inspect;
 
 import io.grpc.stub.StreamObserver;
 import io.kvorum.proto.admin.AdminGrpc;
-import io.kvorum.proto.admin.ListRequest;
-import io.kvorum.proto.admin.ListResponse;
-import io.kvorum.proto.admin.SearchRequest;
-import io.kvorum.proto.admin.SearchResponse;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.ListRequest;
+import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.SearchResponse;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.server.rpc.ServiceContext;
 import java.time.InstantSource;
@@ -38,18 +38,18 @@ final class InspectorService extends AdminGrpc.AdminImplBase {
     inspector.search(request, observer);
   }
 
-      @Override
-      public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
-        inspector.history(request, observer);
-      }
+  @Override
+  public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
+    inspector.history(request, observer);
+  }
 
-      @Override
-      public void diff(DiffRequest request, StreamObserver<DiffResponse> observer) {
-        inspector.diff(request, observer);
-      }
+  @Override
+  public void diff(DiffRequest request, StreamObserver<DiffResponse> observer) {
+    inspector.diff(request, observer);
+  }
 
-      @Override
-      public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
-        inspector.rollback(request, observer);
-      }
+  @Override
+  public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
+    inspector.rollback(request, observer);
+  }
 }

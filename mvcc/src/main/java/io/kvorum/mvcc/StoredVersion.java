@@ -7,12 +7,12 @@ import io.kvorum.mvcc.rocks.ValueRef;
 
 /// A put or a delete of a key, whose value is loaded only on demand. Valid while the transaction of
 /// its [VersionReader] is open.
-public final class Version {
+public final class StoredVersion {
   private final VersionReader reader;
   private final byte[] key;
   private final StoredRecord record;
 
-  Version(VersionReader reader, byte[] key, StoredRecord record) {
+  StoredVersion(VersionReader reader, byte[] key, StoredRecord record) {
     this.reader = reader;
     this.key = key;
     this.record = record;
@@ -52,7 +52,7 @@ public final class Version {
 
   /// Compares the values of two puts. Loads them only if they are different versions with the same
   /// size and checksum.
-  public boolean hasSameValue(Version other) {
+  public boolean hasSameValue(StoredVersion other) {
     if (position().equals(other.position()) && key().equals(other.key())) {
       return true;
     }
