@@ -6,6 +6,8 @@ import static io.kvorum.cli.output.Formatting.size;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
+import io.kvorum.cli.command.Rpcs;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.ClientLoad;
 import io.kvorum.proto.admin.Load;
 import io.kvorum.proto.admin.MemberLoad;
@@ -59,7 +61,15 @@ final class TopCommand implements Runnable {
     TopRequest request = TopRequest.newBuilder().setLimit(limit).build();
     for (long update = 1; ; update++) {
       String separator = isInteractive && updates != 1 ? CLEAR_SCREEN : update > 1 ? "\n" : "";
-      session.printer().print(await(session.admin().top(request)), top -> print(separator, top));
+      try {
+        session.printer().print(await(session.admin().top(request)), top -> print(separator, top));
+      } catch (RpcException e) {
+        // Someone who is watching an incident wants the display to outlast a failing member.
+        if (!isInteractive || update == 1 || update == updates) {
+          throw e;
+        }
+        context.warn("Retrying: " + Rpcs.describe(e));
+      }
       if (update == updates) {
         return;
       }
