@@ -1,7 +1,7 @@
 package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.command.Rpcs.await;
-import static io.kvorum.cli.output.Formatting.size;
+import static io.kvorum.cli.admin.Humanize.size;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
@@ -114,7 +114,7 @@ final class DoctorCommand implements Callable<Integer> {
             ">SIZE",
             ">QUOTA USED",
             ">UPTIME");
-    report.getMembersList().forEach(member -> add(members, member));
+    Humanize.sortedByName(report.getMembersList(), MemberHealth::getMember).forEach(member -> add(members, member));
     members.flush();
     // Every member has seen the first election.
     if (report.getLeaderChangesCount() > 1) {

@@ -1,5 +1,6 @@
 package io.kvorum.cli.admin;
 
+
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.proto.admin.KubernetesObject;
 import io.kvorum.proto.admin.MemberRef;
@@ -10,7 +11,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 
 /// Formats numbers, times and values for people. The results are safe to print.
 final class Humanize {
@@ -21,7 +25,19 @@ final class Humanize {
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT)
           .withZone(ZoneId.systemDefault());
 
+  private static final List<String> SIZE_UNITS = List.of("KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
+
   private Humanize() {}
+
+  /// Formats a size in binary units, as the server does in its findings: `512 B`, `4.1 KiB`.
+  static String size(long bytes) {
+    if (bytes < 1024) {
+      return bytes + " B";
+    }
+    int exponent = (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes)) / 10;
+    return String.format(
+        Locale.ROOT, "%.1f %s", bytes / Math.pow(1024, exponent), SIZE_UNITS.get(exponent - 1));
+  }
 
   static String number(long number) {
     return String.format(Locale.ROOT, "%,d", number);
@@ -76,6 +92,11 @@ final class Humanize {
 
   static String member(MemberRef member) {
     return member.getName().isEmpty() ? Long.toHexString(member.getId()) : name(member.getName());
+  }
+
+  /// Sorts the reports of members by name. The server lists them by ID.
+  static <T> List<T> sortedByName(List<T> reports, Function<T, MemberRef> member) {
+    return reports.stream().sorted(Comparator.comparing(member.andThen(Humanize::member))).toList();
   }
 
   /// Returns `Deployment default/web`.

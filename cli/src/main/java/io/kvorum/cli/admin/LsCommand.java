@@ -1,6 +1,6 @@
 package io.kvorum.cli.admin;
 
-import static io.kvorum.cli.output.Formatting.size;
+import static io.kvorum.cli.admin.Humanize.size;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;

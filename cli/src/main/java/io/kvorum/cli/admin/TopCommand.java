@@ -1,7 +1,7 @@
 package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.command.Rpcs.await;
-import static io.kvorum.cli.output.Formatting.size;
+import static io.kvorum.cli.admin.Humanize.size;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
@@ -96,7 +96,7 @@ final class TopCommand implements Runnable {
                 Humanize.duration(Duration.ofMillis(windowMillis))));
 
     TextTable members = table("MEMBER", "ROLE", ">CONNS", ">WATCHES");
-    for (MemberLoad member : top.getMembersList()) {
+    for (MemberLoad member : Humanize.sortedByName(top.getMembersList(), MemberLoad::getMember)) {
       String name = Humanize.member(member.getMember());
       if (member.getReachable()) {
         members.add(

@@ -21,7 +21,7 @@ public final class Formatting {
   }
 
   /// Formats a size in SI units, with one decimal place below ten: `4.1 kB`, `12 MB`.
-  public static String size(long bytes) {
+  static String size(long bytes) {
     if (bytes < 10) {
       return bytes + " B";
     }

@@ -96,9 +96,9 @@ class AdminCommandsTest {
     assertThat(ctl.run("history --prefix /").output())
         .isEqualTo(
             """
-            REVISION  TIME  USER            CHANGE  KEY           SIZE  VALUE
+            REVISION  TIME  USER            CHANGE  KEY            SIZE  VALUE
                   12  -     (lease expiry)  delete  /a
-                   9  -     eve\\r           create  "/\\x1b[2J"  2.0 kB  x\\ny...
+                   9  -     eve\\r           create  "/\\x1b[2J"  2.0 KiB  x\\ny...
             """);
   }
 
@@ -132,7 +132,7 @@ class AdminCommandsTest {
         AdminGrpc.getListMethod(),
         """
         total { keys: 9 bytes: 1000 }
-        store { live_bytes: 1500 history_bytes: 500 quota_bytes: 8000 seconds_until_quota: 93600 }
+        store { live_bytes: 1536 history_bytes: 512 quota_bytes: 8192 seconds_until_quota: 93600 }
         children { key: "a" usage { keys: 1 bytes: 300 } }
         children { key: "b" usage { keys: 1 bytes: 100 } }
         children { key: "c/" directory: true usage { keys: 7 bytes: 600 } }
@@ -145,11 +145,11 @@ class AdminCommandsTest {
              600 B   60.0%     7  c/
              300 B   30.0%     1  a
              100 B   10.0%     1  (others)
-            1.0 kB  100.0%     9  (total)
+            1000 B  100.0%     9  (total)
 
-            Live data:  1.5 kB, including overhead
-            History:    500 B, which compaction frees
-            Quota:      8.0 kB, 25.0% used, full in about 1d2h at the recent rate
+            Live data:  1.5 KiB, including overhead
+            History:    512 B, which compaction frees
+            Quota:      8.0 KiB, 25.0% used, full in about 1d2h at the recent rate
             """);
   }
 
