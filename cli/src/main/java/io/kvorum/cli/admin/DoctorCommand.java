@@ -1,7 +1,7 @@
 package io.kvorum.cli.admin;
 
-import static io.kvorum.cli.command.Rpcs.await;
 import static io.kvorum.cli.admin.Humanize.size;
+import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
@@ -22,6 +22,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 
 /// Asks all endpoints at once, so that one that hangs cannot delay the verdict.
@@ -37,6 +39,9 @@ final class DoctorCommand implements Callable<Integer> {
   private static final int LINE_WIDTH = 100;
   private static final String INDENT = " ".repeat("CRITICAL  ".length());
   private static final int MAX_LEADER_CHANGES = 5;
+
+  /// A command in backticks counts as one word, so that it can be copied.
+  private static final Pattern WORD = Pattern.compile("(?:`[^`]*+`|\\S)++");
 
   private final CommandContext context;
 
@@ -155,7 +160,8 @@ final class DoctorCommand implements Callable<Integer> {
   /// Prints a paragraph after `label`, with a hanging indent.
   private void printWrapped(String label, String paragraph) {
     StringBuilder line = new StringBuilder(label);
-    for (String word : Escaping.text(paragraph).split(" ", -1)) {
+    for (String word :
+ WORD.matcher(Escaping.text(paragraph)).results().map(MatchResult::group).toList()) {
       if (line.length() > label.length() && line.length() + word.length() > LINE_WIDTH) {
         context.println(line.toString().stripTrailing());
         line = new StringBuilder(" ".repeat(label.length()));
