@@ -69,6 +69,7 @@ nav:
       - operate/maintenance.md
       - operate/monitoring.md
       - operate/upgrades.md
+      - operate/incidents.md
       - operate/troubleshooting.md
   - Reference:
       - reference/etcd.md
