@@ -1,7 +1,7 @@
 package io.kvorum.cli.admin;
 
-import static io.kvorum.cli.command.Rpcs.await;
 import static io.kvorum.cli.admin.Humanize.size;
+import static io.kvorum.cli.command.Rpcs.await;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
@@ -81,7 +81,8 @@ final class ClientsCommand implements Runnable {
             "USER AGENT");
     TextTable watches = new TextTable(context::println, "ID", ">LAG", "WATCH");
     TextTable leases = new TextTable(context::println, "ID", "LEASE");
-    for (MemberClients member : Humanize.sortedByName(response.getMembersList(), MemberClients::getMember)) {
+    for (MemberClients member :
+        Humanize.sortedByName(response.getMembersList(), MemberClients::getMember)) {
       for (Connection connection : member.getConnectionsList()) {
         String id = Long.toHexString(connection.getId());
         add(connections, member.getMember(), connection);

@@ -119,7 +119,8 @@ final class DoctorCommand implements Callable<Integer> {
             ">SIZE",
             ">QUOTA USED",
             ">UPTIME");
-    Humanize.sortedByName(report.getMembersList(), MemberHealth::getMember).forEach(member -> add(members, member));
+    Humanize.sortedByName(report.getMembersList(), MemberHealth::getMember)
+        .forEach(member -> add(members, member));
     members.flush();
     // Every member has seen the first election.
     if (report.getLeaderChangesCount() > 1) {
@@ -161,7 +162,7 @@ final class DoctorCommand implements Callable<Integer> {
   private void printWrapped(String label, String paragraph) {
     StringBuilder line = new StringBuilder(label);
     for (String word :
- WORD.matcher(Escaping.text(paragraph)).results().map(MatchResult::group).toList()) {
+        WORD.matcher(Escaping.text(paragraph)).results().map(MatchResult::group).toList()) {
       if (line.length() > label.length() && line.length() + word.length() > LINE_WIDTH) {
         context.println(line.toString().stripTrailing());
         line = new StringBuilder(" ".repeat(label.length()));

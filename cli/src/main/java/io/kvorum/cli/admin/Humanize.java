@@ -1,6 +1,5 @@
 package io.kvorum.cli.admin;
 
-
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.proto.admin.KubernetesObject;
 import io.kvorum.proto.admin.MemberRef;

@@ -1,7 +1,7 @@
 package io.kvorum.cli.admin;
 
-import static io.kvorum.cli.command.Rpcs.await;
 import static io.kvorum.cli.admin.Humanize.size;
+import static io.kvorum.cli.command.Rpcs.await;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;

@@ -1,0 +1,120 @@
+package io.kvorum.cli.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.cli.ctl.CtlFixture.CtlResult;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.server.KvorumServer;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs every admin command against a real member. Each test uses a prefix of its own.
+class AdminCommandsIT {
+  @TempDir private static Path directory;
+  private static KvorumServer server;
+  private static RpcClient client;
+  private static CtlFixture ctl;
+
+  @BeforeAll
+  static void start() throws Exception {
+    server = KvorumServer.builder().dataDir(directory).ephemeralPorts().unsafeNoFsync(true).start();
+    client = RpcClient.of(server.endpoint().toString());
+    // Nothing listens on the first endpoint, so every command has to fail over.
+    ctl = new CtlFixture().connectedTo("127.0.0.1:1," + server.endpoint());
+    ctl.environment.put("ETCDCTL_COMMAND_TIMEOUT", "1m");
+  }
+
+  @AfterAll
+  static void stop() {
+    ctl.close();
+    client.close();
+    server.close();
+  }
+
+  private static long put(String key, String value) {
+    return client.kv().put(key, value).join().getHeader().getRevision();
+  }
+
+  private static String output(String commandLine) {
+    return ctl.run(commandLine).output();
+  }
+
+  @Test
+  void deletedPrefix_rolledBackAndUndone_isRestoredAndDeletedAgain() {
+    long revision = 0;
+    for (int i = 0; i < 200; i++) {
+      revision = put("/undo/" + i, "value " + i);
+    }
+    output("del --prefix /undo/");
+
+    String report = output("rollback --prefix /undo/ --yes --to " + revision);
+
+    assertThat(report).contains("not atomic", "Rolled back 200 keys: 200 restored");
+    assertThat(output("get /undo/17 --print-value-only")).isEqualTo("value 17\n");
+    String undo = report.lines().toList().getLast().replace("kvorum ctl", "");
+    assertThat(output(undo + " --yes")).contains("200 deleted");
+    assertThat(output("get --prefix /undo/")).isEmpty();
+  }
+
+  @Test
+  void changedKey_inspected_showsItsVersions() {
+    long first = put("/config/web", "replicas: 3\nimage: web\n");
+    put("/config/web", "replicas: 5\nimage: web\n");
+
+    assertThat(output("history /config/web"))
+        .containsSubsequence("update", "replicas: 5", "create", "replicas: 3");
+    assertThat(output("diff --prefix /config/ " + first))
+        .contains("-replicas: 3\n+replicas: 5\n image: web\n");
+    assertThat(output("show /config/web --rev " + first)).contains("Version:  1", "replicas: 3\n");
+    assertThat(output("get /config/web --rev 0s")).contains("replicas: 5");
+    assertThat(output("revision " + first)).containsPattern("selected +" + first + " ");
+  }
+
+  @Test
+  void nestedKeys_browsed_areCountedAndFound() {
+    put("/tree/large/a", "x".repeat(900) + "needle");
+    put("/tree/large/b", "");
+    put("/tree/a", "y");
+
+    assertThat(output("ls /tree/")).containsPattern("1 +8 B +/tree/a\n +2 +932 B +/tree/large/\n");
+    assertThat(output("du /tree")).containsSubsequence("/tree/large/", "/tree/a", "940 B");
+    assertThat(output("du")).contains("History:", "Quota:");
+    assertThat(output("search -i NEEDLE")).contains("/tree/large/a").doesNotContain("/tree/a");
+  }
+
+  @Test
+  void connection_listedAndDisconnected_isGone() {
+    try (RpcClient reader = RpcClient.of(server.endpoint().toString())) {
+      for (int i = 0; i < 17; i++) {
+        var _ = reader.kv().get(Get.of("/load/key")).join();
+      }
+      Matcher row = Pattern.compile("(?m)^(\\p{XDigit}+) .*s +17 +0 ").matcher(output("clients"));
+      assertThat(row.find()).as("a connection with 17 reads and no writes").isTrue();
+      String id = row.group(1);
+
+      assertThat(output("clients --disconnect " + id)).contains("Closed connection " + id);
+
+      await().until(() -> !output("clients").contains(id));
+    }
+  }
+
+  @Test
+  void member_shownByTop_isTheLeader() {
+    assertThat(output("top")).containsPattern("MEMBER +ROLE .*\n\\S+ +leader ");
+  }
+
+  @Test
+  void singleMember_examinedByDoctor_isListedAsTheLeader() {
+    CtlResult result = ctl.run("doctor");
+
+    assertThat(result.exitCode()).as(result.stderr()).isLessThan(2);
+    assertThat(result.stdout().toStringUtf8()).contains("Remedy:", "leader");
+  }
+}
