@@ -16,6 +16,7 @@ import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
 import io.kvorum.server.rpc.ServiceContext;
@@ -40,16 +41,23 @@ class ScanStreamIT {
 
   private final AtomicInteger steps = new AtomicInteger();
   private final Set<CallAccount> stepAccounts = ConcurrentHashMap.newKeySet();
-  private final CallAccount account = CallAccount.current();
+  private final ClientBudget clientBudget = new ClientBudget(64 << 20, 100);
+  private final CallAccount account = clientBudget.open("10.0.0.7", () -> {}).openCall();
   private final Context.CancellableContext client = Context.current().withCancellation();
   private volatile Optional<ListResponse> response = Optional.empty();
   private volatile List<KeyRange> readable = List.of();
+  private volatile long retainedBytes;
   private ApiServerFixture fixture;
 
   private final class EndlessScan implements Scan<ListResponse> {
     @Override
     public KeyRange range() {
       return KeyRange.prefix(copyFromUtf8("a"));
+    }
+
+    @Override
+    public long retainedBytes() {
+      return retainedBytes;
     }
 
     @Override
@@ -141,12 +149,25 @@ class ScanStreamIT {
   }
 
   @Test
-  void everyStep_runsOnBehalfOfTheCall_soThatThePoolChargesItsTenant() throws Exception {
+  void scan_runsOnThePool_usesTheAccountOfItsCall() throws Exception {
     var _ = startScan();
 
     Calls.await(() -> steps.get() > 10);
 
     assertThat(stepAccounts).containsExactly(account);
+  }
+
+  @Test
+  void scanWithState_started_isChargedToItsClientOrRejected() throws Exception {
+    retainedBytes = clientBudget.limitBytes();
+    assertThat(Calls.failureOf(startScan()::next).getCode())
+        .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+
+    retainedBytes = 3 << 20;
+    var _ = startScan();
+    Calls.await(() -> steps.get() > 0);
+
+    assertThat(account.connection().chargedBytes()).isGreaterThanOrEqualTo(retainedBytes);
   }
 
   @Test
