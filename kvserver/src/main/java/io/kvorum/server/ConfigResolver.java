@@ -83,7 +83,10 @@ final class ConfigResolver {
                 settings.grpcKeepAliveInterval,
                 settings.grpcKeepAliveTimeout),
             new MemberConfig.HttpAccess(
-                settings.corsOrigins, settings.hostWhitelist, settings.grpcGateway),
+                settings.corsOrigins,
+                settings.hostWhitelist,
+                settings.grpcGateway,
+                settings.grpcGateway && settings.console),
             settings.maxConnections);
     for (ListenUrl url : listeners.httpUrls()) {
       check(

@@ -69,6 +69,7 @@ public final class KvorumServerBuilder {
   Optional<List<ListenUrl>> advertisePeerUrls = Optional.empty();
   boolean socketReusePort;
   boolean grpcGateway = true;
+  boolean console = true;
   List<String> corsOrigins = List.of("*");
   List<String> hostWhitelist = List.of("*");
   Duration grpcKeepAliveMinTime = Duration.ofSeconds(5);
@@ -239,6 +240,14 @@ public final class KvorumServerBuilder {
   @CanIgnoreReturnValue
   public KvorumServerBuilder grpcGateway(boolean enabled) {
     grpcGateway = enabled;
+    return this;
+  }
+
+  /// Sets whether the web console is served at `/ui/`. It is never served without the [JSON
+  /// gateway][#grpcGateway], which it uses. Default: `true`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder console(boolean enabled) {
+    console = enabled;
     return this;
   }
 

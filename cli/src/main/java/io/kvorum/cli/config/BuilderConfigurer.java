@@ -64,6 +64,7 @@ final class BuilderConfigurer {
   private void configureNetwork() {
     applyIfSet("socket-reuse-port", flagValues::getBoolean, builder::socketReusePort);
     applyIfSet("enable-grpc-gateway", flagValues::getBoolean, builder::grpcGateway);
+    applyIfSet("console", flagValues::getBoolean, builder::console);
     applyIfSet("cors", flagValues::getList, builder::cors);
     applyIfSet("host-whitelist", flagValues::getList, builder::hostWhitelist);
     applyIfSet("grpc-keepalive-min-time", flagValues::getDuration, builder::grpcKeepAliveMinTime);

@@ -240,8 +240,12 @@ public record MemberConfig(
   /// The origins and host names allowed on the HTTP endpoints; `*` allows all.
   ///
   /// @param isGatewayEnabled whether the JSON gateway is enabled
+  /// @param isConsoleEnabled whether the web console is served; requires the gateway
   public record HttpAccess(
-      List<String> corsOrigins, List<String> hostWhitelist, boolean isGatewayEnabled) {
+      List<String> corsOrigins,
+      List<String> hostWhitelist,
+      boolean isGatewayEnabled,
+      boolean isConsoleEnabled) {
     public HttpAccess {
       corsOrigins = List.copyOf(corsOrigins);
       hostWhitelist = List.copyOf(hostWhitelist);

@@ -21,6 +21,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   private final MemberConfig.HttpAccess access;
   private final Map<String, HttpExchange.Handler> handlersByPath;
   private final Optional<Gateway> gateway;
+  private final Optional<ConsoleEndpoint> console;
 
   /// Supplies the response bodies of the informational endpoints.
   ///
@@ -40,7 +41,15 @@ public final class HttpEndpoints implements HttpExchange.Handler {
       BodySuppliers bodies,
       Optional<Gateway> gateway,
       Executor renderExecutor) {
-    this(access, new TreeMap<>(), gateway);
+    this(
+        access,
+        new TreeMap<>(),
+        gateway,
+        access.isConsoleEnabled()
+            ? Optional.of(
+                new ConsoleEndpoint(
+                    new ConsoleFiles(HttpEndpoints.class.getClassLoader()), renderExecutor))
+            : Optional.empty());
     for (HealthCheckEndpoint checks :
         List.of(
             HealthCheckEndpoint.livez(probes, metrics.checkListener("livez")),
@@ -59,10 +68,12 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   private HttpEndpoints(
       MemberConfig.HttpAccess access,
       Map<String, HttpExchange.Handler> handlersByPath,
-      Optional<Gateway> gateway) {
+      Optional<Gateway> gateway,
+      Optional<ConsoleEndpoint> console) {
     this.access = access;
     this.handlersByPath = handlersByPath;
     this.gateway = gateway;
+    this.console = console;
   }
 
   /// Returns the endpoints for a metrics URL, which serves only metrics and health
@@ -70,7 +81,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   public static HttpEndpoints forMetricsUrl(HttpEndpoints clientEndpoints) {
     Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientEndpoints.handlersByPath);
     handlers.keySet().removeAll(List.of("/version", "/debug/vars"));
-    return new HttpEndpoints(clientEndpoints.access, handlers, Optional.empty());
+    return new HttpEndpoints(clientEndpoints.access, handlers, Optional.empty(), Optional.empty());
   }
 
   @Override
@@ -91,11 +102,13 @@ public final class HttpEndpoints implements HttpExchange.Handler {
           SimpleHttpResponse.text(403, "origin is not allowed to open a WebSocket (--cors)\n"));
     } else if (gateway.isPresent() && Gateway.handles(request.path())) {
       gateway.get().handle(exchange);
+    } else if (console.isPresent() && ConsoleEndpoint.handles(request.path())) {
+      console.get().handle(exchange);
     } else if (endpoint == null) {
-      exchange.send(SimpleHttpResponse.text(404, "404 page not found\n"));
+      exchange.send(SimpleHttpResponse.NOT_FOUND);
     } else if (!request.method().equals("GET")) {
       exchange.addHeaders(List.of(new Header("allow", "GET")));
-      exchange.send(SimpleHttpResponse.text(405, "Method Not Allowed\n"));
+      exchange.send(SimpleHttpResponse.METHOD_NOT_ALLOWED);
     } else {
       endpoint.handle(exchange);
     }

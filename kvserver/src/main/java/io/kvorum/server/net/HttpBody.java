@@ -141,7 +141,7 @@ public final class HttpBody {
     }
     if (data.isReadable()) {
       if (!reserve()) {
-        onReject.accept(HttpExchange.TOO_MANY_REQUESTS);
+        onReject.accept(SimpleHttpResponse.TOO_MANY_REQUESTS);
         return;
       }
       append(data);

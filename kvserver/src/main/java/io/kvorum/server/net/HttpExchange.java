@@ -48,9 +48,6 @@ public final class HttpExchange {
 
   static final SimpleHttpResponse BAD_REQUEST = SimpleHttpResponse.text(400, "400 Bad Request");
 
-  static final SimpleHttpResponse TOO_MANY_REQUESTS =
-      SimpleHttpResponse.text(429, "etcdserver: too many requests\n");
-
   /// Handles a port's HTTP requests.
   @FunctionalInterface
   public interface Handler {
@@ -140,7 +137,7 @@ public final class HttpExchange {
     if (request.equals(RequestHead.MALFORMED)) {
       reject(BAD_REQUEST);
     } else if (!account.connection().canAllocate(0)) {
-      reject(TOO_MANY_REQUESTS);
+      reject(SimpleHttpResponse.TOO_MANY_REQUESTS);
     } else {
       listenerContext.handler().handle(this);
     }
@@ -212,7 +209,7 @@ public final class HttpExchange {
           new DefaultFullHttpResponse(
               HttpVersion.HTTP_1_1,
               HttpResponseStatus.valueOf(response.status()),
-              isHead()
+              isHead() || response.status() == HttpResponseStatus.NOT_MODIFIED.code()
                   ? Unpooled.EMPTY_BUFFER
                   : Unpooled.wrappedBuffer(response.body().asReadOnlyByteBuffer()));
       addHeaders(fullResponse, response.headers());

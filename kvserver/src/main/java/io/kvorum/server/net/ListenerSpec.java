@@ -78,7 +78,7 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
   }
 
   private static void notFound(HttpExchange exchange) {
-    exchange.send(SimpleHttpResponse.text(404, "404 page not found\n"));
+    exchange.send(SimpleHttpResponse.NOT_FOUND);
   }
 
   /// Returns the address to bind, first removing any stale Unix socket file that would make the

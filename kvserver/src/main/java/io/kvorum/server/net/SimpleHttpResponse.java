@@ -3,13 +3,19 @@ package io.kvorum.server.net;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/// A complete HTTP response. `content-length` is added when it is sent.
+/// A complete HTTP response. `content-length` is added when it is sent. The body is omitted for a
+/// HEAD request or status 304.
 ///
 /// @param headers the headers, with lowercase names as HTTP/2 requires
 public record SimpleHttpResponse(int status, List<Header> headers, ByteString body) {
 
   /// The JSON content type header.
   public static final Header JSON = new Header("content-type", "application/json");
+
+  public static final SimpleHttpResponse NOT_FOUND = text(404, "404 page not found\n");
+  public static final SimpleHttpResponse METHOD_NOT_ALLOWED = text(405, "Method Not Allowed\n");
+  public static final SimpleHttpResponse TOO_MANY_REQUESTS =
+      text(429, "etcdserver: too many requests\n");
 
   /// An HTTP header.
   public record Header(String name, String value) {}

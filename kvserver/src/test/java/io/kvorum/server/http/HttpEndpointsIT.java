@@ -98,7 +98,7 @@ class HttpEndpointsIT {
   private void listen(List<String> origins, List<String> hosts) throws Exception {
     HttpEndpoints endpoints =
         new HttpEndpoints(
-            new MemberConfig.HttpAccess(origins, hosts, true),
+            new MemberConfig.HttpAccess(origins, hosts, true, true),
             probes,
             metrics,
             new HttpEndpoints.BodySuppliers(() -> "{\"v\":1}", () -> "{\"d\":2}", metrics::scrape),
