@@ -53,9 +53,8 @@ record Timeline(ReadTxn txn, long startMillis, long nowMillis) {
   }
 
   /// Searches for the last revision that is not later than a time. Times never decrease, and the
-  /// revisions without one come first (mvcc-T1). Those after revision 1 were restored from a
-  /// backup, at an unknown time before this member started. From then on, the last of them was
-  /// current until its successor.
+  /// revisions without one come first (mvcc-T1). They were created or restored at an unknown time
+  /// before this member started. From then on, the last of them was current until its successor.
   private long revisionAt(long timeMillis) {
     long low = oldest() - 1;
     long high = txn.currentRevision();
@@ -67,7 +66,7 @@ record Timeline(ReadTxn txn, long startMillis, long nowMillis) {
         high = middle - 1;
       }
     }
-    if (low < oldest() || (low > 1 && timeMillis < startMillis && metadata(low).isEmpty())) {
+    if (low < oldest() || (timeMillis < startMillis && metadata(low).isEmpty())) {
       throw outOfRange("no revision is known for " + Instant.ofEpochMilli(timeMillis));
     }
     return low;

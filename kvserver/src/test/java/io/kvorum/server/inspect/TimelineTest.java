@@ -81,10 +81,13 @@ class TimelineTest {
   void time_resolved_selectsTheLastRevisionThatIsNotLater() {
     writeAt(10_000, 20_000, 20_000, 30_000);
 
-    assertThat(LongStream.of(0, 9_999, 10_000, 19_999, 20_000, Long.MAX_VALUE).map(this::at))
+    assertThat(
+            LongStream.of(START_MILLIS, 9_999, 10_000, 19_999, 20_000, Long.MAX_VALUE)
+                .map(this::at))
         .containsExactly(1L, 1L, 2L, 2L, 4L, 5L);
     assertThat(LongStream.of(0, 30_000, 30_001).map(this::ago)).containsExactly(5L, 5L, 4L);
     assertThat(resolve(RevisionSelector.newBuilder())).isEqualTo(5);
+    assertThatThrownBy(() -> at(START_MILLIS - 1)).hasMessageStartingWith("OUT_OF_RANGE");
     assertThatThrownBy(() -> ago(-1)).hasMessageStartingWith("INVALID_ARGUMENT");
     assertThatThrownBy(() -> ago(Long.MAX_VALUE)).hasMessageStartingWith("OUT_OF_RANGE");
   }
