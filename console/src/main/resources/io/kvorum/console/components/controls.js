@@ -1,0 +1,103 @@
+import { html } from "../vendor/preact.js";
+import { Icon } from "./icon.js";
+
+/** @import { ComponentChildren } from "preact" */
+/** @import { IconName } from "./icon.js" */
+
+/**
+ * A button, or with `href`, a link that looks like one. A button with only an icon needs a `label`.
+ * Other properties are passed to the element.
+ *
+ * @param {{ variant?: "primary" | "danger" | "quiet", small?: boolean, icon?: IconName,
+ *   label?: string, href?: string, children?: ComponentChildren }} props
+ */
+export function Button({ variant, small, icon, label, children, ...rest }) {
+  const classes = ["button", variant, small && "small", !children && "icon-only"];
+  return html`
+    <${rest.href ? "a" : "button"}
+      class=${classes.filter(Boolean).join(" ")}
+      type=${rest.href ? undefined : "button"}
+      aria-label=${label}
+      title=${label}
+      ...${rest}
+    >
+      ${icon && html`<${Icon} name=${icon} />`}${children}
+    <//>
+  `;
+}
+
+/**
+ * Labels the input, select, or textarea inside it.
+ *
+ * @param {{ label: string, hint?: ComponentChildren, children: ComponentChildren }} props
+ */
+export function Field({ label, hint, children }) {
+  return html`
+    <div class="field">
+      <label><span>${label}</span>${children}</label>
+      ${hint && html`<p class="hint">${hint}</p>`}
+    </div>
+  `;
+}
+
+/**
+ * A text input. Outside a `Field`, it needs an `aria-label`.
+ *
+ * @param {{ value: string, onValue: (value: string) => void, mono?: boolean }} props
+ */
+export function Input({ onValue, mono, ...rest }) {
+  return html`
+    <input
+      class=${mono ? "input mono" : "input"}
+      autocomplete="off"
+      autocapitalize="off"
+      spellcheck=${false}
+      onInput=${(/** @type {{ currentTarget: HTMLInputElement }} */ event) => onValue(event.currentTarget.value)}
+      ...${rest}
+    />
+  `;
+}
+
+/** @param {{ checked: boolean, onValue: (checked: boolean) => void, children: ComponentChildren }} props */
+export function Checkbox({ checked, onValue, children }) {
+  return html`
+    <label class="checkbox">
+      <input type="checkbox" checked=${checked} onChange=${() => onValue(!checked)} />
+      ${children}
+    </label>
+  `;
+}
+
+/**
+ * A choice between a few views.
+ *
+ * @param {{ label: string, options: { value: string, label: string }[], value: string,
+ *   onValue: (value: string) => void }} props
+ */
+export function Segmented({ label, options, value, onValue }) {
+  return html`
+    <div class="segmented" role="group" aria-label=${label}>
+      ${options.map(
+        (option) => html`
+          <button type="button" aria-pressed=${String(option.value === value)} onClick=${() => onValue(option.value)}>
+            ${option.label}
+          </button>
+        `,
+      )}
+    </div>
+  `;
+}
+
+/**
+ * A form that calls `onSubmit` instead of loading a page.
+ *
+ * @param {{ onSubmit: () => void, children: ComponentChildren }} props
+ */
+export function Form({ onSubmit, children, ...rest }) {
+  /** @param {Event} event */
+  function submit(event) {
+    event.preventDefault();
+    onSubmit();
+  }
+  return html`<form onSubmit=${submit} ...${rest}>${children}</form>`;
+}

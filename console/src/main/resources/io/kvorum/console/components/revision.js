@@ -1,0 +1,25 @@
+import { escapeText } from "../lib/bytes.js";
+import { formatTime, num } from "../lib/format.js";
+import { html } from "../vendor/preact.js";
+
+const CAUSES = { REQUEST: "anonymous", INTERNAL: "the cluster", LEASE_EXPIRY: "lease expiry" };
+
+/** @param {{ millis: import("../lib/format.js").Numeric }} props */
+export function Time({ millis }) {
+  if (!num(millis)) {
+    return html`<span class="muted">unknown</span>`;
+  }
+  const iso = new Date(num(millis)).toISOString();
+  return html`<time datetime=${iso} title=${iso}>${formatTime(millis)}</time>`;
+}
+
+/**
+ * Who or what created a revision.
+ *
+ * @param {{ revision: import("../lib/messages.js").RevisionInfo }} props
+ */
+export function Author({ revision: { principal, cause } }) {
+  return principal
+    ? html`<bdi>${escapeText(principal)}</bdi>`
+    : html`<span class="muted">${cause ? CAUSES[cause] : "unknown"}</span>`;
+}

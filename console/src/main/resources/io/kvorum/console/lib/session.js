@@ -1,0 +1,138 @@
+import { asApiError, call, rejection, token } from "./api.js";
+import { Store } from "./store.js";
+
+/**
+ * Who is using the console.
+ *
+ * - `starting`: it is not known yet whether auth is enabled.
+ * - `anonymous`: auth is disabled, or appears to be.
+ * - `signed-out`: auth is enabled, and there is no valid token.
+ * - `signed-in`: the user has a token.
+ * - `password-only`: the member accepted a password, but cannot issue a token without a quorum.
+ * - `proxied`: `kvorum console` serves the page, and calls the cluster with its own credentials.
+ * - `proxy-rejected`: `kvorum console` rejected the page's token, or the cluster its credentials.
+ *
+ * @typedef {object} Session
+ * @property {"starting" | "anonymous" | "signed-out" | "signed-in" | "password-only" | "proxied"
+ *   | "proxy-rejected"} state
+ * @property {string} [user]
+ * @property {boolean} [unprivileged] the user is known to lack the root role
+ * @property {string} [reason] why the previous session ended
+ */
+
+const STORAGE_KEY = "kvorum.session";
+const QUORUM_TIMEOUT_MILLIS = 5000;
+
+export const session = new Store(/** @type {Session} */ ({ state: "starting" }));
+
+/**
+ * Set in the state `password-only`, and never stored.
+ *
+ * @type {{ name: string, password: string } | undefined}
+ */
+let pendingLogin;
+
+/** Resumes the tab's session, or finds out whether it needs one. */
+export async function startSession() {
+  rejection.subscribe((error) => endRejectedSession(error?.message));
+  addEventListener("hashchange", adoptProxyToken);
+  if (adoptProxyToken()) {
+    return;
+  }
+  const stored = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? "null");
+  if (stored) {
+    enter(stored.session, stored.token);
+    return;
+  }
+  try {
+    const { enabled } = await call("AuthStatus", {}, { timeout: QUORUM_TIMEOUT_MILLIS });
+    enter({ state: enabled ? "signed-out" : "anonymous" });
+  } catch (error) {
+    // AuthStatus needs a quorum. If auth is enabled, the next call will be rejected.
+    if (asApiError(error).kind !== "unauthenticated") {
+      enter({ state: "anonymous" });
+    }
+  }
+}
+
+/**
+ * @param {string} name
+ * @param {string} password
+ */
+export async function signIn(name, password) {
+  try {
+    await authenticate(name, password);
+  } catch (error) {
+    if (!asApiError(error).transient) {
+      throw error;
+    }
+    await call("Doctor", { name, password });
+    enter({ state: "password-only", user: name });
+    pendingLogin = { name, password };
+  }
+}
+
+export function signOut() {
+  enter({ state: "signed-out" });
+}
+
+/** Returns the request for Doctor, which accepts a password in place of a token. */
+export function doctorRequest() {
+  return pendingLogin ?? {};
+}
+
+/** Exchanges the password for a token, if the user signed in while there was no quorum. */
+export async function completeSignIn() {
+  if (pendingLogin) {
+    await authenticate(pendingLogin.name, pendingLogin.password).catch(asApiError);
+  }
+}
+
+/**
+ * @param {string} name
+ * @param {string} password
+ */
+async function authenticate(name, password) {
+  const before = session.value;
+  const options = { timeout: QUORUM_TIMEOUT_MILLIS };
+  const issued = await call("Authenticate", { name, password }, options);
+  const { roles = [] } = await call("UserGet", { name }, { ...options, token: issued.token });
+  if (session.value === before) {
+    enter({ state: "signed-in", user: name, unprivileged: !roles.includes("root") }, issued.token);
+  }
+}
+
+/** Takes the token from the URL that `kvorum console` prints, and keeps it out of the history. */
+function adoptProxyToken() {
+  const secret = /^#token=([\w.~-]+)/.exec(location.hash)?.[1];
+  if (secret) {
+    history.replaceState(null, "", "#/overview");
+    enter({ state: "proxied" }, secret);
+  }
+  return Boolean(secret);
+}
+
+/** @param {string} [message] */
+function endRejectedSession(message) {
+  const { state } = session.value;
+  // A member answers AuthStatus without a token, so a rejection at the start is the proxy's.
+  if (state === "starting" || state === "proxied") {
+    enter({ state: "proxy-rejected", reason: message });
+  } else if (state === "signed-in") {
+    enter({ state: "signed-out", reason: "Your session has expired. Sign in again to continue." });
+  } else if (state === "anonymous" || state === "password-only") {
+    enter({ state: "signed-out" });
+  }
+}
+
+/** @param {Session} next */
+function enter(next, nextToken = "") {
+  pendingLogin = undefined;
+  token.set(nextToken);
+  if (nextToken) {
+    sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ session: next, token: nextToken }));
+  } else {
+    sessionStorage.removeItem(STORAGE_KEY);
+  }
+  session.set(next);
+}
