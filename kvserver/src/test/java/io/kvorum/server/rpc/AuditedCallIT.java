@@ -5,6 +5,9 @@ import static io.kvorum.server.rpc.Calls.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
@@ -62,9 +65,13 @@ class AuditedCallIT {
   private ProposalTracker.Callback cancelPut() {
     CompletableFuture<ProposalTracker.Callback> proposal = new CompletableFuture<>();
     fixture.commands.delegateTo(proposal::complete);
-    Future<PutResponse> put = KVGrpc.newFutureStub(fixture.channel()).put(PUT);
+    ClientCall<PutRequest, PutResponse> put =
+        fixture.channel().newCall(KVGrpc.getPutMethod(), CallOptions.DEFAULT);
+    put.start(new ClientCall.Listener<>() {}, new Metadata());
+    put.sendMessage(PUT);
+    put.halfClose();
     await(proposal::isDone);
-    assertThat(put.cancel(true)).isTrue();
+    put.cancel("canceled by the test", null);
     var _ =
         KVGrpc.newBlockingStub(fixture.channel())
             .range(RangeRequest.newBuilder().setKey(PUT.getKey()).build());
