@@ -12,8 +12,12 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.LeasesRequest;
+import io.kvorum.proto.admin.LeasesResponse;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.LocksRequest;
+import io.kvorum.proto.admin.LocksResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -58,6 +62,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
     store.search(request, observer);
+  }
+
+  @Override
+  public void leases(LeasesRequest request, StreamObserver<LeasesResponse> observer) {
+    store.leases(request, observer);
+  }
+
+  @Override
+  public void locks(LocksRequest request, StreamObserver<LocksResponse> observer) {
+    store.locks(request, observer);
   }
 
   @Override

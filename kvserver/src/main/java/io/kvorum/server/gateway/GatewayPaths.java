@@ -73,6 +73,8 @@ final class GatewayPaths {
       case "kvorum.v1.Admin/Show" -> List.of("/kvorum/v1/show");
       case "kvorum.v1.Admin/List" -> List.of("/kvorum/v1/list");
       case "kvorum.v1.Admin/Search" -> List.of("/kvorum/v1/search");
+      case "kvorum.v1.Admin/Leases" -> List.of("/kvorum/v1/leases");
+      case "kvorum.v1.Admin/Locks" -> List.of("/kvorum/v1/locks");
       case "kvorum.v1.Admin/History" -> List.of("/kvorum/v1/history");
       case "kvorum.v1.Admin/Diff" -> List.of("/kvorum/v1/diff");
       case "kvorum.v1.Admin/Rollback" -> List.of("/kvorum/v1/rollback");

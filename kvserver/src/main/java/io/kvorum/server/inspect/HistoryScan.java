@@ -60,7 +60,7 @@ final class HistoryScan implements Scan<HistoryResponse> {
     HistoryResponse.Builder response = HistoryResponse.newBuilder().setHeader(view.header());
     responseBytes = 0;
     Predicate<StoredVersion> visitor =
-        change -> !isVisible(change, view) || add(change, view, response);
+        change -> !view.isReadable(change.key()) || add(change, view, response);
     VersionReader versions = view.txn().versions();
     Optional<Revision> next =
         request.getPrefix()
@@ -78,10 +78,6 @@ final class HistoryScan implements Scan<HistoryResponse> {
             ? Optional.of(response.setCompactRevision(compactRevision).build())
             : Optional.empty(),
         isLast);
-  }
-
-  private static boolean isVisible(StoredVersion change, View view) {
-    return view.readable().stream().anyMatch(part -> part.contains(change.key()));
   }
 
   /// Adds a change, and returns whether there is room for another.

@@ -1,5 +1,6 @@
 package io.kvorum.server.inspect;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
@@ -56,6 +57,10 @@ interface Scan<T> {
   ///
   /// @param readable the parts of the scan's range that the caller may currently read, in key order
   record View(ReadTxn txn, List<KeyRange> readable, ResponseHeader header, Timeline timeline) {
+    boolean isReadable(ByteString key) {
+      return readable.stream().anyMatch(part -> part.contains(key));
+    }
+
     /// Returns the number and size of the readable keys at the current revision.
     KeyUsage readableUsage() {
       return readable.stream().map(txn::usage).reduce(KeyUsage.ZERO, KeyUsage::plus);

@@ -9,8 +9,12 @@ import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.LeasesRequest;
+import io.kvorum.proto.admin.LeasesResponse;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.LocksRequest;
+import io.kvorum.proto.admin.LocksResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -118,6 +122,14 @@ public final class StoreInspector {
 
   public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
     start(() -> new SearchScan(request, context.nanoClock()), observer);
+  }
+
+  public void leases(LeasesRequest request, StreamObserver<LeasesResponse> observer) {
+    start(() -> new LeaseScan(request), observer);
+  }
+
+  public void locks(LocksRequest request, StreamObserver<LocksResponse> observer) {
+    start(() -> new LockScan(request), observer);
   }
 
   public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {

@@ -33,6 +33,8 @@ enum AuditPolicy {
           "v3electionpb.Election/Leader",
           "v3electionpb.Election/Observe",
           "kvorum.v1.Admin/Revisions",
+          "kvorum.v1.Admin/Leases",
+          "kvorum.v1.Admin/Locks",
           "kvorum.v1.Admin/Top",
           "kvorum.v1.Admin/Doctor" ->
           IF_DENIED;

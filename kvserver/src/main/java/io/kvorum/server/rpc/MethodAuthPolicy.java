@@ -105,6 +105,8 @@ enum MethodAuthPolicy {
       case "kvorum.v1.Admin/Show",
           "kvorum.v1.Admin/List",
           "kvorum.v1.Admin/Search",
+          "kvorum.v1.Admin/Leases",
+          "kvorum.v1.Admin/Locks",
           "kvorum.v1.Admin/History",
           "kvorum.v1.Admin/Diff" ->
           ON_READ;

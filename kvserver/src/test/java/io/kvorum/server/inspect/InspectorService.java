@@ -6,8 +6,12 @@ import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.LeasesRequest;
+import io.kvorum.proto.admin.LeasesResponse;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.LocksRequest;
+import io.kvorum.proto.admin.LocksResponse;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.proto.admin.SearchRequest;
@@ -31,6 +35,16 @@ final class InspectorService extends AdminGrpc.AdminImplBase {
   @Override
   public void list(ListRequest request, StreamObserver<ListResponse> observer) {
     inspector.list(request, observer);
+  }
+
+  @Override
+  public void leases(LeasesRequest request, StreamObserver<LeasesResponse> observer) {
+    inspector.leases(request, observer);
+  }
+
+  @Override
+  public void locks(LocksRequest request, StreamObserver<LocksResponse> observer) {
+    inspector.locks(request, observer);
   }
 
   @Override

@@ -17,6 +17,7 @@ public final class LeaseTable {
   private static final int FORMAT_VERSION = 1;
   private static final int FIELD_COUNT = 3;
   private static final byte[] ATTACHMENT_VALUE = {1};
+  private static final byte[] ATTACHMENTS_END = {'A' + 1};
   private static final byte[] LEASES_START = {'L'};
   private static final byte[] LEASES_END = {'L' + 1};
 
@@ -57,6 +58,28 @@ public final class LeaseTable {
   /// Returns a cursor over all lease rows, ordered by unsigned ID. The caller must close it.
   public static RowCursor rows(StateView view) {
     return view.scan(ColumnFamily.LEASE, LEASES_START, LEASES_END);
+  }
+
+  /// Like [#rows], but starts at `firstId`.
+  public static RowCursor rowsFrom(StateView view, long firstId) {
+    return view.scan(ColumnFamily.LEASE, KeyLayout.leaseKey(firstId), LEASES_END);
+  }
+
+  /// Returns a cursor over the attachments of all leases, starting at the given one. The caller
+  /// must close it.
+  public static RowCursor attachmentsFrom(StateView view, long leaseId, byte[] userKey) {
+    return view.scan(
+        ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey), ATTACHMENTS_END);
+  }
+
+  /// Returns the lease ID in the current row of a cursor from [#attachmentsFrom].
+  public static long attachedLease(RowCursor attachments) {
+    return KeyLayout.leaseId(attachments.key());
+  }
+
+  /// Returns the user key in the current row of a cursor from [#attachmentsFrom].
+  public static byte[] attachedKey(RowCursor attachments) {
+    return KeyLayout.attachedUserKey(attachments.key());
   }
 
   /// Decodes the current row of a cursor from [#rows].
