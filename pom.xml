@@ -40,6 +40,7 @@
     <module>client-core</module>
     <module>replica</module>
     <module>backup</module>
+    <module>console</module>
     <module>kvserver</module>
     <module>cli</module>
     <module>embedded/natives</module>
@@ -83,12 +84,14 @@
     <awaitility.version>4.3.0</awaitility.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <curator.version>5.9.0</curator.version>
+    <d3-hierarchy.version>3.1.2</d3-hierarchy.version>
     <docker-java.version>3.7.1</docker-java.version>
     <error-prone.version>2.50.0</error-prone.version>
     <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
     <google-java-format.version>1.37.0</google-java-format.version>
     <grpc.version>1.83.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <htm.version>3.1.1</htm.version>
     <jackson.version>2.23.0</jackson.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
@@ -96,6 +99,7 @@
     <jimfs.version>1.3.1</jimfs.version>
     <jjwt.version>0.13.0</jjwt.version>
     <jmh.version>1.37</jmh.version>
+    <jsdiff.version>5.1.0</jsdiff.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.6</logback.version>
@@ -115,6 +119,7 @@
     <spring.version>6.2.19</spring.version>
     <spring-security.version>7.2.0</spring-security.version>
     <testcontainers.version>2.0.5</testcontainers.version>
+    <uplot.version>1.6.30</uplot.version>
 
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
     <exec-plugin.version>3.5.1</exec-plugin.version>
@@ -225,6 +230,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -866,6 +876,8 @@
                     <!-- The same for netty-handler and kvorum-embedded. -->
                     <ignored>io.netty:netty-tcnative-boringssl-static</ignored>
                     <ignored>io.kvorum:kvorum-embedded-natives</ignored>
+                    <!-- Contains only static files. -->
+                    <ignored>io.kvorum:kvorum-console</ignored>
                     <!-- Loaded at run time by jjwt-api. -->
                     <ignored>io.jsonwebtoken:jjwt-impl</ignored>
                     <ignored>io.jsonwebtoken:jjwt-gson</ignored>
