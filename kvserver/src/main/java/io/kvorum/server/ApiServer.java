@@ -3,6 +3,7 @@ package io.kvorum.server;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.audit.AuditLog;
@@ -140,6 +141,22 @@ final class ApiServer implements AutoCloseable {
                   ? "serving client traffic securely"
                   : "serving client traffic insecurely; this is strongly discouraged!");
     }
+    consoleUrl()
+        .ifPresent(url -> log.atInfo().addKeyValue("url", url).log("serving the web console"));
+  }
+
+  /// Returns the console's URL, if it is served on a TCP port. The client URLs serve no HTTP if
+  /// there are separate HTTP URLs.
+  private Optional<String> consoleUrl() {
+    MemberConfig.Listeners listeners = config.listeners();
+    List<ListenUrl> urls =
+        listeners.httpUrls().isEmpty()
+            ? config.identity().advertisedUrls().clientUrls()
+            : listeners.httpUrls();
+    return urls.stream()
+        .filter(url -> listeners.http().isConsoleEnabled() && !url.scheme().isUnixSocket())
+        .map(url -> url.scheme() + "://" + url.address() + "/ui/")
+        .findFirst();
   }
 
   private List<ConnectionAccount> connections() {

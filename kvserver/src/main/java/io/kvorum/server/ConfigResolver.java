@@ -85,6 +85,9 @@ final class ConfigResolver {
             new MemberConfig.HttpAccess(
                 settings.corsOrigins,
                 settings.hostWhitelist,
+                settings.advertiseClientUrls.orElse(settings.listenClientUrls).stream()
+                    .map(ListenUrl::host)
+                    .toList(),
                 settings.grpcGateway,
                 settings.grpcGateway && settings.console),
             settings.maxConnections);

@@ -70,8 +70,8 @@ public final class KvorumServerBuilder {
   boolean socketReusePort;
   boolean grpcGateway = true;
   boolean console = true;
-  List<String> corsOrigins = List.of("*");
-  List<String> hostWhitelist = List.of("*");
+  List<String> corsOrigins = List.of();
+  List<String> hostWhitelist = List.of();
   Duration grpcKeepAliveMinTime = Duration.ofSeconds(5);
   Duration grpcKeepAliveInterval = Duration.ofHours(2);
   Duration grpcKeepAliveTimeout = Duration.ofSeconds(20);
@@ -251,15 +251,17 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the origins that may make cross-origin HTTP requests. Default: `*`, any origin.
+  /// Sets the origins that may make cross-origin HTTP requests, or `*` for any. Default: none, so
+  /// that only the member's own pages can call it from a browser.
   @CanIgnoreReturnValue
   public KvorumServerBuilder cors(List<String> origins) {
     corsOrigins = List.copyOf(origins);
     return this;
   }
 
-  /// Sets the allowed `Host` headers for plaintext HTTP requests, as a defense against DNS
-  /// rebinding. Default: `*`, any host.
+  /// Sets the allowed `Host` headers for plaintext HTTP requests, or `*` for any, as a defense
+  /// against DNS rebinding. By default, any host is allowed, unless the request has an `Origin`
+  /// header: a web page must use `localhost`, an IP address, or an advertised host.
   @CanIgnoreReturnValue
   public KvorumServerBuilder hostWhitelist(List<String> hosts) {
     hostWhitelist = List.copyOf(hosts);

@@ -114,8 +114,8 @@ final class FlagTable {
       cipher-suites                   | text     |                       | Allowed TLS 1.2 cipher suites. Defaults to all secure suites.
       tls-min-version                 | text     | TLS1.2                | Minimum TLS version: `TLS1.2` or `TLS1.3`.
       tls-max-version                 | text     |                       | Maximum TLS version.
-      cors                            | text     | *                     | Allowed CORS origins for the HTTP endpoints.
-      host-whitelist                  | text     | *                     | Allowed host names for plaintext HTTP requests.
+      cors                            | text     |                       | Origins whose web pages may call this member, besides its own. `*` allows all.
+      host-whitelist                  | text     |                       | Allowed host names for plaintext HTTP requests. `*` allows all. If unset, only web pages are restricted, to `localhost`, IP addresses and advertised hosts.
 
       Authentication, metrics, logging, and tracing
       auth-token                      | text     | simple                | Auth token type: `simple`, or `jwt` followed by options.

@@ -147,7 +147,7 @@ class ServerFlagsTest {
     CommandLine.Print print = (CommandLine.Print) parse(Map.of(), flag);
 
     assertThat(print.exitCode()).isZero();
-    assertThat(print.standardOutput()).contains("--quota-backend-bytes '0'", "--cors '*'");
+    assertThat(print.standardOutput()).contains("--quota-backend-bytes '0'", "--console 'true'");
     assertThat(print.standardError()).startsWith("Usage:");
   }
 

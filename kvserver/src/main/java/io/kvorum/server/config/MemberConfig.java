@@ -239,16 +239,19 @@ public record MemberConfig(
 
   /// The origins and host names allowed on the HTTP endpoints; `*` allows all.
   ///
+  /// @param advertisedHosts the hosts of the advertised client URLs
   /// @param isGatewayEnabled whether the JSON gateway is enabled
   /// @param isConsoleEnabled whether the web console is served; requires the gateway
   public record HttpAccess(
       List<String> corsOrigins,
       List<String> hostWhitelist,
+      List<String> advertisedHosts,
       boolean isGatewayEnabled,
       boolean isConsoleEnabled) {
     public HttpAccess {
       corsOrigins = List.copyOf(corsOrigins);
       hostWhitelist = List.copyOf(hostWhitelist);
+      advertisedHosts = List.copyOf(advertisedHosts);
     }
   }
 

@@ -19,9 +19,8 @@ import org.slf4j.LoggerFactory;
 /// A cached file is sent from the event loop. Other requests wait in a bounded queue, which
 /// occupies at most one thread of the executor.
 final class ConsoleEndpoint implements HttpExchange.Handler {
-  static final String ROOT = "/ui/";
-
   private static final Logger log = LoggerFactory.getLogger(ConsoleEndpoint.class);
+  private static final String ROOT = "/ui/";
   private static final String ROOT_WITHOUT_SLASH = "/ui";
 
   /// Enough for several browsers that request all modules at once. Further requests get 429.

@@ -16,9 +16,17 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /// Routes HTTP requests on a client port: `/health`, `/livez`, `/readyz`, `/version`, `/metrics`,
-/// `/debug/vars`, and the JSON gateway (spec/operations.md §2).
+/// `/debug/vars`, the JSON gateway, and the web console (spec/operations.md §2).
 public final class HttpEndpoints implements HttpExchange.Handler {
-  private final MemberConfig.HttpAccess access;
+  private static final SimpleHttpResponse HOST_NOT_WHITELISTED =
+      SimpleHttpResponse.text(421, "request host is not whitelisted (--host-whitelist)\n");
+  private static final SimpleHttpResponse CROSS_ORIGIN =
+      SimpleHttpResponse.text(403, "request origin is not allowed (--cors)\n");
+  private static final SimpleHttpResponse UNKNOWN_HOST =
+      SimpleHttpResponse.text(
+          403, "request host is not advertised or whitelisted (--host-whitelist or --cors)\n");
+
+  private final OriginPolicy policy;
   private final Map<String, HttpExchange.Handler> handlersByPath;
   private final Optional<Gateway> gateway;
   private final Optional<ConsoleEndpoint> console;
@@ -33,23 +41,16 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   /// Creates the endpoints for a client URL.
   ///
   /// @param gateway empty if the API is served only over gRPC
-  /// @param renderExecutor the executor that renders metrics; must not be an event loop
+  /// @param executor the executor that renders metrics and reads the console's files; must not be
+  ///   an event loop
   public HttpEndpoints(
       MemberConfig.HttpAccess access,
       HealthProbes probes,
       ServerMetrics metrics,
       BodySuppliers bodies,
       Optional<Gateway> gateway,
-      Executor renderExecutor) {
-    this(
-        access,
-        new TreeMap<>(),
-        gateway,
-        access.isConsoleEnabled()
-            ? Optional.of(
-                new ConsoleEndpoint(
-                    new ConsoleFiles(HttpEndpoints.class.getClassLoader()), renderExecutor))
-            : Optional.empty());
+      Executor executor) {
+    this(new OriginPolicy(access), new TreeMap<>(), gateway, console(access, executor));
     for (HealthCheckEndpoint checks :
         List.of(
             HealthCheckEndpoint.livez(probes, metrics.checkListener("livez")),
@@ -58,19 +59,18 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     }
     handlersByPath.put("/health", new HealthEndpoint(probes, metrics::recordHealthResult));
     handlersByPath.put(
-        "/metrics",
-        new MetricsEndpoint(bodies.metricsText(), renderExecutor, metrics::recordScrape));
+        "/metrics", new MetricsEndpoint(bodies.metricsText(), executor, metrics::recordScrape));
     handlersByPath.put("/version", exchange -> exchange.send(json(bodies.versionJson().get())));
     handlersByPath.put(
         "/debug/vars", exchange -> exchange.send(json(bodies.debugVarsJson().get())));
   }
 
   private HttpEndpoints(
-      MemberConfig.HttpAccess access,
+      OriginPolicy policy,
       Map<String, HttpExchange.Handler> handlersByPath,
       Optional<Gateway> gateway,
       Optional<ConsoleEndpoint> console) {
-    this.access = access;
+    this.policy = policy;
     this.handlersByPath = handlersByPath;
     this.gateway = gateway;
     this.console = console;
@@ -81,25 +81,51 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   public static HttpEndpoints forMetricsUrl(HttpEndpoints clientEndpoints) {
     Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientEndpoints.handlersByPath);
     handlers.keySet().removeAll(List.of("/version", "/debug/vars"));
-    return new HttpEndpoints(clientEndpoints.access, handlers, Optional.empty(), Optional.empty());
+    return new HttpEndpoints(clientEndpoints.policy, handlers, Optional.empty(), Optional.empty());
+  }
+
+  /// Returns the endpoints of `kvorum console`: the web console and a gateway, under the default
+  /// origin policy.
+  ///
+  /// @param executor the executor that reads the console's files; must not be an event loop
+  public static HttpEndpoints forConsole(Gateway gateway, Executor executor) {
+    var access = new MemberConfig.HttpAccess(List.of(), List.of(), List.of(), true, true);
+    return new HttpEndpoints(
+        new OriginPolicy(access), Map.of(), Optional.of(gateway), console(access, executor));
+  }
+
+  private static Optional<ConsoleEndpoint> console(
+      MemberConfig.HttpAccess access, Executor executor) {
+    return access.isConsoleEnabled()
+        ? Optional.of(
+            new ConsoleEndpoint(new ConsoleFiles(HttpEndpoints.class.getClassLoader()), executor))
+        : Optional.empty();
   }
 
   @Override
   public void handle(HttpExchange exchange) {
     RequestHead request = exchange.request();
-    List<Header> corsHeaders = corsHeaders(request);
-    exchange.addHeaders(corsHeaders);
+    exchange.addHeaders(policy.corsHeaders(request));
+    switch (policy.check(request, exchange.isEncrypted())) {
+      case ALLOWED -> route(exchange);
+      case HOST_NOT_WHITELISTED -> exchange.send(HOST_NOT_WHITELISTED);
+      case CROSS_ORIGIN -> exchange.send(CROSS_ORIGIN);
+      case UNKNOWN_HOST -> {
+        // The console's files are public. Once it has loaded, it shows why its calls are denied.
+        if (ConsoleEndpoint.handles(request.path())) {
+          route(exchange);
+        } else {
+          exchange.send(UNKNOWN_HOST);
+        }
+      }
+    }
+  }
+
+  private void route(HttpExchange exchange) {
+    RequestHead request = exchange.request();
     HttpExchange.Handler endpoint = handlersByPath.get(request.path());
-    if (!exchange.isEncrypted() && !isAllowedHost(request)) {
-      exchange.send(
-          SimpleHttpResponse.text(421, "request host is not whitelisted (--host-whitelist)\n"));
-    } else if (request.method().equals("OPTIONS")) {
+    if (request.method().equals("OPTIONS")) {
       exchange.send(new SimpleHttpResponse(200, List.of(), ByteString.EMPTY));
-    } else if (corsHeaders.isEmpty()
-        && request.isWebSocketUpgrade()
-        && request.header("origin").isPresent()) { // browsers ignore CORS headers for WebSockets
-      exchange.send(
-          SimpleHttpResponse.text(403, "origin is not allowed to open a WebSocket (--cors)\n"));
     } else if (gateway.isPresent() && Gateway.handles(request.path())) {
       gateway.get().handle(exchange);
     } else if (console.isPresent() && ConsoleEndpoint.handles(request.path())) {
@@ -112,27 +138,6 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     } else {
       endpoint.handle(exchange);
     }
-  }
-
-  private boolean isAllowedHost(RequestHead request) {
-    if (access.hostWhitelist().contains("*")) {
-      return true;
-    }
-    String host = request.header("host").orElse("");
-    int colonIndex = host.lastIndexOf(':');
-    return access.hostWhitelist().contains(colonIndex > 0 ? host.substring(0, colonIndex) : host);
-  }
-
-  private List<Header> corsHeaders(RequestHead request) {
-    List<String> allowedOrigins = access.corsOrigins();
-    String origin = request.header("origin").orElse("");
-    if (!allowedOrigins.contains("*") && !allowedOrigins.contains(origin)) {
-      return List.of();
-    }
-    return List.of(
-        new Header("access-control-allow-methods", "POST, GET, OPTIONS, PUT, DELETE"),
-        new Header("access-control-allow-origin", allowedOrigins.contains("*") ? "*" : origin),
-        new Header("access-control-allow-headers", "accept, content-type, authorization"));
   }
 
   private static SimpleHttpResponse json(String body) {

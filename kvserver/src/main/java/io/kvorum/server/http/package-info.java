@@ -1,5 +1,6 @@
 /// The operational HTTP endpoints: `/health`, `/livez`, `/readyz`, `/metrics` and `/version`.
-/// [HttpEndpoints] routes requests to them and to the JSON gateway.
+/// [HttpEndpoints] applies the [OriginPolicy], and routes requests to them, to the web console's
+/// files, and to the JSON gateway.
 @NullMarked
 package io.kvorum.server.http;
 

@@ -98,7 +98,7 @@ class HttpEndpointsIT {
   private void listen(List<String> origins, List<String> hosts) throws Exception {
     HttpEndpoints endpoints =
         new HttpEndpoints(
-            new MemberConfig.HttpAccess(origins, hosts, true, true),
+            new MemberConfig.HttpAccess(origins, hosts, List.of(), true, true),
             probes,
             metrics,
             new HttpEndpoints.BodySuppliers(() -> "{\"v\":1}", () -> "{\"d\":2}", metrics::scrape),
@@ -264,12 +264,11 @@ class HttpEndpointsIT {
   }
 
   @Test
-  void restrictedAccess_foreignHostOrOrigin_isRejectedOrGetsNoCorsHeaders() throws Exception {
+  void restrictedAccess_foreignHostOrOrigin_isRejected() throws Exception {
     port.close();
     listen(List.of("http://ok"), List.of("127.0.0.1"));
 
-    assertThat(send("GET", "/health", "Origin", "http://evil").headers().map())
-        .doesNotContainKey("access-control-allow-origin");
+    assertThat(send("GET", "/health", "Origin", "http://evil").statusCode()).isEqualTo(403);
     assertThat(
             send("GET", "/health", "Origin", "http://ok")
                 .headers()
