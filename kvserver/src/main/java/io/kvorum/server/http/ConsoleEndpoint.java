@@ -34,8 +34,7 @@ final class ConsoleEndpoint implements HttpExchange.Handler {
                   + " connect-src 'self'; base-uri 'none'; form-action 'none';"
                   + " frame-ancestors 'none'"),
           new Header("x-content-type-options", "nosniff"),
-          new Header("referrer-policy", "no-referrer"),
-          new Header("cross-origin-opener-policy", "same-origin"));
+          new Header("referrer-policy", "no-referrer"));
 
   private final ConsoleFiles files;
   private final Executor loadExecutor;
