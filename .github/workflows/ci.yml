@@ -37,6 +37,9 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.13"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 22
       # Root is required to install packages and to mount the file systems of the fault tests.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run "$PROFILES"
       - uses: actions/upload-artifact@v4
@@ -46,5 +49,6 @@ jobs:
           path: |
             */target/surefire-reports
             */target/failsafe-reports
+            console/target/playwright-reports
             consumers/target/build/projects/build.log
             target/coverage

@@ -70,7 +70,7 @@ class CitationsTest {
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-            return folder.endsWith("target") || folder.endsWith(".git")
+            return folder.endsWith("target") || folder.endsWith(".git") || folder.endsWith("node_modules")
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }
