@@ -70,7 +70,9 @@ class CitationsTest {
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-            return folder.endsWith("target") || folder.endsWith(".git") || folder.endsWith("node_modules")
+            return folder.endsWith("target")
+                    || folder.endsWith(".git")
+                    || folder.endsWith("node_modules")
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }

@@ -24,9 +24,8 @@ import picocli.CommandLine.ScopeType;
     usageHelpWidth = 100,
     description = "A command-line client with etcdctl's commands, flags and output.")
 public final class Ctl {
-  /// These commands are destructive, and etcdctl lacks them, so they must not claim its
-  /// abbreviations.
-  private static final Set<String> NEVER_ABBREVIATED = Set.of("leave", "mirror");
+  /// etcdctl lacks these commands, so they must not claim its abbreviations.
+  private static final Set<String> NEVER_ABBREVIATED = Set.of("leave", "mirror", "console");
 
   private Ctl() {}
 
@@ -56,6 +55,7 @@ public final class Ctl {
             new DefragCommand(context),
             new SnapshotGroup(),
             new MirrorCommand(context),
+            new ConsoleCommand(context),
             new AuthCommand(context),
             new UserCommand(context),
             new RoleCommand(context),

@@ -58,6 +58,7 @@ class CtlExitCodeTest {
       128 | watch a --
       128 | watch a b --prefix
       128 | snapshot save missing/backup.db --data-dir=
+      128 | console --listen=2379
       128 | mirror
       128 | mirror --from=n2:2379 --from-cacert=missing
       """)

@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 /// have no timeout and do not fail over, so find a working member with a unary call first.
 public final class AdminClient {
   /// Effectively infinite, yet small enough to convert to nanoseconds.
-  private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+  static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
   private final CallExecutor calls;
   private final CallExecutor streams;

@@ -151,6 +151,11 @@ public final class RpcClient implements AutoCloseable {
     return new AdminClient(callExecutor, password);
   }
 
+  /// Created on demand, like [#admin].
+  public ForwardingClient forwarding() {
+    return new ForwardingClient(endpointPool, callExecutor, admin());
+  }
+
   /// The executor that runs future callbacks and listeners; see [Builder#executor].
   public Executor executor() {
     return executor;
