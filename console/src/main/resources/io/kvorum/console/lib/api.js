@@ -105,9 +105,9 @@ export async function call(method, request = {}, options) {
  * @param {M} method
  * @param {object} request
  * @param {CallOptions} [options]
- * @returns {Promise<Responses[M][]>}
  */
 export async function collect(method, request, options) {
+  /** @type {Responses[M][]} */
   const responses = [];
   for await (const response of stream(method, request, options)) {
     responses.push(response);

@@ -1,6 +1,99 @@
-import { PageHeader } from "../../components/layout.js";
+import { Filter, filterOf } from "../../components/filter.js";
+import { KeyRange } from "../../components/key-range.js";
+import { Badge, Card, PageHeader } from "../../components/layout.js";
+import { Async, Empty, Notice } from "../../components/states.js";
+import { Table } from "../../components/table.js";
+import { escapeText } from "../../lib/bytes.js";
+import { formatCount } from "../../lib/format.js";
+import { useLoad } from "../../lib/poll.js";
+import { session } from "../../lib/session.js";
 import { html } from "../../vendor/preact.js";
+import { loadAccess, MAX_ENTRIES } from "./model.js";
 
-export function AccessPage() {
-  return html`<${PageHeader} title="Access" />`;
+/** @import { Column } from "../../components/table.js" */
+/** @import { Access, Role, User } from "./model.js" */
+
+const MAX_PERMISSIONS = 50;
+const PERMISSION_LABELS = { READ: "Read", WRITE: "Write", READWRITE: "Read and write" };
+
+/** @type {Column<User>[]} */
+const USER_COLUMNS = [
+  {
+    title: "User",
+    cell: ({ name }) =>
+      html`<strong>${escapeText(name)}</strong>${name === session.value.user && html` <span class="hint">you</span>`}`,
+  },
+  {
+    title: "Roles",
+    cell: ({ roles }) => roles.map(escapeText).join(", ") || html`<span class="muted">none</span>`,
+  },
+];
+
+/** @type {Column<Role>[]} */
+const ROLE_COLUMNS = [
+  { title: "Role", cell: ({ name }) => html`<strong>${escapeText(name)}</strong>` },
+  { title: "Permissions", cell: (role) => html`<${Permissions} role=${role} />` },
+];
+
+/** @param {{ params: import("../../lib/router.js").Params }} props */
+export function AccessPage({ params }) {
+  const { user, unprivileged } = session.value;
+  const filter = filterOf(params);
+  const onlyUser = unprivileged ? user : undefined;
+  const query = useLoad((signal) => loadAccess(filter, onlyUser, signal), [filter, onlyUser], {
+    keepData: true,
+  });
+  const search = html`<${Filter} label="Filter users and roles" value=${filter} />`;
+  return html`
+    <${PageHeader} title="Access" description=${html`Who may read and write which keys. Change it with <code>kvorum ctl user</code> and <code>role</code>.`}>
+      ${!onlyUser && search}
+    <//>
+    ${onlyUser && html`<${Notice}>You see only your own roles. Listing other users requires the root role.<//>`}
+    <${Async} query=${query} denied="Only users with the root role can list users and roles.">
+      ${(/** @type {Access} */ access) => html`<${UsersAndRoles} ...${access} filtered=${Boolean(filter)} />`}
+    <//>
+  `;
+}
+
+/** @param {Access & { filtered: boolean }} props */
+function UsersAndRoles({ enabled, users, roles, more, filtered }) {
+  const byName = (/** @type {User | Role} */ { name }) => name;
+  const empty = (/** @type {string} */ nouns) =>
+    html`<${Empty} icon="shield" title=${filtered ? `No ${nouns} match` : `No ${nouns}`} />`;
+  return html`
+    ${
+      !enabled &&
+      html`
+      <${Notice} tone="warning">
+        <p><strong>Auth is disabled.</strong> Any client that can connect may read and write every key.</p>
+        <p>To enable it, run <code>kvorum ctl user add root</code> and <code>kvorum ctl auth enable</code>.</p>
+      <//>
+    `
+    }
+    ${more && html`<${Notice}>Only the first ${MAX_ENTRIES} users and roles are shown. Use the filter to find others.<//>`}
+    <div class="access">
+      <${Card} title="Users" flush>
+        ${users.length > 0 ? html`<${Table} label="Users" columns=${USER_COLUMNS} rows=${users} rowKey=${byName} />` : empty("users")}
+      <//>
+      <${Card} title="Roles" flush>
+        ${roles.length > 0 ? html`<${Table} label="Roles" columns=${ROLE_COLUMNS} rows=${roles} rowKey=${byName} />` : empty("roles")}
+      <//>
+    </div>
+  `;
+}
+
+/** @param {{ role: Role }} props */
+function Permissions({ role: { permissions } }) {
+  const unlisted = permissions.length - MAX_PERMISSIONS;
+  return html`
+    <ul class="permissions">
+      ${permissions.slice(0, MAX_PERMISSIONS).map(
+        (permission) => html`
+          <li><${KeyRange} range=${permission} /><${Badge}>${PERMISSION_LABELS[permission.permType ?? "READ"]}<//></li>
+        `,
+      )}
+      ${unlisted > 0 && html`<li class="muted">and ${formatCount(unlisted)} more</li>`}
+      ${permissions.length === 0 && html`<li class="muted">none</li>`}
+    </ul>
+  `;
 }

@@ -1,0 +1,21 @@
+import { decodeText, encodeText } from "../lib/bytes.js";
+import { updateParams } from "../lib/router.js";
+import { html } from "../vendor/preact.js";
+import { Input } from "./controls.js";
+
+/** @type {(params: import("../lib/router.js").Params) => string} */
+export const filterOf = (params) => decodeText(params.filter ?? "");
+
+/** @type {(text: string, filter: string) => boolean} */
+export const matchesFilter = (text, filter) => text.toLowerCase().includes(filter.toLowerCase());
+
+/**
+ * An input whose text is kept in the URL, as the parameter `filter`.
+ *
+ * @param {{ label: string, value: string }} props
+ */
+export function Filter({ label, value }) {
+  const update = (/** @type {string} */ text) =>
+    updateParams({ filter: encodeText(text) }, { replace: true });
+  return html`<${Input} type="search" aria-label=${label} placeholder="Filter" value=${value} onValue=${update} />`;
+}

@@ -1,0 +1,119 @@
+import { formatClock } from "../lib/format.js";
+import { useStore } from "../lib/store.js";
+import { theme } from "../lib/theme.js";
+import { html, useLayoutEffect, useRef } from "../vendor/preact.js";
+import uPlot from "../vendor/uplot.js";
+
+/**
+ * @typedef {object} PlotProps
+ * @property {string} label
+ * @property {number[]} times in milliseconds, ascending
+ * @property {(number | null)[]} values null leaves a gap
+ * @property {(value: number) => string} format
+ * @property {number} minTop the axis reaches at least this high
+ * @property {boolean} [binary] puts the grid lines at powers of two
+ * @property {(index: number | undefined) => void} onHover
+ */
+
+const HEIGHT = 128;
+const MIN_SPAN_MILLIS = 60_000;
+const TIME_STEPS_MILLIS = [15_000, 30_000, 60_000, 120_000, 300_000];
+
+/**
+ * One series over time.
+ *
+ * @param {PlotProps} props
+ */
+export function Plot(props) {
+  const element = useRef(/** @type {HTMLElement | null} */ (null));
+  const plot = useRef(/** @type {uPlot | undefined} */ (undefined));
+  const currentTheme = useStore(theme);
+
+  useLayoutEffect(() => {
+    const container = /** @type {HTMLElement} */ (element.current);
+    const created = new uPlot(options(props, container), [[], []], container);
+    const observer = new ResizeObserver(() =>
+      created.setSize({ width: container.clientWidth, height: HEIGHT }),
+    );
+    observer.observe(container);
+    plot.current = created;
+    return () => {
+      observer.disconnect();
+      created.destroy();
+    };
+  }, [currentTheme]);
+
+  useLayoutEffect(() => {
+    plot.current?.setData([props.times, props.values]);
+  }, [currentTheme, props.times, props.values]);
+
+  return html`<div class="plot" ref=${element} role="img" aria-label=${props.label} style=${{ height: HEIGHT }} />`;
+}
+
+/**
+ * @param {PlotProps} props
+ * @param {HTMLElement} container
+ * @returns {uPlot.Options}
+ */
+function options({ format, minTop, binary, onHover }, container) {
+  // A canvas cannot use CSS variables, so the style sheet passes the colors in these properties.
+  const { color, caretColor, outlineColor, columnRuleColor, fontFamily } =
+    getComputedStyle(container);
+  const axis = { stroke: color, font: `11px ${fontFamily}`, ticks: { show: false } };
+  return {
+    width: container.clientWidth,
+    height: HEIGHT,
+    padding: [8, 8, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false } },
+    hooks: { setCursor: [({ cursor }) => onHover(cursor.idx ?? undefined)] },
+    scales: {
+      x: { time: false, range: ({ data: [times] }) => timeRange(times) },
+      y: { range: (_plot, _min, max) => [0, roundUp(Math.max(max ?? 0, minTop), binary)] },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 24,
+        space: 80,
+        incrs: TIME_STEPS_MILLIS,
+        grid: { show: false },
+        // A label at the right edge would be cut off.
+        values: (plot, times) =>
+          times.map((time) =>
+            plot.valToPos(time, "x") < plot.over.clientWidth - 20 ? formatClock(time) : "",
+          ),
+      },
+      {
+        ...axis,
+        size: 56,
+        grid: { stroke: columnRuleColor, width: 1 },
+        splits: (_plot, _axis, _min, max) => [0, max / 2, max],
+        values: (_plot, values) => values.map((value) => (value ? format(value) : "0")),
+      },
+    ],
+    series: [{}, { stroke: caretColor, fill: outlineColor, width: 1.5 }],
+  };
+}
+
+/**
+ * @param {ArrayLike<number>} times
+ * @returns {[number, number]}
+ */
+function timeRange(times) {
+  const end = times[times.length - 1] ?? Date.now();
+  return [Math.min(times[0] ?? end, end - MIN_SPAN_MILLIS), end];
+}
+
+/**
+ * Returns a round number above a value, whose half is also round.
+ *
+ * @param {number} value
+ */
+function roundUp(value, binary = false) {
+  if (binary) {
+    return 2 ** Math.ceil(Math.log2(value));
+  }
+  const magnitude = 10 ** Math.floor(Math.log10(value));
+  return magnitude * ([1, 2, 4, 6].find((step) => step * magnitude >= value) ?? 10);
+}
