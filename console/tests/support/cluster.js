@@ -14,6 +14,7 @@ export const KVORUM = process.env.KVORUM
   : fileURLToPath(new URL("../../../kvorum", import.meta.url));
 
 const LOGS = fileURLToPath(new URL("../../target/member-logs", import.meta.url));
+const MAX_TXN_OPERATIONS = 128;
 const START_TIMEOUT_MILLIS = 120_000;
 
 /** @type {(data: Data) => string} */
@@ -184,6 +185,25 @@ export class Cluster {
   async get(key) {
     const { kvs } = await this.call("v3/kv/range", { key: base64(key) });
     return kvs ? Buffer.from(kvs[0].value ?? "", "base64") : undefined;
+  }
+
+  /**
+   * Puts many keys, in transactions of the largest size.
+   *
+   * @param {number} count
+   * @param {(i: number) => Data} keyOf
+   * @param {{ value?: Data, lease?: string }} options
+   */
+  async putMany(count, keyOf, { value = "", lease } = {}) {
+    for (let start = 0; start < count; start += MAX_TXN_OPERATIONS) {
+      const success = Array.from(
+        { length: Math.min(count - start, MAX_TXN_OPERATIONS) },
+        (_, i) => ({
+          request_put: { key: base64(keyOf(start + i)), value: base64(value), lease },
+        }),
+      );
+      await this.call("v3/kv/txn", { success });
+    }
   }
 
   /**

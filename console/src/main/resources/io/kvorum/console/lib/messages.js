@@ -31,6 +31,12 @@
 /** @typedef {{ state?: "COMPLETE" | "ABORTED" | "COMPACTED", atomic?: boolean, reverted?: Int64, restored?: Int64, deleted?: Int64, skipped_leased?: Int64, skipped_denied?: Int64, conflicts?: Int64 }} RollbackSummary */
 /** @typedef {{ header: Header, to: RevisionTime, base_revision: Int64, actions?: RollbackAction[], summary: RollbackSummary }} RollbackResponse */
 
+// Leases and locks
+
+/** @typedef {{ id: Int64, granted_ttl_seconds: Int64, key_count?: Int64, keys?: Base64[], has_other_keys?: boolean }} LeaseInfo */
+/** @typedef {{ header: Header, leases?: LeaseInfo[], next_id?: Int64 }} LeasesResponse */
+/** @typedef {{ header: Header, locks?: { prefix: Base64, contenders: Int64 }[], next?: Base64 }} LocksResponse */
+
 // Load and clients
 
 /** @typedef {{ id: Int64, name?: string }} MemberRef */
@@ -70,6 +76,8 @@
  * @property {ShowResponse} Show
  * @property {ListResponse} List
  * @property {SearchResponse} Search
+ * @property {LeasesResponse} Leases
+ * @property {LocksResponse} Locks
  * @property {HistoryResponse} History
  * @property {DiffResponse} Diff
  * @property {RollbackResponse} Rollback
@@ -80,7 +88,6 @@
  * @property {RangeResponse} Range
  * @property {DeleteRangeResponse} DeleteRange
  * @property {TxnResponse} Txn
- * @property {{ header: Header, leases?: { ID: Int64 }[] }} LeaseLeases
  * @property {LeaseTimeToLiveResponse} LeaseTimeToLive
  * @property {{ header: Header }} LeaseRevoke
  * @property {{ enabled?: boolean, authRevision?: Int64 }} AuthStatus

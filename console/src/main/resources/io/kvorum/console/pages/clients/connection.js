@@ -65,7 +65,10 @@ function Details({ connection }) {
     Leases: leases.length
       ? leases
           .map(formatId)
-          .map((id) => html`<div><a class="mono" href=${href("leases", { lease: id })}>${id}</a></div>`)
+          .map(
+            (id) =>
+              html`<div><a class="mono" href=${href("leases", { lease: id })}>${id}</a></div>`,
+          )
       : "none",
   };
   return html`

@@ -1,0 +1,98 @@
+import { Key } from "../../components/key.js";
+import { Badge, Card } from "../../components/layout.js";
+import { Async, Empty } from "../../components/states.js";
+import { Table } from "../../components/table.js";
+import { call } from "../../lib/api.js";
+import { fromBase64, toBase64 } from "../../lib/bytes.js";
+import { formatCount, plural } from "../../lib/format.js";
+import { usePoll } from "../../lib/poll.js";
+import { href } from "../../lib/router.js";
+import { html } from "../../vendor/preact.js";
+import { keyLink, leaseLink, Pager } from "./links.js";
+import { holderCount, previewQueue, queueName } from "./queues.js";
+
+/** @import { Bytes } from "../../lib/bytes.js" */
+/** @import { Queue } from "./queues.js" */
+
+/** @typedef {{ prefix: Bytes, queue?: Queue }} Row */
+/** @typedef {{ rows: Row[], next: Bytes }} QueuePage */
+
+const PAGE_SIZE = 10;
+const INTERVAL_MILLIS = 3000;
+
+/** @type {import("../../components/table.js").Column<Row>[]} */
+const COLUMNS = [
+  {
+    title: "Name",
+    fill: true,
+    cell: ({ prefix }) =>
+      html`<a href=${href("leases", { queue: prefix })}><${Key} value=${queueName(prefix)} /></a>`,
+  },
+  { title: "Kind", cell: ({ queue }) => html`<${Badge}>${queue?.kind ?? "Unknown"}<//>` },
+  {
+    title: "Held by",
+    secondary: true,
+    cell: ({ queue }) => queue && html`<div class="holder truncate">${holderOf(queue)}</div>`,
+  },
+  {
+    title: "Waiting",
+    numeric: true,
+    cell: ({ queue }) => queue && formatCount(queue.length - holderCount(queue)),
+  },
+];
+
+/** @param {{ prefix: Bytes, start?: Bytes }} props */
+export function QueueList({ prefix, start = "" }) {
+  /** @type {import("../../lib/poll.js").Query<QueuePage>} */
+  const query = usePoll(
+    (signal, previous) => loadPage(prefix, start, previous, signal),
+    [prefix, start],
+    {
+      interval: INTERVAL_MILLIS,
+    },
+  );
+  const pager = html`<${Pager} param="queues" next=${query.data?.next} />`;
+  return html`
+    <${Card} flush title="Locks, elections, and semaphores" actions=${pager}>
+      <${Async} query=${query}>${tableOf}<//>
+    <//>
+  `;
+}
+
+/** @type {(prefix: Bytes, start: Bytes, previous: QueuePage | undefined, signal: AbortSignal) => Promise<QueuePage>} */
+async function loadPage(prefix, start, previous, signal) {
+  const request = { prefix: toBase64(prefix), start: toBase64(start), limit: PAGE_SIZE };
+  const { locks = [], next } = await call("Locks", request, { signal });
+  const known = previous?.rows.flatMap(({ queue }) => queue?.front ?? []) ?? [];
+  const rows = await Promise.all(
+    locks.map(async (lock) => {
+      const queue = await previewQueue(fromBase64(lock.prefix), known, signal);
+      return { prefix: queue?.prefix ?? fromBase64(lock.prefix), queue };
+    }),
+  );
+  // Several names can turn out to be one semaphore.
+  const distinct = new Map(rows.map((row) => [row.prefix, row]));
+  return {
+    rows: [...distinct.values()].filter(({ queue }) => queue?.length !== 0),
+    next: fromBase64(next),
+  };
+}
+
+/** @param {QueuePage} page */
+function tableOf({ rows }) {
+  return rows.length > 0
+    ? html`<${Table} label="Queues by name" columns=${COLUMNS} rows=${rows} rowKey=${(/** @type {Row} */ row) => row.prefix} />`
+    : html`<${Empty} icon="lock" title="No locks">Locks, elections, and semaphores appear here while a session holds them.<//>`;
+}
+
+/** @param {Queue} queue */
+function holderOf(queue) {
+  const [first] = queue.front;
+  if (queue.kind === "Semaphore") {
+    return `${formatCount(holderCount(queue))} of ${plural(queue.permits, "permit")} taken`;
+  }
+  if (queue.kind === "Election") {
+    return html`<${Key} value=${first.value} />`;
+  }
+  return first && (first.lease ? leaseLink(first.lease) : keyLink(first.key));
+}

@@ -1,0 +1,139 @@
+import { Key } from "../../components/key.js";
+import { Badge, Card, PageHeader } from "../../components/layout.js";
+import { Author, Time } from "../../components/revision.js";
+import { Async, Empty } from "../../components/states.js";
+import { Table } from "../../components/table.js";
+import { formatCount, plural } from "../../lib/format.js";
+import { usePoll } from "../../lib/poll.js";
+import { href } from "../../lib/router.js";
+import { html } from "../../vendor/preact.js";
+import { Countdown } from "./countdown.js";
+import { readTtl } from "./leases.js";
+import { BackLink, leaseLink } from "./links.js";
+import { holderCount, loadQueue, queueName } from "./queues.js";
+import { RevokeButton } from "./revoke.js";
+
+/** @import { Bytes } from "../../lib/bytes.js" */
+/** @import { Contender, Queue } from "./queues.js" */
+
+/** @typedef {Contender & { position: number, ttl?: import("./leases.js").Ttl }} Row */
+/** @typedef {Queue & { rows: Row[] }} TimedQueue */
+
+const LISTED_CONTENDERS = 25;
+const INTERVAL_MILLIS = 2000;
+
+const HOW_RECOGNIZED = {
+  Lock: "The keys are empty, as those of a lock are.",
+  Election: "The keys have values, as the candidates of an election do.",
+  Semaphore: "The keys all contain the same number, which a semaphore uses for its permits.",
+};
+
+/** @param {{ prefix: Bytes }} props */
+export function QueueView({ prefix }) {
+  /** @type {import("../../lib/poll.js").Query<TimedQueue>} */
+  const query = usePoll(
+    (signal, previous) => load(prefix, previous?.rows ?? [], signal),
+    [prefix],
+    {
+      interval: INTERVAL_MILLIS,
+    },
+  );
+  const queue = query.data?.length ? query.data : undefined;
+  const tableOf = (/** @type {TimedQueue} */ data) =>
+    data.length > 0
+      ? html`<${Table} label="Contenders" columns=${columnsOf(data, query.refresh)} rows=${data.rows} rowKey=${(/** @type {Row} */ row) => row.key} />`
+      : html`<${Empty} icon="lock" title="Nobody holds it or waits for it" />`;
+  return html`
+    <${PageHeader} title=${queue?.kind ?? "Queue"} description=${html`<${Key} value=${queueName(prefix)} />`}>
+      <${BackLink} />
+    <//>
+    <${Card} flush title="Queue" note=${queue && summaryOf(queue)}>
+      <${Async} query=${query} denied="To see a queue, you must be allowed to read all of its keys.">${tableOf}<//>
+    <//>
+    ${queue && html`<p class="hint">The oldest key comes first. ${HOW_RECOGNIZED[queue.kind]}</p>`}
+  `;
+}
+
+/** @type {(prefix: Bytes, previous: Row[], signal: AbortSignal) => Promise<TimedQueue>} */
+async function load(prefix, previous, signal) {
+  const queue = await loadQueue(prefix, LISTED_CONTENDERS, previous, signal);
+  const rows = queue.front.map(async (contender, i) => {
+    const { lease } = contender;
+    const ttl = lease
+      ? await readTtl(lease, previous.find((row) => row.lease === lease)?.ttl, signal)
+      : undefined;
+    return { ...contender, position: i + 1, ttl };
+  });
+  return { ...queue, rows: await Promise.all(rows) };
+}
+
+/** @param {Queue} queue */
+function summaryOf(queue) {
+  const holders = holderCount(queue);
+  const shown =
+    queue.length > queue.front.length ? `; the first ${queue.front.length} are shown` : "";
+  const permits =
+    queue.kind === "Semaphore"
+      ? `${formatCount(holders)} of ${plural(queue.permits, "permit")} taken, `
+      : "";
+  return `${permits}${formatCount(queue.length - holders)} waiting${shown}`;
+}
+
+/**
+ * @param {Queue} queue
+ * @param {() => void} onRevoked
+ * @returns {import("../../components/table.js").Column<Row>[]}
+ */
+function columnsOf({ prefix, kind, permits }, onRevoked) {
+  const holding = html`<${Badge} tone="ok">${kind === "Election" ? "Leader" : "Holder"}<//>`;
+  return [
+    {
+      title: "State",
+      cell: ({ position }) =>
+        position <= permits ? holding : html`<${Badge}>Waiting #${position - permits}<//>`,
+    },
+    {
+      title: kind === "Election" ? "Candidate" : "Key",
+      fill: true,
+      cell: ({ key, value }) => html`
+        <a href=${href("keys", { key })}>
+          <${Key} value=${(kind === "Election" && value) || key.slice(prefix.length) || key} />
+        </a>
+      `,
+    },
+    {
+      title: "User",
+      secondary: true,
+      cell: ({ modified }) =>
+        modified && html`<div class="holder truncate"><${Author} revision=${modified} /></div>`,
+    },
+    {
+      title: "Written",
+      secondary: true,
+      cell: ({ modified }) => html`<${Time} millis=${modified?.time_millis} />`,
+    },
+    {
+      title: "Fencing token",
+      numeric: true,
+      secondary: true,
+      cell: ({ createRevision }) => createRevision,
+    },
+    {
+      title: "Lease",
+      secondary: true,
+      cell: ({ lease }) => (lease ? leaseLink(lease) : html`<span class="muted">none</span>`),
+    },
+    {
+      title: "TTL",
+      numeric: true,
+      cell: ({ ttl }) => ttl && html`<${Countdown} plain ttl=${ttl} />`,
+    },
+    {
+      title: "Actions",
+      untitled: true,
+      numeric: true,
+      cell: ({ lease }) =>
+        lease && html`<${RevokeButton} small id=${lease} onRevoked=${onRevoked} />`,
+    },
+  ];
+}

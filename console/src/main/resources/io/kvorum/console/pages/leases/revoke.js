@@ -1,0 +1,75 @@
+import { Button } from "../../components/controls.js";
+import { ConfirmDialog } from "../../components/dialog.js";
+import { Key } from "../../components/key.js";
+import { Async, Notice } from "../../components/states.js";
+import { toast } from "../../components/toast.js";
+import { call } from "../../lib/api.js";
+import { formatCount, formatId, plural } from "../../lib/format.js";
+import { usePoll } from "../../lib/poll.js";
+import { html, useState } from "../../vendor/preact.js";
+import { loadLeases } from "./leases.js";
+
+/** @import { Int64 } from "../../lib/messages.js" */
+/** @import { Lease } from "./leases.js" */
+
+const LISTED_KEYS = 5;
+
+/** @param {{ id: Int64, small?: boolean, onRevoked: () => void }} props */
+export function RevokeButton({ id, small, onRevoked }) {
+  const [asking, setAsking] = useState(false);
+  return html`
+    <${Button} small=${small} aria-label="Revoke lease ${formatId(id)}" onClick=${() => setAsking(true)}>Revoke…<//>
+    ${asking && html`<${RevokeDialog} id=${id} onRevoked=${onRevoked} onClose=${() => setAsking(false)} />`}
+  `;
+}
+
+/** @param {{ id: Int64, onRevoked: () => void, onClose: () => void }} props */
+function RevokeDialog({ id, onRevoked, onClose }) {
+  // The page may be filtered by a prefix, so the keys are counted again.
+  const query = usePoll(
+    async (signal) => (await loadLeases({ id, key_limit: LISTED_KEYS }, [], signal)).leases,
+    [id],
+  );
+
+  async function revoke() {
+    await call("LeaseRevoke", { ID: id });
+    toast(`Revoked lease ${formatId(id)}.`);
+    onRevoked();
+  }
+
+  return html`
+    <${ConfirmDialog}
+      title="Revoke lease ${formatId(id)}?"
+      confirmLabel="Revoke"
+      disabled=${!query.data?.length}
+      onConfirm=${revoke}
+      onClose=${onClose}
+    >
+      <${Async} query=${query}>${consequences}<//>
+    <//>
+  `;
+}
+
+/** @param {Lease[]} leases */
+function consequences([lease]) {
+  if (!lease) {
+    return html`<p>The lease has already ended.</p>`;
+  }
+  const { keys, keyCount, hasOtherKeys } = lease;
+  return html`
+    <p>
+      This deletes <strong>${hasOtherKeys && "more than "}${plural(keyCount, "key")}</strong>.${" "}
+      The client that owns the lease loses any lock or leadership that it holds with it.
+    </p>
+    ${
+      keys.length > 0 &&
+      html`
+      <ul class="key-sample">
+        ${keys.map((key) => html`<li class="truncate"><${Key} value=${key} /></li>`)}
+        ${keyCount > keys.length && html`<li class="muted">and ${formatCount(keyCount - keys.length)} more</li>`}
+      </ul>
+    `
+    }
+    ${hasOtherKeys && html`<${Notice} tone="warning">The lease also has keys that you may not read.<//>`}
+  `;
+}

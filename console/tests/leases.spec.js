@@ -1,0 +1,155 @@
+import { base64 } from "./support/cluster.js";
+import {
+  expect,
+  expectAccessible,
+  expectFitsPhone,
+  saveScreenshots,
+  test,
+} from "./support/fixtures.js";
+import { HOSTILE_TEXT, hostileKey } from "./support/hostile.js";
+
+/** @import { Page } from "@playwright/test" */
+/** @import { Cluster } from "./support/cluster.js" */
+
+/** @type {(page: Page, name: string) => import("@playwright/test").Locator} */
+const rows = (page, name) => page.getByRole("table", { name }).locator("tbody tr");
+
+/**
+ * Grants a lease with the given ID, and returns that ID in decimal.
+ *
+ * @param {Cluster} cluster
+ * @param {bigint} id
+ * @returns {Promise<string>}
+ */
+const grant = async (cluster, id) =>
+  (await cluster.call("v3/lease/grant", { ID: String(id), TTL: 600 })).ID;
+
+/** @param {Page} page */
+const confirmRevoke = (page) =>
+  page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
+
+test("revoking the holder of a lock passes it to the next in the queue", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  // They arrive in neither the order of their keys nor its reverse.
+  const calls = [];
+  for (const id of [0x7fffffffffffff01n, -0x3cn, 0x1an]) {
+    const lease = await grant(cluster, id);
+    calls.push(
+      cluster.call("v3/lock/lock", { name: base64("jobs/nightly"), lease }).catch(() => {}),
+    );
+    await expect.poll(() => cluster.get(`jobs/nightly/${id.toString(16)}`)).toBeDefined();
+  }
+  await ui.open("leases");
+  await expect(rows(page, "Queues by name")).toHaveText([/jobs\/nightlyLock7fffffffffffff012/]);
+  await page.getByRole("link", { name: "jobs/nightly", exact: true }).click();
+  await expect(rows(page, "Contenders")).toHaveText([
+    /Holder7fffffffffffff01/,
+    /Waiting #1-3c/,
+    /Waiting #21a/,
+  ]);
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+  await saveScreenshots(page, "lock");
+
+  await page.getByRole("button", { name: "Revoke lease 7fffffffffffff01" }).click();
+  await expect(page.getByRole("dialog")).toContainText("This deletes 1 key.");
+  await confirmRevoke(page);
+
+  await expect(rows(page, "Contenders")).toHaveText([/Holder-3c/, /Waiting #11a/]);
+  expect((await calls[1]).key).toBe(base64("jobs/nightly/-3c"));
+});
+
+test("elections and semaphores are told apart, with their holders", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  for (const id of [1n, 2n, 3n]) {
+    const lease = await grant(cluster, id);
+    await cluster.put(`exports/${id}`, "2", { lease });
+    await cluster.put(hostileKey("z", `/${id}`), `<b>node-${id}</b>`, { lease });
+  }
+  await cluster.put("restarts/replica-1/9", "1"); // a durable permit
+  await cluster.put("restarts/replica-2/1", "1", { lease: "1" });
+  await cluster.put("restarts/replica-3/2", "1", { lease: "2" });
+
+  await ui.open("leases");
+
+  await expect(rows(page, "Queues by name")).toHaveText([
+    "exportsSemaphore2 of 2 permits taken1",
+    "restartsSemaphore1 of 1 permit taken2",
+    `z${HOSTILE_TEXT}Election<b>node-1</b>2`,
+  ]);
+  await expect(rows(page, "Leases by ID")).toHaveCount(3);
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+  await saveScreenshots(page, "leases");
+  await page.getByRole("link", { name: "exports", exact: true }).click();
+  await expect(rows(page, "Contenders")).toHaveText([/^Holder/, /^Holder/, /^Waiting #1/]);
+  await page.goBack();
+  await page.getByRole("link", { name: HOSTILE_TEXT }).click();
+  await expect(rows(page, "Contenders").first()).toContainText("Leader<b>node-1</b>");
+});
+
+test("a lease counts down, lists some of its keys, and is revoked only after asking", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  for (let id = 1n; id <= 20n; id++) {
+    await grant(cluster, id);
+  }
+  await cluster.putMany(1200, (i) => `pods/${i}`, {
+    lease: await grant(cluster, -0x7fffffffffffff01n),
+  });
+  await ui.open("leases");
+  await expect(rows(page, "Leases by ID")).toHaveCount(20);
+  await page.getByRole("link", { name: "Next page" }).click();
+  await expect(rows(page, "Leases by ID")).toHaveText([/-7fffffffffffff01pods\/01,200/]);
+
+  await page.getByRole("textbox", { name: "Lease ID" }).fill("80000000000000ff");
+  await page.keyboard.press("Enter");
+  await expect(page.getByText("The first 100 of 1,200")).toBeVisible();
+  const remaining = await page.getByRole("timer").innerText();
+  await expect(page.getByRole("timer")).not.toHaveText(remaining, { timeout: 8000 }); // before the next reading
+  await page.getByLabel("Key prefix").fill("pods/119");
+  await page.keyboard.press("Enter");
+  await expect(rows(page, "Keys of the lease")).toHaveCount(11);
+
+  await page.getByRole("button", { name: "Revoke lease" }).click();
+  await expect(page.getByRole("dialog")).toContainText("This deletes 1,200 keys.");
+  await saveScreenshots(page, "revoke");
+  await page.keyboard.press("Escape");
+  expect(await cluster.get("pods/0")).toBeDefined();
+  await page.getByRole("button", { name: "Revoke lease" }).click();
+  await confirmRevoke(page);
+  await expect(page.getByText("No such lease")).toBeVisible();
+  expect(await cluster.get("pods/0")).toBeUndefined();
+});
+
+test("a user with one prefix sees only its leases, and cannot revoke a shared one", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.put("bob/lock/1", "", { lease: await grant(cluster, 1n) });
+  await cluster.put("secret/lock/1", "", { lease: "1" });
+  await cluster.put("secret/other", "", { lease: await grant(cluster, 2n) });
+  await cluster.addUser("bob", { "bob/": "READWRITE" });
+  await cluster.enableAuth();
+
+  await ui.open("leases", { user: "bob" });
+
+  await expect(rows(page, "Queues by name")).toHaveText([/^bob\/lockLock/]);
+  await expect(rows(page, "Leases by ID")).toHaveText([/^1bob\/lock\/11\+/]);
+  await page.getByRole("button", { name: "Revoke lease 1" }).click();
+  await expect(page.getByRole("dialog")).toContainText("This deletes more than 1 key.");
+  ui.expectError(/403/);
+  await confirmRevoke(page);
+  await expect(page.getByRole("alert")).toContainText("Permission denied");
+  await ui.open("leases?queue=secret/lock/");
+  await expect(page.getByText("you must be allowed to read all of its keys")).toBeVisible();
+});

@@ -1,0 +1,88 @@
+import {
+  expect,
+  expectAccessible,
+  expectFitsPhone,
+  saveScreenshots,
+  test,
+} from "./support/fixtures.js";
+import { HOSTILE_TEXT, hostileKey } from "./support/hostile.js";
+
+/** @import { Page } from "@playwright/test" */
+
+/** @param {Page} page */
+const rows = (page) => page.getByRole("table", { name: "Largest children" }).locator("tbody tr");
+
+/** @type {(page: Page, name: string) => import("@playwright/test").Locator} */
+const tile = (page, name) => page.locator(".treemap a").filter({ hasText: name });
+
+/** @type {(page: Page, name: string) => Promise<number>} */
+async function area(page, name) {
+  const box = await tile(page, name).boundingBox();
+  return box ? box.width * box.height : 0;
+}
+
+test("the treemap is in proportion, and leads down into a prefix and back", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.putMany(3, (i) => `blobs/v${i}/data`, { value: "x".repeat(100_000) });
+  await cluster.putMany(100, (i) => `events/${i % 4}/${i}`, { value: "x".repeat(1000) });
+  await cluster.put(hostileKey("", "/child"), "x".repeat(50_000));
+  await cluster.put("long".repeat(5000), "");
+
+  await ui.open("space");
+
+  await expect(rows(page)).toContainText([/blobs\/3293 KiB/, /events\/100/, HOSTILE_TEXT, "…"]);
+  await expect(page.locator(".stats")).toContainText(/Live data.*105 keys.*History.*Quota.*used/);
+  expect((await area(page, "blobs/")) / (await area(page, "events/"))).toBeCloseTo(3, 0);
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+  await saveScreenshots(page, "space");
+
+  await tile(page, "v1/").click();
+  await expect(rows(page).getByRole("link")).toHaveAttribute("href", "#/keys?key=blobs/v1/data");
+  await page.getByRole("link", { name: "All keys" }).click();
+  await page.getByRole("button", { name: "By key count" }).click();
+  await expect(rows(page).first()).toContainText("events/");
+  await rows(page).getByRole("link", { name: HOSTILE_TEXT }).press("Enter");
+  await page.reload();
+  await expect(rows(page)).toHaveText([/child1.*100%/]);
+  await expect(page.getByRole("button", { name: "By key count" })).toHaveAttribute(
+    "aria-pressed",
+    "true",
+  );
+});
+
+test("a huge directory says what was not examined, until it is", async ({ page, ui, cluster }) => {
+  await cluster.putMany(20_100, (i) => `flat/${i}`);
+  await cluster.put("flat/zzz", "x".repeat(100_000));
+
+  await ui.open("space?prefix=flat/");
+
+  await expect(page.getByText("Only the first 20,000 children were examined")).toBeVisible();
+  await expect(rows(page)).toContainText([/19,960 others/, /Not examined101/]);
+  await expect(rows(page)).toHaveCount(42);
+  await saveScreenshots(page, "space-huge");
+  await page.getByRole("link", { name: "Examine all" }).click();
+  await expect(rows(page).first()).toContainText("zzz");
+  await expect(rows(page).last()).toContainText("20,061 others");
+  await expect(page.getByText("Only the first")).toBeHidden();
+});
+
+test("a user with one prefix sees only its space", async ({ page, ui, cluster }) => {
+  await cluster.addUser("bob", { "bob/": "READ" });
+  await cluster.enableAuth();
+  await cluster.put("bob/a", "12345");
+  await cluster.put("secret/a", "12345");
+
+  await ui.open("space", { user: "bob" });
+
+  await expect(rows(page)).toHaveText([/bob\/110 B100%/]);
+  await expect(page.getByText("Quota")).toBeHidden();
+  await ui.open("space?prefix=bob/none/");
+  await expect(page.getByText("No keys have this prefix")).toBeVisible();
+  ui.expectError(/403.*list/);
+  await ui.open("space?prefix=secret/");
+  await expect(page.getByText("Permission denied")).toBeVisible();
+});
