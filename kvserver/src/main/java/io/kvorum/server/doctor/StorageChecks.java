@@ -45,9 +45,9 @@ final class StorageChecks {
           Severity.CRITICAL,
           "The NOSPACE alarm is active for %s: the quota was exceeded, and puts are rejected."
               .formatted(list(full)),
-          "Delete the keys that you do not need, and discard the history with `kvorum ctl compaction "
-              + cluster.max(report -> report.getHistory().getRevision())
-              + "`, or raise --quota-backend-bytes. Then run `kvorum ctl alarm disarm`.");
+          "Delete the keys that you do not need and then discard all history with `kvorum ctl"
+              + " compaction 0s`, or raise --quota-backend-bytes. Then run `kvorum ctl alarm"
+              + " disarm`.");
     }
     findings.addOkIfEmpty("No alarm is active.");
     return findings;

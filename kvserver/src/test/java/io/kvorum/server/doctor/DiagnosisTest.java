@@ -356,7 +356,7 @@ class DiagnosisTest {
   void noSpaceAlarm_diagnosed_givesTheCommands() {
     changeAll("alarms { memberID: 3 alarm: NOSPACE }");
 
-    assertOnlyProblem(CRITICAL, "alarms", "NOSPACE alarm is active for n3", "ctl compaction 4711`");
+    assertOnlyProblem(CRITICAL, "alarms", "NOSPACE alarm is active for n3", "ctl compaction 0s`");
   }
 
   @Test
