@@ -69,14 +69,14 @@ public final class ClientInspector {
                 .setLeader(context.raftStatus().get().role() == RoleKind.LEADER)
                 .setConnections(connections.get().size())
                 .setWatches(watches.watcherCount());
-    // Top is cheap, and must not wait behind the large reads that it is supposed to reveal.
+    // These calls are cheap, and must not wait behind the large reads that they reveal and stop.
     var load = new TopReporter(recorder, gauges, context.pools().smallReads());
     var reporter =
         new ConnectionReporter(
             connections,
             watches::streamsByConnection,
             random.nextLong(MAX_ID_OFFSET),
-            context.pools().bulkReads());
+            context.pools().smallReads());
     this.top =
         fanOut.register("top", TopRequest.parser(), TopResponse.parser(), request -> load.report());
     this.clients =
