@@ -3,6 +3,7 @@ package io.kvorum.server.audit;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.invariant.Threads;
+import io.kvorum.server.audit.AuditRecord.Result;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -61,11 +62,11 @@ public final class AuditLog implements AutoCloseable {
     return audit;
   }
 
-  /// Queues a record, or drops it if the queue is full.
+  /// Queues a record, or drops it if its part of the queue is full.
   public void append(AuditRecord record) {
     byte[] line = RecordEncoder.encode(clock.instant(), record);
     synchronized (this) {
-      if (queuedBytes + line.length > MAX_QUEUED_BYTES) {
+      if (queuedBytes + line.length > queueLimitBytes(record.result())) {
         droppedCount++;
         unreportedCount++;
       } else {
@@ -74,6 +75,19 @@ public final class AuditLog implements AutoCloseable {
         notifyAll();
       }
     }
+  }
+
+  /// Even a client without credentials can send requests that fail. They get only half of the
+  /// queue, so that they cannot displace the record of a write.
+  private static int queueLimitBytes(Result result) {
+    return switch (result) {
+      case Result.Applied applied -> MAX_QUEUED_BYTES;
+      case Result.Succeeded succeeded -> MAX_QUEUED_BYTES;
+      case Result.Unknown unknown -> MAX_QUEUED_BYTES;
+      case Result.Denied denied -> MAX_QUEUED_BYTES / 2;
+      case Result.Failed failed -> MAX_QUEUED_BYTES / 2;
+      case Result.Canceled canceled -> MAX_QUEUED_BYTES / 2;
+    };
   }
 
   /// Announces a write whose outcome is not known yet.
@@ -94,7 +108,7 @@ public final class AuditLog implements AutoCloseable {
     }
 
     /// Appends the record, unless that has already happened.
-    public void complete(AuditRecord.Result result) {
+    public void complete(Result result) {
       if (pendingRecords.remove(this)) {
         append(
             new AuditRecord(

@@ -88,6 +88,27 @@ class AuditLogIT {
   }
 
   @Test
+  void queueFloodedWithDenials_writesAppended_noneIsDropped() throws Exception {
+    createFifo();
+    AuditRecord write = record("k".repeat(RecordEncoder.MAX_STRING_BYTES));
+    AuditRecord denial =
+        new AuditRecord(
+            write.method(),
+            write.principal(),
+            write.address(),
+            write.request(),
+            new AuditRecord.Result.Denied("etcdserver: user name is empty"));
+    try (AuditLog log = open()) {
+      IntStream.range(0, FLOOD_RECORDS).forEach(_ -> log.append(denial));
+      long droppedDenials = log.droppedCount();
+
+      IntStream.range(0, 1_000).forEach(_ -> log.append(write));
+
+      assertThat(log.droppedCount()).isPositive().isEqualTo(droppedDenials);
+    }
+  }
+
+  @Test
   void fifoWithoutReader_closed_stopsItsThread() throws Exception {
     createFifo();
     AuditLog log = open();
