@@ -87,7 +87,7 @@ final class FieldPrinter {
     if (type == FieldSchema.Type.BOOLEAN) {
       return Boolean.toString(value != 0);
     }
-    return masks && type != FieldSchema.Type.INTEGER ? Secrets.MASK : Long.toString(value);
+    return masks && type != FieldSchema.Type.INTEGER ? ValueFormatter.MASK : Long.toString(value);
   }
 
   private void printPayload(int depth, FieldSchema field, ByteString payload) {
@@ -123,18 +123,14 @@ final class FieldPrinter {
   private void printMapEntry(int depth, FieldSchema.Type type, ByteString entry) {
     String key = WireReader.find(entry, KEY).toStringUtf8();
     ByteString value = WireReader.find(entry, VALUE);
-    boolean isSensitive =
-        type == FieldSchema.Type.SECRET_DATA
-            || !Utf8Text.isText(value)
-            || (type == FieldSchema.Type.ANNOTATIONS
-                && Secrets.isSensitiveAnnotation(key, value.toStringUtf8()));
-    printText(depth, key + ":", masks && isSensitive ? Secrets.MASK : textOrHex(value));
+    boolean isSensitive = type == FieldSchema.Type.SENSITIVE_MAP || !Utf8Text.isText(value);
+    printText(depth, key + ":", masks && isSensitive ? ValueFormatter.MASK : textOrHex(value));
   }
 
   private void printUnknown(int depth, FieldSchema field, ByteString payload) {
     String label = field.name() + ":";
     if (masks) {
-      printText(depth, label, Secrets.MASK);
+      printText(depth, label, ValueFormatter.MASK);
     } else if (depth >= MAX_DEPTH || !looksLikeMessage(payload)) {
       printText(depth, label, textOrHex(payload));
     } else if (isStringPair(payload)) {

@@ -16,9 +16,10 @@ record FieldSchema(String name, Type type, Map<Integer, FieldSchema> fields) {
     INTEGER,
     TIME,
     MESSAGE,
-    LABELS,
-    ANNOTATIONS,
-    SECRET_DATA
+    MAP,
+    /// A map whose values are masked in a Secret. That includes its annotations, where tools such
+    /// as `kubectl apply` store copies of the data, each with its own name and encoding.
+    SENSITIVE_MAP
   }
 
   private static final FieldSchema OWNER_REFERENCES =
@@ -64,8 +65,8 @@ record FieldSchema(String name, Type type, Map<Integer, FieldSchema> fields) {
               field(8, "creationTimestamp", Type.TIME),
               field(9, "deletionTimestamp", Type.TIME),
               field(10, "deletionGracePeriodSeconds", Type.INTEGER),
-              field(11, "labels", Type.LABELS),
-              field(12, "annotations", Type.ANNOTATIONS),
+              field(11, "labels", Type.MAP),
+              field(12, "annotations", Type.SENSITIVE_MAP),
               entry(13, OWNER_REFERENCES),
               field(14, "finalizers", Type.STRING),
               entry(17, MANAGED_FIELDS)));
@@ -79,9 +80,9 @@ record FieldSchema(String name, Type type, Map<Integer, FieldSchema> fields) {
           Type.MESSAGE,
           Map.ofEntries(
               entry(1, METADATA),
-              field(2, "data", Type.SECRET_DATA),
+              field(2, "data", Type.SENSITIVE_MAP),
               field(3, "type", Type.STRING),
-              field(4, "stringData", Type.SECRET_DATA),
+              field(4, "stringData", Type.SENSITIVE_MAP),
               field(5, "immutable", Type.BOOLEAN)));
 
   private static Map.Entry<Integer, FieldSchema> field(int number, String name, Type type) {
@@ -97,6 +98,6 @@ record FieldSchema(String name, Type type, Map<Integer, FieldSchema> fields) {
   }
 
   boolean isMap() {
-    return type == Type.LABELS || type == Type.ANNOTATIONS || type == Type.SECRET_DATA;
+    return type == Type.MAP || type == Type.SENSITIVE_MAP;
   }
 }

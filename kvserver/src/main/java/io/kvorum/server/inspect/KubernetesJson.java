@@ -25,7 +25,7 @@ final class KubernetesJson {
           .recyclerPool(JsonRecyclerPools.nonRecyclingPool())
           .build();
 
-  private static final Pattern SECRET_KIND = Pattern.compile("\"kind\"\\s*+:\\s*+\"Secret\"");
+  private static final Pattern SECRET_KIND_FIELD = Pattern.compile("\"kind\"\\s*+:\\s*+\"Secret\"");
 
   private final ByteString stored;
   private final String text;
@@ -64,7 +64,7 @@ final class KubernetesJson {
 
   /// Returns whether a value that does not [parse][#parse] looks like the JSON of a Secret.
   static boolean mightBeSecret(ByteString value) {
-    return startsObject(value) && SECRET_KIND.matcher(value.toString(ISO_8859_1)).find();
+    return startsObject(value) && SECRET_KIND_FIELD.matcher(value.toString(ISO_8859_1)).find();
   }
 
   private static boolean startsObject(ByteString value) {
@@ -80,7 +80,7 @@ final class KubernetesJson {
   }
 
   private boolean isSecret() {
-    return identity.getKind().equals(Secrets.KIND);
+    return identity.getKind().equals(KubernetesProtobuf.SECRET_KIND);
   }
 
   private void readObject(JsonParser parser) throws IOException {
@@ -99,15 +99,8 @@ final class KubernetesJson {
     switch (parser.currentName()) {
       case "name" -> identity.setName(readName(parser));
       case "namespace" -> identity.setNamespace(readName(parser));
-      case "annotations" -> readMembers(parser, this::readAnnotation);
+      case "annotations" -> readMembers(parser, this::mask);
       default -> parser.skipChildren();
-    }
-  }
-
-  private void readAnnotation(JsonParser parser) throws IOException {
-    if (!parser.hasToken(JsonToken.VALUE_STRING)
-        || Secrets.isSensitiveAnnotation(parser.currentName(), parser.getText())) {
-      mask(parser);
     }
   }
 
@@ -152,7 +145,11 @@ final class KubernetesJson {
     StringBuilder masked = new StringBuilder();
     int position = 0;
     for (Span span : sensitive) {
-      masked.append(text, position, span.start()).append('"').append(Secrets.MASK).append('"');
+      masked
+          .append(text, position, span.start())
+          .append('"')
+          .append(ValueFormatter.MASK)
+          .append('"');
       position = span.end();
     }
     return masked.append(text, position, text.length()).toString();

@@ -11,6 +11,8 @@ import java.util.Optional;
 /// "k8s\0" | 1: TypeMeta {1: apiVersion, 2: kind} | 2: object {1: ObjectMeta, ...} | 3, 4: unused
 /// ```
 record KubernetesProtobuf(KubernetesObject identity, ByteString object) {
+  static final String SECRET_KIND = "Secret";
+
   /// The longest name that Kubernetes allows.
   private static final int MAX_NAME_BYTES = 253;
 
@@ -44,7 +46,7 @@ record KubernetesProtobuf(KubernetesObject identity, ByteString object) {
       return false;
     }
     String kind = kind(value.substring(MAGIC.size()));
-    return kind.isEmpty() || kind.equals(Secrets.KIND);
+    return kind.isEmpty() || kind.equals(SECRET_KIND);
   }
 
   private static String kind(ByteString envelope) {
@@ -58,7 +60,7 @@ record KubernetesProtobuf(KubernetesObject identity, ByteString object) {
 
   /// Returns the decoded object. The content is incomplete only if it exceeds `wantedBytes`.
   Value.Builder toValue(boolean revealsSecrets, int wantedBytes) {
-    boolean isSecret = identity.getKind().equals(Secrets.KIND);
+    boolean isSecret = identity.getKind().equals(SECRET_KIND);
     boolean masks = isSecret && !revealsSecrets;
     FieldPrinter printer = new FieldPrinter(masks, wantedBytes);
     printer.printHeader("apiVersion", identity.getApiVersion());

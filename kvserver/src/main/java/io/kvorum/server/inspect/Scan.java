@@ -2,6 +2,7 @@ package io.kvorum.server.inspect;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.rocks.KeyUsage;
@@ -26,7 +27,8 @@ interface Scan<T> {
     return 2L * TARGET_RESPONSE_BYTES;
   }
 
-  /// The heap that the scan keeps between steps, which is charged to its client.
+  /// The heap that the scan currently keeps between steps. Its peak is charged to the client. It
+  /// must include every stored key that the scan holds, because one can be as large as a request.
   default long retainedBytes() {
     return 0;
   }
@@ -47,10 +49,13 @@ interface Scan<T> {
   /// Validates the `limit` field of a request.
   static void checkLimit(long limit) {
     if (limit < 0) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the limit is negative")
-          .asRuntimeException();
+      throw invalid("the limit is negative");
     }
+  }
+
+  /// Returns the error for an invalid request.
+  static StatusRuntimeException invalid(String problem) {
+    return Status.INVALID_ARGUMENT.withDescription("kvorum: " + problem).asRuntimeException();
   }
 
   /// The state that one step reads. It is valid only during that step.

@@ -49,7 +49,7 @@ final class SearchPattern {
   SearchPattern(SearchRequest request, LongSupplier nanoClock) {
     int size = request.getPatternBytes().size();
     if (size == 0 || size > MAX_PATTERN_BYTES) {
-      throw invalid("the pattern must have 1 to " + MAX_PATTERN_BYTES + " bytes");
+      throw Scan.invalid("the pattern must have 1 to " + MAX_PATTERN_BYTES + " bytes");
     }
     String regex = request.getRegex() ? request.getPattern() : Pattern.quote(request.getPattern());
     int flags = Pattern.MULTILINE | (request.getIgnoreCase() ? Pattern.CASE_INSENSITIVE : 0);
@@ -71,11 +71,11 @@ final class SearchPattern {
           return pattern;
         }
       }
-      throw invalid("the pattern is too complex; use fewer or smaller counted repetitions");
+      throw Scan.invalid("the pattern is too complex; use fewer or smaller counted repetitions");
     } catch (PatternSyntaxException e) {
       // When RE2/J quotes the whole pattern, it prepends the flags.
       String culprit = e.getPattern().endsWith(regex) ? regex : e.getPattern();
-      throw invalid(
+      throw Scan.invalid(
           "the pattern is not valid RE2 syntax: %s: `%s`".formatted(e.getDescription(), culprit));
     }
   }
@@ -95,10 +95,6 @@ final class SearchPattern {
       }
     }
     return size * factor;
-  }
-
-  private static StatusRuntimeException invalid(String problem) {
-    return Status.INVALID_ARGUMENT.withDescription("kvorum: " + problem).asRuntimeException();
   }
 
   /// Returns the first match, with some of the text on the same line.

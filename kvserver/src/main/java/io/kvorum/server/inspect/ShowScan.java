@@ -1,6 +1,5 @@
 package io.kvorum.server.inspect;
 
-import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeQuery;
@@ -16,9 +15,7 @@ final class ShowScan implements Scan<ShowResponse> {
   /// @throws io.grpc.StatusRuntimeException if the request is invalid
   ShowScan(ShowRequest request) {
     if (request.getKey().isEmpty()) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the key is not provided")
-          .asRuntimeException();
+      throw Scan.invalid("the key is not provided");
     }
     this.request = request;
     this.formatter = new ValueFormatter(request.getValues());

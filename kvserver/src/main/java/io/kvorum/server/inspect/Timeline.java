@@ -45,9 +45,7 @@ record Timeline(ReadTxn txn, long startMillis, long nowMillis) {
 
   private static long checkAge(long ageMillis) {
     if (ageMillis < 0) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the age is negative")
-          .asRuntimeException();
+      throw Scan.invalid("the age is negative");
     }
     return ageMillis;
   }

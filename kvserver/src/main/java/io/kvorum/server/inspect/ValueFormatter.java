@@ -1,7 +1,6 @@
 package io.kvorum.server.inspect;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.proto.admin.KeyVersion;
@@ -12,6 +11,9 @@ import java.util.Optional;
 /// Prepares stored values for display (spec/admin.md §2), in time linear in their size.
 /// Thread-safe.
 final class ValueFormatter {
+  /// Replaces the data of a Secret.
+  static final String MASK = "<masked>";
+
   private static final int MAX_CONTENT_BYTES = 2 << 20;
 
   /// Limits the decoded form of a Kubernetes object, which can be larger than the stored value.
@@ -26,9 +28,7 @@ final class ValueFormatter {
   /// @throws io.grpc.StatusRuntimeException if the options are invalid
   ValueFormatter(ValueOptions options) {
     if (options.getMaxBytes() < 0) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: max_bytes is negative")
-          .asRuntimeException();
+      throw Scan.invalid("max_bytes is negative");
     }
     this.maxContentBytes = Math.min(options.getMaxBytes(), MAX_CONTENT_BYTES);
     this.revealsSecrets = options.getRevealSecrets();
@@ -90,7 +90,7 @@ final class ValueFormatter {
     if (!revealsSecrets && mightBeSecret(kv)) {
       return Value.newBuilder()
           .setFormat(Value.Format.TEXT)
-          .setContent(ByteString.copyFromUtf8(Secrets.MASK))
+          .setContent(ByteString.copyFromUtf8(MASK))
           .setMasked(true);
     }
     return Value.newBuilder()

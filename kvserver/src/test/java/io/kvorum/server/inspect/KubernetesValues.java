@@ -13,7 +13,7 @@ final class KubernetesValues {
       """
       {"apiVersion":"v1","data":{"password":"%1$s","pin":4711},"kind":"Secret","metadata":{\
       "annotations":{"kubectl.kubernetes.io/last-applied-configuration":"{\\"data\\":\\"%1$s\\"}",\
-      "owner":"Zoë"},"name":"db","namespace":"shop"}, "stringData" : ["%1$s"],"type":"Opaque"}
+      "Zoë":"%1$s"},"name":"db","namespace":"shop"}, "stringData" : ["%1$s"],"type":"Opaque"}
       """
           .formatted(PASSWORD);
 
@@ -62,7 +62,7 @@ final class KubernetesValues {
                 "db",
                 entry(12, "kapp.k14s.io/original", copy),
                 entry(12, "kubectl.kubernetes.io/last-applied-configuration", copy),
-                entry(12, "owner", "payments")),
+                entry(12, "token-secret.value", PASSWORD)),
             entry(2, "password", PASSWORD),
             message(2, string(1, "key"), message(2, ByteString.fromHex("00ff10"))),
             string(3, "Opaque"),

@@ -180,7 +180,7 @@ class ValueFormatterTest {
               annotations:
                 kapp.k14s.io/original: <masked>
                 kubectl.kubernetes.io/last-applied-configuration: <masked>
-                owner: payments
+                token-secret.value: <masked>
             data:
               password: <masked>
               key: <masked>
@@ -205,7 +205,7 @@ class ValueFormatterTest {
             """
             {"apiVersion":"v1","data":{"password":"<masked>","pin":"<masked>"},"kind":"Secret",\
             "metadata":{"annotations":{\
-            "kubectl.kubernetes.io/last-applied-configuration":"<masked>","owner":"Zoë"},\
+            "kubectl.kubernetes.io/last-applied-configuration":"<masked>","Zoë":"<masked>"},\
             "name":"db","namespace":"shop"}, "stringData" : "<masked>","type":"Opaque"}
             """);
     assertThat(content(REVEALING, copyFromUtf8(SECRET_JSON))).isEqualTo(SECRET_JSON);
