@@ -296,6 +296,10 @@ public final class ReadBudget {
     return limits.budgetBytes();
   }
 
+  public long heapLimitBytes() {
+    return limits.heapBytes();
+  }
+
   private void dequeue(Reservation reservation) {
     synchronized (lock) {
       FairQueue<Reservation>.Entry entry = waiting.remove(reservation);

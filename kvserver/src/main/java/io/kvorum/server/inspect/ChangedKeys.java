@@ -45,6 +45,10 @@ final class ChangedKeys {
         .findFirst();
   }
 
+  long heapBytes() {
+    return remaining.start().size();
+  }
+
   boolean isDone() {
     return isDone;
   }

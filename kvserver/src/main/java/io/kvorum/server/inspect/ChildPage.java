@@ -45,6 +45,10 @@ final class ChildPage {
     return range.intersect(new KeyRange(ByteString.EMPTY, end));
   }
 
+  long heapBytes() {
+    return heapBytes + range.start().size() + end.map(ByteString::size).orElse(0);
+  }
+
   boolean isFull() {
     return end.isPresent();
   }

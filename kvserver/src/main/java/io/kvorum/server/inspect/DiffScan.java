@@ -1,6 +1,5 @@
 package io.kvorum.server.inspect;
 
-import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionChain;
@@ -26,9 +25,7 @@ final class DiffScan implements Scan<DiffResponse> {
   /// @throws io.grpc.StatusRuntimeException if the request is invalid
   DiffScan(DiffRequest request) {
     if (request.getFrom().getSelectorCase() == SelectorCase.SELECTOR_NOT_SET) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the revision to compare from is not provided")
-          .asRuntimeException();
+      throw Scan.invalid("the revision to compare from is not provided");
     }
     Scan.checkLimit(request.getLimit());
     this.request = request;
@@ -43,6 +40,11 @@ final class DiffScan implements Scan<DiffResponse> {
   @Override
   public long maxResponseBytes() {
     return Scan.super.maxResponseBytes() + 2 * formatter.maxContentBytes();
+  }
+
+  @Override
+  public long retainedBytes() {
+    return keys.heapBytes();
   }
 
   @Override

@@ -32,6 +32,10 @@ final class HistoricalListing {
     return total.orElseThrow();
   }
 
+  long heapBytes() {
+    return (creations == null ? 0 : creations.heapBytes()) + (keys == null ? 0 : keys.heapBytes());
+  }
+
   /// Runs one step, and returns whether the page is complete.
   boolean fill(Scan.View view, ChildPage page) {
     if (creations != null && !creations.covers(view.readable())) {

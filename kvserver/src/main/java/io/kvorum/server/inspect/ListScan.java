@@ -1,7 +1,6 @@
 package io.kvorum.server.inspect;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.rocks.KeyUsage;
@@ -32,9 +31,7 @@ final class ListScan implements Scan<ListResponse> {
   ListScan(ListRequest request, Function<ReadTxn, Optional<StoreUsage>> storeUsage) {
     ByteString separator = request.getSeparator();
     if (separator.size() > 1) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the separator is longer than one byte")
-          .asRuntimeException();
+      throw Scan.invalid("the separator is longer than one byte");
     }
     Scan.checkLimit(request.getLimit());
     this.request = request;
@@ -64,12 +61,7 @@ final class ListScan implements Scan<ListResponse> {
 
   @Override
   public long retainedBytes() {
-    return selectsRevision() ? TARGET_RESPONSE_BYTES + NetCreations.MAX_HEAP_BYTES : 0;
-  }
-
-  @Override
-  public long maxResponseBytes() {
-    return Scan.super.maxResponseBytes() + retainedBytes();
+    return page.heapBytes() + (historical == null ? 0 : historical.heapBytes());
   }
 
   @Override

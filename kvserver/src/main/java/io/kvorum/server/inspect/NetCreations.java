@@ -18,7 +18,7 @@ import java.util.TreeMap;
 /// an earlier revision.
 final class NetCreations {
   /// Beyond this, only the total is counted.
-  static final int MAX_HEAP_BYTES = 512 << 10;
+  private static final int MAX_HEAP_BYTES = 512 << 10;
 
   private static final int SCANS_PER_STEP = 4;
 
@@ -88,6 +88,10 @@ final class NetCreations {
   /// Returns a lower bound on the changes that must be read in total to catch up with `txn`.
   long cost(ReadTxn txn) {
     return changesRead + txn.currentRevision() - lastRevision;
+  }
+
+  long heapBytes() {
+    return heapBytes;
   }
 
   long total() {

@@ -54,6 +54,13 @@ final class RollbackQueue {
     return batches.isEmpty() ? 0 : maxBytes;
   }
 
+  long heapBytes() {
+    return batches.stream()
+        .flatMap(List::stream)
+        .mapToLong(key -> OVERHEAD_BYTES + key.size())
+        .sum();
+  }
+
   /// Returns whether the first transaction has no room for more keys.
   boolean hasFullBatch() {
     return batches.size() > 1;

@@ -64,9 +64,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
   /// @throws io.grpc.StatusRuntimeException if the request is invalid
   RollbackScan(RollbackRequest request, ServiceContext context, RollbackQueue queue) {
     if (request.getTo().getSelectorCase() == SelectorCase.SELECTOR_NOT_SET) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the revision to return to is not provided")
-          .asRuntimeException();
+      throw Scan.invalid("the revision to return to is not provided");
     }
     Scan.checkLimit(request.getReportLimit());
     this.request = request;
@@ -84,6 +82,13 @@ final class RollbackScan implements Scan<RollbackResponse> {
   @Override
   public long maxResponseBytes() {
     return Scan.super.maxResponseBytes() + queue.nextBatchBytes();
+  }
+
+  @Override
+  public long retainedBytes() {
+    return keys.heapBytes()
+        + queue.heapBytes()
+        + (prepared == null ? 0 : prepared.txn().getSerializedSize());
   }
 
   @Override
@@ -108,9 +113,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
     }
     long base = timeline.resolve(baseSelector.build());
     if (base < target) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the base revision precedes the revision to return to")
-          .asRuntimeException();
+      throw Scan.invalid("the base revision precedes the revision to return to");
     }
     report.setRevisions(timeline.time(target), base);
     return new RollbackPlanner(context.access(), target, base, request.getIncludeLeased());

@@ -25,14 +25,21 @@ import java.util.function.Function;
 /// The caller is authenticated once, so the scan survives the expiry of its token, but each step
 /// checks its permissions again. Confined to the call's event loop, except for [#runStep].
 final class ScanStream<T> {
+  /// The stored keys by which a step can overshoot: the last item, the position at which to resume,
+  /// and the end of a page. They are not charged to the client until the step reaches the loop.
+  private static final int EXTRA_KEYS_PER_STEP = 3;
+
   private final ServiceContext context;
   private final Function<ReadTxn, Timeline> timelines;
   private final Scan<T> scan;
   private final ServerCallStreamObserver<T> call;
+  private final long extraKeyBytes;
   private final Executor loop;
   private final Context credentials;
   private final ResponseMemoryLimiter memory;
+  private final CallAccount account = CallAccount.current();
 
+  private long chargedBytes;
   private boolean isWaiting = true; // for the read index or a step
   private boolean isDone;
 
@@ -40,11 +47,13 @@ final class ScanStream<T> {
       ServiceContext context,
       Function<ReadTxn, Timeline> timelines,
       Scan<T> scan,
-      ServerCallStreamObserver<T> call) {
+      ServerCallStreamObserver<T> call,
+      int maxKeyBytes) {
     this.context = context;
     this.timelines = timelines;
     this.scan = scan;
     this.call = call;
+    this.extraKeyBytes = (long) EXTRA_KEYS_PER_STEP * maxKeyBytes;
     this.loop = context.loops().current();
     this.credentials = context.access().longLivedContext();
     this.memory = new ResponseMemoryLimiter(context.readBudget(), loop, this::advance, this::fail);
@@ -55,11 +64,24 @@ final class ScanStream<T> {
     call.setOnCancelHandler(this::onClose);
     call.setOnCloseHandler(this::onClose);
     call.setOnReadyHandler(this::advance);
-    if (scan.retainedBytes() > 0 && !CallAccount.current().tryCharge(scan.retainedBytes())) {
-      fail(GrpcErrors.TOO_MANY_REQUESTS);
-      return;
+    if (chargeState()) {
+      context.reads().runLinearizable(this::resume, this::fail);
     }
-    context.reads().runLinearizable(this::resume, this::fail);
+  }
+
+  /// Charges any growth of the scan's state to the client. If that exceeds the client's share,
+  /// fails the call and returns false.
+  private boolean chargeState() {
+    long growthBytes = scan.retainedBytes() - chargedBytes;
+    if (growthBytes <= 0) {
+      return true;
+    }
+    if (!account.tryCharge(growthBytes)) {
+      fail(GrpcErrors.TOO_MANY_REQUESTS);
+      return false;
+    }
+    chargedBytes += growthBytes;
+    return true;
   }
 
   private void resume() {
@@ -72,7 +94,7 @@ final class ScanStream<T> {
       return;
     }
     memory.onDrained();
-    if (!memory.tryAcquire(scan.maxResponseBytes())) {
+    if (!memory.tryAcquireOnHeap(scan.maxResponseBytes() + extraKeyBytes)) {
       return;
     }
     isWaiting = true;
@@ -107,7 +129,7 @@ final class ScanStream<T> {
   }
 
   private void commit(Scan.Step<T> step) {
-    if (!isDone) {
+    if (!isDone && (step.isLast() || chargeState())) {
       credentials.run(() -> scan.commit(step, this::send, this::fail));
     }
   }

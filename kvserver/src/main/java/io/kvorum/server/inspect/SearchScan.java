@@ -1,6 +1,5 @@
 package io.kvorum.server.inspect;
 
-import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.proto.admin.SearchMatch;
@@ -31,9 +30,7 @@ final class SearchScan implements Scan<SearchResponse> {
   /// @throws io.grpc.StatusRuntimeException if the request is invalid
   SearchScan(SearchRequest request, LongSupplier nanoClock) {
     if (request.getScope() == Scope.UNRECOGNIZED) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription("kvorum: the scope is unknown")
-          .asRuntimeException();
+      throw Scan.invalid("the scope is unknown");
     }
     Scan.checkLimit(request.getLimit());
     this.request = request;
@@ -50,7 +47,7 @@ final class SearchScan implements Scan<SearchResponse> {
 
   @Override
   public long retainedBytes() {
-    return SearchPattern.heapBytes(request);
+    return SearchPattern.heapBytes(request) + keys.heapBytes();
   }
 
   @Override
@@ -75,6 +72,8 @@ final class SearchScan implements Scan<SearchResponse> {
               && responseBytes < TARGET_RESPONSE_BYTES
               && nanoClock.getAsLong() - startNanos < STEP_TIME.toNanos();
         });
+    // A compaction removes deleted keys, so the step may not have visited any key that reveals it.
+    var unused = view.timeline().checkAvailable(revision);
     boolean isLast = keys.isDone() || response.getMore();
     return new Step<>(
         isLast || response.getMatchesCount() > 0 ? Optional.of(response.build()) : Optional.empty(),

@@ -154,7 +154,8 @@ public final class StoreInspector {
   }
 
   <T> void start(Scan<T> scan, StreamObserver<T> observer) {
-    new ScanStream<>(context, this::timeline, scan, (ServerCallStreamObserver<T>) observer).start();
+    var call = (ServerCallStreamObserver<T>) observer;
+    new ScanStream<>(context, this::timeline, scan, call, sizes.requestBytes()).start();
   }
 
   private Timeline timeline(ReadTxn txn) {

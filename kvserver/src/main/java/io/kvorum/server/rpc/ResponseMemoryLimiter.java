@@ -59,13 +59,21 @@ public final class ResponseMemoryLimiter {
 
   /// Acquires memory for the next response. Returns false if the call must wait.
   public boolean tryAcquire(long responseBytes) {
-    if (responseBytes < LARGE_RESPONSE_BYTES) {
-      return tryAcquireSmall(responseBytes);
-    }
+    return responseBytes < LARGE_RESPONSE_BYTES
+        ? tryAcquireSmall(responseBytes)
+        : tryAcquireLarge(responseBytes, 0);
+  }
+
+  /// Like [#tryAcquire], for a response that waits on the heap until the event loop sends it.
+  public boolean tryAcquireOnHeap(long responseBytes) {
+    return tryAcquireLarge(responseBytes, Math.min(responseBytes, budget.heapLimitBytes()));
+  }
+
+  private boolean tryAcquireLarge(long responseBytes, long heapBytes) {
     long bytes = Math.min(responseBytes, budget.budgetBytes());
     if (handle == null || handle.isInUse || handle.bytes < bytes) {
       release();
-      handle = new ReservationHandle(bytes);
+      handle = new ReservationHandle(bytes, heapBytes);
     }
     handle.isInUse = handle.isGranted;
     if (handle.isInUse) {
@@ -126,9 +134,9 @@ public final class ResponseMemoryLimiter {
     private volatile boolean isGranted;
     private boolean isInUse;
 
-    ReservationHandle(long bytes) {
+    ReservationHandle(long bytes, long heapBytes) {
       this.bytes = bytes;
-      this.reservation = budget.reserve(account, new ReadBudget.Size(bytes, 0), this);
+      this.reservation = budget.reserve(account, new ReadBudget.Size(bytes, heapBytes), this);
     }
 
     @Override

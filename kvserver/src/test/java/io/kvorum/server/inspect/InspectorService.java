@@ -22,6 +22,8 @@ import java.time.InstantSource;
 
 /// Serves the streaming calls on keys without the rest of a member.
 final class InspectorService extends AdminGrpc.AdminImplBase {
+  static final int MAX_REQUEST_BYTES = 1 << 20;
+
   private final StoreInspector inspector;
 
   InspectorService(ServiceContext context) {
@@ -29,7 +31,8 @@ final class InspectorService extends AdminGrpc.AdminImplBase {
   }
 
   static StoreInspector inspector(ServiceContext context) {
-    return new StoreInspector(context, InstantSource.system(), new RequestSizes(1 << 20), 128);
+    return new StoreInspector(
+        context, InstantSource.system(), new RequestSizes(MAX_REQUEST_BYTES), 128);
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.ClientBudget;
+import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
 import io.kvorum.server.rpc.ServiceContext;
@@ -140,12 +141,38 @@ class ScanStreamIT {
     awaitNoSteps();
 
     assertThat(steps.get()).isLessThan(100);
-    assertThat(fixture.budget.reservedBytes()).isEqualTo(new EndlessScan().maxResponseBytes());
+    assertThat(fixture.budget.reservedBytes())
+        .isEqualTo(new EndlessScan().maxResponseBytes() + 3L * InspectorService.MAX_REQUEST_BYTES);
     for (int i = 0; i < 100; i++) {
       assertThat(responses.next().getChildrenCount()).isEqualTo(1);
     }
     client.close();
     Calls.await(() -> fixture.budget.reservedBytes() == 0);
+  }
+
+  @Test
+  void heapForResponses_isExhausted_scanWaitsForIt() throws Exception {
+    ReadBudget.Reservation allHeap =
+        fixture.budget.reserve(
+            account,
+            new ReadBudget.Size(1, fixture.budget.heapLimitBytes()),
+            new ReadBudget.Callback() {
+              @Override
+              public void onGranted(ReadBudget.Reservation reservation) {}
+
+              @Override
+              public void onRejected(ReadBudget.RejectionCause rejectionCause) {}
+
+              @Override
+              public void onPreempted() {}
+            });
+
+    var _ = startScan();
+
+    Calls.await(() -> fixture.budget.waitingCount() == 1 || steps.get() > 0);
+    assertThat(steps.get()).isZero();
+    allHeap.release();
+    Calls.await(() -> steps.get() > 0);
   }
 
   @Test
@@ -168,6 +195,17 @@ class ScanStreamIT {
     Calls.await(() -> steps.get() > 0);
 
     assertThat(account.connection().chargedBytes()).isGreaterThanOrEqualTo(retainedBytes);
+  }
+
+  @Test
+  void state_outgrowsTheShareOfItsClient_endsTheScan() throws Exception {
+    Iterator<ListResponse> responses = startScan();
+    Calls.await(() -> steps.get() > 0);
+
+    retainedBytes = clientBudget.limitBytes();
+
+    assertThat(Calls.failureOf(responses::next).getCode())
+        .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
   }
 
   @Test

@@ -152,4 +152,18 @@ class SearchIT {
     assertThat(failure.getDescription())
         .startsWith("kvorum: revision 2 has been compacted; the history reaches from revision 3");
   }
+
+  /// The compaction could have purged deleted keys that match.
+  @Test
+  void noKeysRemain_revisionIsCompactedDuringTheSearch_fails() {
+    fixture.put("a", "old");
+    user = "alice";
+
+    Status failure =
+        fixture.interleave(
+            () -> Calls.failureOf(() -> search(request("old"))),
+            () -> fixture.compact(fixture.put("l", "new")));
+
+    assertThat(failure.getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
+  }
 }
