@@ -19,11 +19,23 @@ export function Button({ variant, small, icon, label, children, ...rest }) {
       type=${rest.href ? undefined : "button"}
       aria-label=${label}
       title=${label}
+      onClickCapture=${variant === "danger" ? ignoreRepeatedClick : undefined}
       ...${rest}
     >
       ${icon && html`<${Icon} name=${icon} />`}${children}
     <//>
   `;
+}
+
+/**
+ * The first click of a double click can lead to a new question, which the second must not confirm.
+ *
+ * @param {MouseEvent} event
+ */
+function ignoreRepeatedClick(event) {
+  if (event.detail > 1) {
+    event.stopImmediatePropagation();
+  }
 }
 
 /**

@@ -50,7 +50,7 @@ export function ConfirmDialog(props) {
         error &&
         html`
         <${Notice} tone="danger">
-          ${error.message} ${error.transient && "The change may or may not have taken effect."}
+          ${error.message} ${error.outcomeUnknown && "The change may or may not have taken effect."}
         <//>
       `
       }

@@ -73,9 +73,14 @@ export class ApiError extends Error {
     this.kind = kind;
   }
 
-  /** Whether the call may succeed later. A write that fails this way may have taken effect. */
+  /** Whether the call may succeed later. */
   get transient() {
-    return ["unreachable", "unavailable", "timeout", "overloaded"].includes(this.kind);
+    return this.outcomeUnknown || this.kind === "overloaded";
+  }
+
+  /** Whether a write that failed this way may have taken effect. */
+  get outcomeUnknown() {
+    return ["unreachable", "unavailable", "timeout"].includes(this.kind);
   }
 }
 
