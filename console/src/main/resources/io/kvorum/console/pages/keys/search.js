@@ -1,0 +1,136 @@
+import { Button, Checkbox, Form, Input } from "../../components/controls.js";
+import { Key } from "../../components/key.js";
+import { Card } from "../../components/layout.js";
+import { Empty, Notice } from "../../components/states.js";
+import { asApiError, stream } from "../../lib/api.js";
+import { decodeText, encodeText, fromBase64, toBase64 } from "../../lib/bytes.js";
+import { plural } from "../../lib/format.js";
+import { href, updateParams } from "../../lib/router.js";
+import { html, useLayoutEffect, useMemo, useState } from "../../vendor/preact.js";
+import { visible } from "./value/visible.js";
+
+/** @import { ApiError } from "../../lib/api.js" */
+/** @import { SearchMatch } from "../../lib/messages.js" */
+/** @import { Params } from "../../lib/router.js" */
+
+const MAX_MATCHES = 200;
+
+/** A search that finds nothing can take a long time to say so. The user can stop it. */
+const SEARCH_TIMEOUT_MILLIS = 600_000;
+
+/** The labels of the options, by the name of their parameter. */
+const OPTIONS = { regex: "Regular expression", case: "Match case", names: "Keys only" };
+
+/**
+ * Searches the keys and values under the selected prefix.
+ *
+ * @param {{ params: Params }} props
+ */
+export function Search({ params }) {
+  const pattern = decodeText(params.search ?? "");
+  const [text, setText] = useState(pattern);
+  const [submissions, setSubmissions] = useState(0);
+  useLayoutEffect(() => setText(pattern), [pattern]);
+
+  /** @param {Record<string, boolean>} [options] */
+  function submit(options) {
+    updateParams({ search: encodeText(text), ...options });
+    setSubmissions(submissions + 1);
+  }
+
+  const request = {
+    pattern,
+    prefix: toBase64(params.prefix ?? ""),
+    regex: Boolean(params.regex),
+    ignore_case: !params.case,
+    scope: params.names ? "KEYS_ONLY" : "KEYS_AND_VALUES",
+    limit: MAX_MATCHES,
+  };
+  const placeholder = params.prefix ? "Search this directory" : "Search all keys and values";
+  return html`
+    <${Card} title="Search">
+      <div class="stack">
+        <${Form} class="search-form" role="search" onSubmit=${submit}>
+          <${Input} mono type="search" aria-label="Pattern" placeholder=${placeholder} value=${text} onValue=${setText} />
+          <${Button} type="submit" icon="search">Search<//>
+          <div class="row">
+            ${Object.entries(OPTIONS).map(
+              ([name, label]) => html`
+                <${Checkbox} checked=${Boolean(params[name])} onValue=${() => submit({ [name]: !params[name] })}>${label}<//>
+              `,
+            )}
+          </div>
+        <//>
+        ${pattern && html`<${Results} key=${submissions + JSON.stringify(request)} request=${request} />`}
+      </div>
+    <//>
+  `;
+}
+
+/**
+ * Runs one search, and cancels it when it is unmounted.
+ *
+ * @param {{ request: object }} props
+ */
+function Results({ request }) {
+  const controller = useMemo(() => new AbortController(), []);
+  const [matches, setMatches] = useState(/** @type {SearchMatch[]} */ ([]));
+  const [end, setEnd] = useState(
+    /** @type {{ more?: boolean, stopped?: boolean, error?: ApiError } | undefined} */ (undefined),
+  );
+
+  async function search() {
+    const { signal } = controller;
+    let more;
+    try {
+      for await (const response of stream("Search", request, {
+        signal,
+        timeout: SEARCH_TIMEOUT_MILLIS,
+      })) {
+        const found = response.matches;
+        if (found) setMatches((earlier) => [...earlier, ...found]);
+        more = response.more;
+      }
+      setEnd({ more });
+    } catch (error) {
+      setEnd(signal.aborted ? { stopped: true } : { error: asApiError(error) });
+    }
+  }
+  useLayoutEffect(() => {
+    search();
+    return () => controller.abort();
+  }, []);
+
+  const count = plural(matches.length, "match", "matches");
+  if (end?.error && matches.length === 0) {
+    return html`<${Notice} tone="danger">${end.error.message}<//>`;
+  }
+  if (end && !end.stopped && matches.length === 0) {
+    return html`<${Empty} icon="search" title="No matches" />`;
+  }
+  return html`
+    <div class="toolbar">
+      <span class="hint" role="status">
+        ${!end ? `Searching… ${count} so far` : end.stopped ? `Stopped after ${count}` : count}
+        ${end?.more && " shown. Narrow the search to see the rest."}
+      </span>
+      ${!end && html`<${Button} small onClick=${() => controller.abort()}>Stop<//>`}
+    </div>
+    ${end?.error && html`<${Notice} tone="danger">The search is incomplete. ${end.error.message}<//>`}
+    <ul class="matches" aria-label="Matches">
+      ${matches.map((match) => html`<${Match} key=${match.key} match=${match} />`)}
+    </ul>
+  `;
+}
+
+/** @param {{ match: SearchMatch }} props */
+function Match({ match }) {
+  const key = fromBase64(match.key);
+  const { before = "", match: found = "", after = "" } = match.excerpt ?? {};
+  return html`
+    <li>
+      <a href=${href("keys", { key })}><${Key} value=${key} /></a>
+      ${match.excerpt && html`<p class="mono muted">${visible(before)}<mark>${visible(found)}</mark>${visible(after)}</p>`}
+    </li>
+  `;
+}

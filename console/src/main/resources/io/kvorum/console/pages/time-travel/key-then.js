@@ -1,0 +1,90 @@
+import { Button, Segmented } from "../../components/controls.js";
+import { Async, Empty, Notice } from "../../components/states.js";
+import { num } from "../../lib/format.js";
+import { usePoll } from "../../lib/poll.js";
+import { href, updateParams } from "../../lib/router.js";
+import { html, useState } from "../../vendor/preact.js";
+import { EntryCard } from "../keys/entry-card.js";
+import { show, useKey } from "../keys/show.js";
+import { VersionDiff } from "../keys/version-diff.js";
+import { VersionView } from "../keys/version-view.js";
+
+/** @import { Bytes } from "../../lib/bytes.js" */
+/** @import { ShowResponse } from "../../lib/messages.js" */
+/** @import { Entry } from "../keys/entry.js" */
+
+const TABS = [
+  { value: "", label: "Value" },
+  { value: "diff", label: "Diff to now" },
+];
+
+/**
+ * A key at a revision, and how it differs from the present.
+ *
+ * @param {{ entry: Entry, revision?: number, params: import("../../lib/router.js").Params,
+ *   hrefFor: (entry: Entry) => string }} props
+ */
+export function KeyThen({ entry, revision, params, hrefFor }) {
+  const { key } = entry;
+  const tab = revision && params.tab === "diff" ? "diff" : "";
+  const [revealed, setRevealed] = useState(false);
+  const secrecy = { revealed, onReveal: setRevealed };
+  const then = useKey(key, { revision, revealed });
+  const now = useLatestChange(key);
+  const hasChanged =
+    revision && now && then.data?.version?.mod_revision !== now.version?.mod_revision;
+
+  const actions =
+    revision &&
+    html`
+    <${Segmented} label="View" options=${TABS} value=${tab} onValue=${(/** @type {string} */ tab) => updateParams({ tab })} />
+    ${
+      hasChanged &&
+      then.data?.version &&
+      html`
+      <${Button} icon="undo" href=${href("keys", { key, edit: true, from: revision })}>Restore<//>
+    `
+    }
+  `;
+  /** @param {ShowResponse} shown */
+  const content = ({ version, modified }) => html`
+    ${
+      hasChanged &&
+      html`
+      <${Notice} tone="warning">
+        This key has since been ${!now.version ? "deleted" : version ? "changed" : "added"}.
+        ${" "}<a href=${href("keys", { key, tab: "history" })}>See its history</a>
+      <//>
+    `
+    }
+    ${
+      tab === "diff"
+        ? now &&
+          html`<${VersionDiff} name=${key} from=${revision} to=${num(now.revision)} ...${secrecy} />`
+        : version
+          ? html`<${VersionView} version=${version} modified=${modified} ...${secrecy} />`
+          : html`<${Empty} icon="file" title="This key did not exist at this revision" />`
+    }
+  `;
+  return html`
+    <${EntryCard} entry=${entry} hrefFor=${hrefFor} actions=${actions}>
+      <${Async} query=${then} denied="Your roles do not allow you to read this key.">${content}<//>
+    <//>
+  `;
+}
+
+/**
+ * Follows the current version of a key, without its value. The result changes only with the key.
+ *
+ * @param {Bytes} key
+ */
+function useLatestChange(key) {
+  /** @type {(signal: AbortSignal, previous?: ShowResponse) => Promise<ShowResponse>} */
+  const load = async (signal, previous) => {
+    const shown = await show(key, { maxBytes: 0, signal });
+    return previous && previous.version?.mod_revision === shown.version?.mod_revision
+      ? previous
+      : shown;
+  };
+  return usePoll(load, [key]).data;
+}

@@ -1,0 +1,64 @@
+import { Button } from "../../../components/controls.js";
+import { Card, Meter } from "../../../components/layout.js";
+import { Notice } from "../../../components/states.js";
+import { formatCount, num, plural } from "../../../lib/format.js";
+import { useStore } from "../../../lib/store.js";
+import { html } from "../../../vendor/preact.js";
+import { Actions, Scope, Totals } from "./report.js";
+import { rollback, startRollback, writtenKeys } from "./run.js";
+
+/** The progress of the latest rollback, and then its result. */
+export function RollbackProgress() {
+  const run = useStore(rollback);
+  if (!run) return null;
+  const { target, preview, report, stop } = run;
+  const written = writtenKeys(report.summary);
+  const planned = writtenKeys(preview.summary);
+  const actions = stop
+    ? html`<${Button} small onClick=${stop}>Stop<//>`
+    : html`
+        ${!report.summary.state && html`<${Button} small onClick=${() => startRollback(target, preview)}>Resume<//>`}
+        <${Button} small variant="quiet" onClick=${() => rollback.set(undefined)}>Dismiss<//>
+      `;
+  const note = html`of <${Scope} prefix=${target.prefix} /> to revision ${formatCount(target.revision)}`;
+  const { tone, text } = outcomeOf(run);
+  return html`
+    <${Card} title="Rollback" note=${note} actions=${actions}>
+      <div class="stack">
+        ${
+          stop
+            ? html`<p>${formatCount(written)} of ${plural(planned, "key")}…</p><${Meter} fraction=${written / planned} />`
+            : html`<${Notice} tone=${tone}>${text}<//>`
+        }
+        <${Totals} summary=${report.summary} />
+        <${Actions} label="Conflicts" actions=${report.actions.filter((action) => action.result === "CONFLICT")} />
+      </div>
+    <//>
+  `;
+}
+
+/** @param {import("./run.js").Run} run */
+function outcomeOf({ report: { summary }, error }) {
+  const keys = plural(writtenKeys(summary), "key");
+  const conflicts = `${plural(summary.conflicts, "key")} changed after the preview`;
+  switch (summary.state) {
+    case "COMPLETE":
+      return num(summary.conflicts) > 0
+        ? { tone: "warning", text: `Rolled back ${keys}. The rollback skipped ${conflicts}.` }
+        : { tone: "ok", text: `Rolled back ${keys}.` };
+    case "ABORTED":
+      return { tone: "danger", text: `Nothing was written, because ${conflicts}.` };
+    case "COMPACTED":
+      return {
+        tone: "danger",
+        text: `The revision was compacted after ${keys}, so the rest cannot be rolled back.`,
+      };
+    default:
+      return !error || error.outcomeUnknown
+        ? {
+            tone: "warning",
+            text: `${error?.message ?? "Stopped."} Rolled back at least ${keys}; the outcome of the last transaction is unknown.`,
+          }
+        : { tone: "danger", text: `${error.message} Rolled back ${keys} before that.` };
+  }
+}

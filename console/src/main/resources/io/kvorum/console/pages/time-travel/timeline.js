@@ -1,0 +1,146 @@
+import { Button, Form } from "../../components/controls.js";
+import { Time } from "../../components/revision.js";
+import { Notice } from "../../components/states.js";
+import { useAction } from "../../lib/action.js";
+import { asApiError, call } from "../../lib/api.js";
+import { formatCount, formatTime, num } from "../../lib/format.js";
+import { useLoad, usePoll } from "../../lib/poll.js";
+import { updateParams } from "../../lib/router.js";
+import { html, useLayoutEffect, useState } from "../../vendor/preact.js";
+
+/** @import { RevisionsResponse, RevisionTime } from "../../lib/messages.js" */
+
+const TICK_FRACTIONS = [0.25, 0.5, 0.75];
+
+/** The tree follows the slider only once it has rested this long. */
+const SETTLE_MILLIS = 120;
+
+/** Follows the bounds of the history. The `revisions` of the result are the ticks between them. */
+export function useHistoryBounds() {
+  return usePoll(async (signal) => {
+    const bounds = await call("Revisions", {}, { signal });
+    const oldest = num(bounds.oldest.revision);
+    const span = num(bounds.current.revision) - oldest;
+    const selectors = TICK_FRACTIONS.map((at) => ({ revision: oldest + Math.round(at * span) }));
+    try {
+      return {
+        ...bounds,
+        revisions: (await call("Revisions", { selectors }, { signal })).revisions,
+      };
+    } catch (error) {
+      // A compaction came between the two calls.
+      if (asApiError(error).kind === "out-of-range") return bounds;
+      throw error;
+    }
+  }, []);
+}
+
+/**
+ * A slider over the retained revisions. Its right end is the present, which keeps moving.
+ *
+ * @param {{ history: RevisionsResponse, revision?: number }} props
+ */
+export function Timeline({ history, revision }) {
+  const oldest = num(history.oldest.revision);
+  const current = num(history.current.revision);
+  const [position, setPosition] = useSettledPosition(revision);
+  const value = position ?? current;
+  const moveTo = (/** @type {number} */ target) =>
+    setPosition(target < current ? Math.max(target, oldest) : undefined);
+  const time = useRevisionTime(position && position >= oldest ? position : undefined);
+  const when = position ? time : "Now";
+
+  return html`
+    <section class="card time-slider" aria-label="Timeline">
+      <div class="toolbar">
+        <p class="time-slider-position">
+          ${when && html`<strong>${when}</strong> `}
+          <span class="muted">revision ${formatCount(value)}</span>
+        </p>
+        <div class="row">
+          <${GoToTime} />
+          <${Button} icon="chevron-left" label="Previous revision" disabled=${value <= oldest} onClick=${() => moveTo(value - 1)} />
+          <${Button} icon="chevron-right" label="Next revision" disabled=${!position} onClick=${() => moveTo(value + 1)} />
+          <${Button} disabled=${!position} onClick=${() => moveTo(current)}>Now<//>
+        </div>
+      </div>
+      <input
+        type="range"
+        aria-label="Revision"
+        aria-valuetext="Revision ${value}, ${when}"
+        min=${oldest}
+        max=${current}
+        value=${value}
+        disabled=${oldest === current}
+        onInput=${(/** @type {{ currentTarget: HTMLInputElement }} */ event) => moveTo(event.currentTarget.valueAsNumber)}
+      />
+      <ol class="time-slider-ticks hint" aria-hidden="true">
+        ${[history.oldest, ...(history.revisions ?? [])].map(tick)}
+        <li>Now</li>
+      </ol>
+    </section>
+  `;
+}
+
+/** @param {RevisionTime} tick */
+function tick({ revision, time_millis }) {
+  const label = num(revision) === 1 ? "Start" : `revision ${formatCount(revision)}`;
+  return html`<li>${time_millis ? html`<${Time} millis=${time_millis} />` : label}</li>`;
+}
+
+/**
+ * Holds the position of the slider, and moves the URL there once it rests.
+ *
+ * @param {number | undefined} revision
+ */
+function useSettledPosition(revision) {
+  const state = useState(revision);
+  const [position, setPosition] = state;
+  useLayoutEffect(() => setPosition(revision), [revision]);
+  useLayoutEffect(() => {
+    if (position === revision) return undefined;
+    const timer = setTimeout(
+      () => updateParams({ revision: position }, { replace: true }),
+      SETTLE_MILLIS,
+    );
+    return () => clearTimeout(timer);
+  }, [position, revision]);
+  return state;
+}
+
+/**
+ * Returns the formatted time of a revision, or an empty string if it has none.
+ *
+ * @param {number | undefined} revision
+ */
+function useRevisionTime(revision) {
+  const { data } = useLoad(
+    async (signal) =>
+      revision
+        ? (await call("Revisions", { selectors: [{ revision }] }, { signal })).revisions
+        : [],
+    [revision],
+    { keepData: true },
+  );
+  const millis = data?.[0]?.time_millis;
+  return millis ? formatTime(millis) : "";
+}
+
+function GoToTime() {
+  const [text, setText] = useState("");
+  const go = useAction(async () => {
+    // The last moment of the chosen second, so that its own revisions are included.
+    const selectors = [{ time_millis: new Date(text).getTime() + 999 }];
+    const { revisions } = await call("Revisions", { selectors });
+    updateParams({ revision: revisions?.[0].revision });
+  });
+  /** @param {{ currentTarget: HTMLInputElement }} event */
+  const onInput = (event) => setText(event.currentTarget.value);
+  return html`
+    <${Form} class="row go-to-time" onSubmit=${go.run}>
+      <input class="input" type="datetime-local" step="1" required aria-label="Time" value=${text} onInput=${onInput} />
+      <${Button} type="submit">Go<//>
+    <//>
+    ${go.error && html`<${Notice} tone="warning">${go.error.message}<//>`}
+  `;
+}

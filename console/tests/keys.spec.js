@@ -1,0 +1,330 @@
+import { base64 } from "./support/cluster.js";
+import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
+import { button, putAll, row } from "./support/keys.js";
+
+/** @import { Page } from "@playwright/test" */
+
+const MARKUP = `<img src=x onerror="alert(1)">`;
+
+const SECRET = JSON.stringify({
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { name: "db", namespace: "prod" },
+  data: { password: "aHVudGVyMg==" },
+});
+
+/** @param {Page} page */
+const content = (page) => page.getByRole("group", { name: "Content" });
+
+/** @param {Page} page */
+const diff = (page) => page.getByRole("group", { name: "Diff" });
+
+/** @param {Page} page */
+const editor = (page) => page.getByRole("textbox", { name: /^Value/ });
+
+/**
+ * @param {Page} page
+ * @param {string} action
+ */
+async function reviewAnd(page, action) {
+  await button(page, "Review and save").click();
+  await button(page, action).click();
+}
+
+test("the tree works from the keyboard and follows changes", async ({ page, ui, cluster }) => {
+  await ui.open("keys");
+  await expect(page.getByText("No keys yet")).toBeVisible();
+  await putAll(cluster, { "/app/a": "1", "/app/db/host": "db1", "/app/zone": "eu", "/web/x": "" });
+  await expect(row(page, "app/")).toContainText("3 keys");
+
+  const tree = page.getByRole("tree");
+  for (const key of ["Home", "ArrowDown", "ArrowRight"]) await tree.press(key);
+  await expect(row(page, "zone")).toBeVisible();
+  for (const key of ["z", "Enter"]) await tree.press(key);
+  await expect(page).toHaveURL(/#\/keys\?key=\/app\/zone$/);
+  await expect(content(page)).toHaveText("eu");
+
+  await putAll(cluster, { "/app/zone": "us", "/app/b": "2" });
+  await cluster.deletePrefix("/app/db/");
+  await expect(content(page)).toHaveText("us");
+  await expect(row(page, "b")).toBeVisible();
+  await expect(row(page, "db/")).toBeHidden();
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+
+  for (const key of ["ArrowLeft", "ArrowLeft"]) await tree.press(key);
+  await expect(row(page, "app/")).toHaveAttribute("aria-expanded", "false");
+});
+
+test("a large directory opens at the key in the URL, and pages", async ({ page, ui, cluster }) => {
+  await putAll(
+    cluster,
+    Object.fromEntries(Array.from({ length: 350 }, (_, i) => [`/n/${1000 + i}`, ""])),
+  );
+
+  await ui.open("keys?key=/n/1234");
+
+  await expect(row(page, "1234")).toHaveAttribute("aria-selected", "true");
+  await expect(page.getByRole("treeitem")).toHaveCount(104);
+  await row(page, "Next 100").click();
+  await expect(row(page, "1349")).toBeVisible();
+  await row(page, "Previous 100").click();
+  await expect(row(page, "1234")).toBeVisible();
+  await row(page, "Back to the start").click();
+  await expect(row(page, "1000")).toBeVisible();
+});
+
+test("hostile keys and values are shown as text", async ({ page, ui, cluster }) => {
+  await cluster.put(`/${MARKUP}`, `${MARKUP}\u202egnp.exe`);
+  await cluster.put(Buffer.from("/\xff\x00&x=%", "latin1"), Buffer.from([0xc3, 0x28, 0x3c]));
+  await cluster.put(`/${"long".repeat(2000)}`, "");
+  await ui.open("keys");
+
+  await row(page, MARKUP).click();
+  await expect(content(page)).toHaveText(`${MARKUP}\\u{202e}gnp.exe`);
+  await expect(page.locator("main img")).toHaveCount(0);
+
+  await row(page, "\\xff\\x00&x=%").click();
+  await page.reload();
+  await expect(content(page)).toHaveText(/c3 28 3c\s+\.\(</);
+
+  await page.getByRole("link", { name: "Edit" }).click();
+  await editor(page).fill("c3 28 3");
+  await button(page, "Review and save").click();
+  await expect(page.getByRole("alert")).toContainText("pairs of hexadecimal digits");
+  await editor(page).fill("c3 28 ff");
+  await reviewAnd(page, "Save");
+  await expect(content(page)).toContainText("c3 28 ff");
+
+  await page.getByRole("treeitem", { name: /^longlong/ }).click();
+  await expect(page.getByText("The value is empty")).toBeVisible();
+  await expectFitsPhone(page);
+});
+
+test("a 1 MB value is paged, and an edit changes only what was typed", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const item = `{"id":12345678901234567890,"text":"${"x".repeat(200)}"}`;
+  const value = `[${Array(4400).fill(item).join(",\n")}]`;
+  await cluster.put("/big", value);
+  await ui.open("keys?key=/big");
+
+  await expect(content(page)).toContainText(`"id": 12345678901234567890,`);
+  expect(await content(page).locator("*").count()).toBeLessThan(3000);
+
+  await page.getByRole("link", { name: "Edit" }).click();
+  await editor(page).press("Control+End");
+  await editor(page).press("Space");
+  await button(page, "Review and save").click();
+  await expect(diff(page).locator("ins")).toHaveCount(1);
+  await button(page, "Save").click();
+  await expect(page.getByText("Saved.")).toBeVisible();
+  expect(String(await cluster.get("/big")) === `${value} `).toBe(true);
+});
+
+test("an edit keeps the lease, the line endings, and the byte order mark", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const lease = await cluster.grantLease(600);
+  await cluster.put("/conf", "\ufeffa: 1\r\nb: 2\r\n", { lease });
+  await ui.open("keys?key=/conf&edit=true");
+
+  await editor(page).fill("a: 1\nb: 3\n");
+  await button(page, "Review and save").click();
+  await expect(diff(page).locator("del")).toHaveText(["b: 2"]);
+  await expectAccessible(page);
+  await button(page, "Save").click();
+
+  await expect(content(page)).toContainText("b: 3");
+  const { kvs } = await cluster.call("v3/kv/range", { key: base64("/conf") });
+  expect(kvs[0]).toMatchObject({ value: base64("\ufeffa: 1\r\nb: 3\r\n"), lease });
+});
+
+test("a conflict writes nothing and keeps the user's text", async ({ page, ui, cluster }) => {
+  await putAll(cluster, { "/flag": "old", "/other": "" });
+  await ui.open("keys?key=/flag&edit=true");
+  await editor(page).fill("mine");
+  await cluster.put("/flag", "theirs");
+  await row(page, "other").click();
+  await expect(page.getByText("The value is empty")).toBeVisible();
+  await page.goBack();
+
+  await reviewAnd(page, "Save");
+
+  await expect(page.getByRole("alert")).toContainText("someone else has written this key");
+  await expect(diff(page).locator("del, ins")).toHaveText(["theirs", "mine"]);
+  expect(String(await cluster.get("/flag"))).toBe("theirs");
+  await button(page, "Overwrite").click();
+  await expect(content(page)).toHaveText("mine");
+});
+
+test("creating a key does not replace one that exists", async ({ page, ui, cluster }) => {
+  await ui.open("keys?prefix=/app/&new=true");
+  await page.getByRole("textbox", { name: "Key", exact: true }).fill("/app/taken");
+  await editor(page).fill("mine");
+  await cluster.put("/app/taken", SECRET);
+
+  await reviewAnd(page, "Create");
+  await expect(page.getByText("the diff is hidden")).toBeVisible();
+  await button(page, "Keep editing").click();
+  await page.getByRole("textbox", { name: "Key", exact: true }).fill("/app/\\xfe");
+  await reviewAnd(page, "Create");
+
+  await expect(page).toHaveURL(/key=\/app\/%FE$/);
+  await expect(content(page)).toHaveText("mine");
+  expect(String(await cluster.get("/app/taken"))).toBe(SECRET);
+});
+
+test("a write whose response is lost is reported as unknown", async ({ page, ui, cluster }) => {
+  await cluster.put("/flag", "old");
+  await ui.open("keys?key=/flag&edit=true");
+  ui.expectOutage();
+  await page.route("**/kv/txn", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+
+  await editor(page).fill("new");
+  await reviewAnd(page, "Save");
+
+  await expect(page.getByRole("alert")).toContainText("It is unknown whether the value was saved");
+  await button(page, "Save").click();
+  await expect(page.getByText("The key already has this value")).toBeVisible();
+});
+
+test("a Secret is masked everywhere until it is revealed", async ({ page, ui, cluster }) => {
+  const revision = await cluster.put("/secret", SECRET);
+
+  for (const view of ["", `&tab=history&change=${revision}`, "&edit=true"]) {
+    await ui.open(`keys?key=/secret${view}`);
+    await expect(
+      page.getByText(view.includes("edit") ? "Editing it shows" : "<masked>"),
+    ).toBeVisible();
+    await expect(page.locator("main")).not.toContainText("aHVudGVy");
+  }
+
+  await button(page, "Reveal").click();
+  await expect(editor(page)).toHaveValue(SECRET);
+});
+
+test("a Kubernetes object is shown decoded, but edited as stored", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const object = "k8s\0\n\x0f\n\x02v1\x12\x09ConfigMap\x12\x07\n\x05\n\x03web";
+  await cluster.put("/registry/configmaps/web", object);
+  await ui.open("keys?key=/registry/configmaps/web");
+
+  await expect(content(page)).toContainText("name: web");
+  await page.getByRole("link", { name: "Edit" }).click();
+  await expect(editor(page)).toHaveValue(/^6b 38 73 00 0a/);
+});
+
+test("deleting a directory affects no more keys than were confirmed", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await putAll(cluster, { "/jobs/1": "", "/jobs/2": "", "/jobs0": "kept" });
+  await ui.open("keys?prefix=/jobs/");
+  await button(page, "Delete").click();
+  await expect(button(page, "Delete 2 keys")).toBeVisible();
+
+  await cluster.put("/jobs/3", "");
+  await button(page, "Delete 2 keys").click();
+
+  await expect(page.getByRole("alert")).toContainText("Nothing was deleted");
+  await expect(button(page, "Delete 3 keys")).toBeEnabled();
+  await button(page, "Delete 3 keys").dispatchEvent("click", { detail: 2 });
+  await expect(button(page, "Delete 3 keys")).toBeEnabled();
+  expect(await cluster.get("/jobs/1")).toBeDefined();
+  await button(page, "Delete 3 keys").click();
+  await expect(row(page, "jobs/")).toBeHidden();
+
+  await row(page, "jobs0").click();
+  await expect(content(page)).toHaveText("kept");
+  await button(page, "Delete").click();
+  await button(page, "Delete 1 key").click();
+  await expect(page.getByText("This key does not exist")).toBeVisible();
+});
+
+test("search finds keys and values, and can be stopped", async ({ page, ui, cluster }) => {
+  await putAll(cluster, { "/a/Needle": "", "/a/x": `${MARKUP} needle 42`, "/b/needle": "" });
+  await ui.open("keys?prefix=/a/");
+  const pattern = page.getByRole("searchbox");
+  const matches = page.getByRole("list", { name: "Matches" }).getByRole("link");
+
+  await pattern.fill("needle");
+  await pattern.press("Enter");
+  await expect(matches).toHaveText(["/a/Needle", "/a/x"]);
+  await expect(page.getByText(`${MARKUP} needle 42`)).toBeVisible();
+  await expectAccessible(page);
+
+  await pattern.fill("e \\d+$");
+  await page.getByLabel("Regular expression").check();
+  await expect(matches).toHaveText(["/a/x"]);
+
+  ui.expectError(/400.*search/);
+  await pattern.fill("(");
+  await pattern.press("Enter");
+  await expect(page.getByRole("alert")).toContainText("not valid RE2 syntax");
+
+  await page.route("**/search", () => {});
+  await pattern.press("Enter");
+  const canceled = page.waitForEvent("requestfailed", (request) =>
+    request.url().endsWith("search"),
+  );
+  await button(page, "Stop").click();
+  await canceled;
+  await expect(page.getByText("Stopped after 0 matches")).toBeVisible();
+});
+
+test("a user with one prefix sees its history, and restores a value", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await putAll(cluster, { "/team/port": `{"port":80}`, "/private/x": "" });
+  await cluster.addUser("alice", { "/team/": "READWRITE" });
+  await cluster.enableAuth();
+  await cluster.put("/team/port", `{"port":443}`);
+  await ui.open("keys?key=/team/port&tab=history", { user: "alice" });
+
+  await expect(page.getByRole("treeitem")).toHaveText([/1 key/, /^team\//, /^port/]);
+  await page.getByRole("button", { name: /Updated.*root/ }).click();
+  await expect(diff(page).locator("del, ins")).toHaveText([`"port": 80`, `"port": 443`]);
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+
+  await page
+    .getByRole("button", { name: /Created/ })
+    .first()
+    .click();
+  await expect(diff(page).locator("del")).toHaveCount(0);
+  await page.getByRole("link", { name: "Restore this value" }).click();
+  await reviewAnd(page, "Save");
+  await expect(page.getByRole("region", { name: "Key", exact: true })).toContainText("alice");
+  expect(String(await cluster.get("/team/port"))).toBe(`{"port":80}`);
+
+  ui.expectError(/403.*show/);
+  await ui.open("keys?key=/private/x");
+  await expect(page.getByText("Permission denied")).toBeVisible();
+  await expect(row(page, "team/")).toBeVisible();
+});
+
+test("a user who may only read keeps the text that was denied", async ({ page, ui, cluster }) => {
+  await cluster.put("/team/port", "80");
+  await cluster.addUser("bob", { "/team/": "READ" });
+  await cluster.enableAuth();
+  await ui.open("keys?key=/team/port&edit=true", { user: "bob" });
+  ui.expectError(/403.*txn/);
+
+  await editor(page).fill("443");
+  await reviewAnd(page, "Save");
+
+  await expect(page.getByRole("alert")).toContainText("Not saved. Permission denied.");
+  await button(page, "Keep editing").click();
+  await expect(editor(page)).toHaveValue("443");
+});

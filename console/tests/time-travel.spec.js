@@ -1,0 +1,148 @@
+import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
+import { button, putAll, row } from "./support/keys.js";
+
+/** @import { Page } from "@playwright/test" */
+/** @import { Cluster } from "./support/cluster.js" */
+
+/** @param {Page} page */
+const result = (page) => page.getByRole("region", { name: "Rollback" });
+
+/**
+ * Changes, deletes, and adds a key under `/app/`, and changes one outside it.
+ *
+ * @param {Cluster} cluster
+ * @returns {Promise<number>} the revision before that
+ */
+async function makeMistake(cluster) {
+  const good = { "/app/port": "80", "/app/<b>gone": "<i>old", "/app/same": "", "/web/port": "80" };
+  const revision = await putAll(cluster, good);
+  await cluster.deletePrefix("/app/<b>");
+  await putAll(cluster, { "/app/port": "0", "/app/new": "", "/web/port": "443" });
+  return revision;
+}
+
+test("the slider moves the tree, and shows what has happened since", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const revision = await makeMistake(cluster);
+  await ui.open("time-travel?prefix=/app/");
+  await expect(row(page, "new")).toBeVisible();
+
+  await page.getByRole("slider").press("ArrowLeft");
+  await page.getByRole("slider").press("ArrowLeft");
+
+  await expect(page).toHaveURL(new RegExp(`revision=${revision}$`));
+  await expect(page.getByRole("slider")).toHaveAttribute("aria-valuetext", /\d\d:\d\d:\d\d$/);
+  await expect(row(page, "<b>gone")).toContainText("deleted");
+  await expect(row(page, "new")).toBeHidden();
+  const differences = page.getByRole("table", { name: "Differences" }).getByRole("link");
+  await expect(differences).toHaveText(["<b>gone", "new", "port"]);
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+
+  await button(page, "Deleted 1").click();
+  await expect(differences).toHaveText(["<b>gone"]);
+  await differences.click();
+  await expect(page.getByText("This key has since been deleted")).toBeVisible();
+  await expect(page.locator("del")).toHaveText("<i>old");
+
+  await row(page, "port").click();
+  await expect(page.getByRole("group", { name: "Content" })).toHaveText("80");
+  await button(page, "Now").click();
+  await expect(page.getByRole("group", { name: "Content" })).toHaveText("0");
+});
+
+test("a rollback does what its preview shows", async ({ page, ui, cluster }) => {
+  const revision = await makeMistake(cluster);
+  await cluster.put("/app/lock", "", { lease: await cluster.grantLease(600) });
+  await ui.open(`time-travel?prefix=/app/&revision=${revision}`);
+
+  await button(page, "Roll back").click();
+  await expect(page.getByRole("dialog")).toContainText("Atomic: this is one transaction");
+  await expect(page.getByRole("dialog")).toContainText("Skipped, leased1");
+  await expectAccessible(page);
+  await cluster.put("/app/later", "kept");
+  await button(page, "Roll back 3 keys").click();
+
+  await expect(result(page)).toContainText("Rolled back 3 keys.");
+  await expect(page.getByRole("table").getByRole("link")).toHaveText(["later", "lock"]);
+  expect(String(await cluster.get("/app/port"))).toBe("80");
+  expect(String(await cluster.get("/web/port"))).toBe("443");
+});
+
+test("an atomic rollback writes nothing if a key changes after the preview", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await ui.open(`time-travel?prefix=/app/&revision=${await makeMistake(cluster)}`);
+  await button(page, "Roll back").click();
+  await expect(button(page, "Roll back 3 keys")).toBeVisible();
+
+  await cluster.put("/app/port", "8080");
+  await button(page, "Roll back 3 keys").click();
+
+  await expect(result(page)).toContainText("Nothing was written, because 1 key changed");
+  await expect(page.getByRole("list", { name: "Conflicts" })).toContainText("/app/port");
+  expect(await cluster.get("/app/<b>gone")).toBeUndefined();
+});
+
+test("a large rollback is not atomic, and resumes after a lost connection", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const keys = Array.from({ length: 300 }, (_, i) => [`/n/${i}`, "v"]);
+  const revision = await putAll(cluster, Object.fromEntries(keys));
+  await cluster.deletePrefix("/n/");
+  await ui.open(`time-travel?prefix=/n/&revision=${revision}`);
+  await button(page, "Roll back").click();
+  await expect(page.getByRole("dialog")).toContainText("Not atomic");
+  ui.expectOutage();
+  await page.route("**/rollback", (route) => route.abort(), { times: 1 });
+
+  await button(page, "Roll back 300 keys").click();
+  await expect(result(page)).toContainText("the outcome of the last transaction is unknown");
+  await button(page, "Resume").click();
+
+  await expect(result(page)).toContainText("Rolled back 300 keys.");
+  await expect(page.getByText("No differences since this revision")).toBeVisible();
+});
+
+test("a user who may only read one prefix has nothing to roll back", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const revision = await makeMistake(cluster);
+  await cluster.addUser("bob", { "/web/": "READ" });
+  await cluster.enableAuth();
+  await ui.open(`time-travel?revision=${revision}`, { user: "bob" });
+
+  await expect(page.getByRole("table").getByRole("link")).toHaveText(["/web/port"]);
+  await expect(row(page, "web/")).toBeVisible();
+  await expect(row(page, "app/")).toBeHidden();
+  await button(page, "Roll back").click();
+  await expect(page.getByRole("dialog")).toContainText("Skipped, not writable1");
+  await expect(page.getByRole("dialog").getByRole("button", { name: "Roll back" })).toBeDisabled();
+});
+
+test("a compaction that overtakes the view offers the oldest revision", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const revision = await makeMistake(cluster);
+  await ui.open(`time-travel?prefix=/app/&revision=${revision}`);
+  await expect(row(page, "<b>gone")).toContainText("deleted");
+  ui.expectError(/400.*revisions/);
+
+  await cluster.call("v3/kv/compaction", { revision: revision + 1 });
+
+  await expect(page.getByText("has been compacted")).toBeVisible();
+  await page.getByRole("link", { name: "Go to the oldest revision" }).click();
+  await expect(page.getByRole("table").getByRole("link")).toHaveText(["new", "port"]);
+  await expect(row(page, "port")).toContainText("changed");
+});
