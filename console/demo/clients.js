@@ -55,7 +55,7 @@ export async function startDemoClients(cluster, signal) {
  * @returns {(path: string, ...messages: object[]) => Promise<unknown>}
  */
 function connect(url, headers, signal) {
-  const agent = new Agent({ keepAlive: true });
+  const agent = new Agent({ keepAlive: true, maxSockets: 3 });
   signal.addEventListener("abort", () => agent.destroy());
   return (path, ...messages) =>
     new Promise((resolve) => {

@@ -15,7 +15,8 @@ import uPlot from "../vendor/uplot.js";
  * @property {(index: number | undefined) => void} onHover
  */
 
-const HEIGHT = 128;
+const HEIGHT = 120;
+const AXIS_DIGIT_WIDTH = 7;
 const MIN_SPAN_MILLIS = 60_000;
 const TIME_STEPS_MILLIS = [15_000, 30_000, 60_000, 120_000, 300_000];
 
@@ -75,7 +76,7 @@ function options({ format, minTop, binary, onHover }, container) {
       {
         ...axis,
         size: 24,
-        space: 80,
+        space: 64,
         incrs: TIME_STEPS_MILLIS,
         grid: { show: false },
         // A label at the right edge would be cut off.
@@ -86,7 +87,8 @@ function options({ format, minTop, binary, onHover }, container) {
       },
       {
         ...axis,
-        size: 56,
+        size: (_plot, labels) =>
+          Math.max(0, ...(labels ?? []).map(({ length }) => length)) * AXIS_DIGIT_WIDTH + 8,
         grid: { stroke: columnRuleColor, width: 1 },
         splits: (_plot, _axis, _min, max) => [0, max / 2, max],
         values: (_plot, values) => values.map((value) => (value ? format(value) : "0")),

@@ -45,7 +45,7 @@ export function AccessPage({ params }) {
   });
   const search = html`<${Filter} label="Filter users and roles" value=${filter} />`;
   return html`
-    <${PageHeader} title="Access" description=${html`Who may read and write which keys. Change it with <code>kvorum ctl user</code> and <code>role</code>.`}>
+    <${PageHeader} title="Access" description=${html`Who may read and write which keys. To change it, use <code>kvorum ctl</code>.`}>
       ${!onlyUser && search}
     <//>
     ${onlyUser && html`<${Notice}>You see only your own roles. Listing other users requires the root role.<//>`}

@@ -28,6 +28,10 @@ import { ConnectionDialog } from "./connection.js";
 const INTERVAL_MILLIS = 2000;
 const CONNECTIONS_PER_MEMBER = 1000;
 const MAX_ROWS = 200;
+
+// Under load, a healthy watch is often a few revisions behind.
+const MIN_NOTABLE_LAG = 100;
+
 const DENIED = "Only users with the root role can see the clients.";
 
 /** @param {{ params: Params }} props */
@@ -100,7 +104,7 @@ function Connections({ rows, total, filter, params }) {
     )
     .sort(
       (a, b) =>
-        Math.sign(lagOf(b)) - Math.sign(lagOf(a)) ||
+        Number(isLagging(b)) - Number(isLagging(a)) ||
         (a.user_agent ?? "").localeCompare(b.user_agent ?? "") ||
         num(a.id) - num(b.id),
     )
@@ -152,7 +156,7 @@ function columns(params) {
       title: "Watches",
       numeric: true,
       cell: (row) =>
-        html`${lagOf(row) > 0 && html`<${Badge} tone="warning">${formatCount(lagOf(row))} behind<//> `}${count(row.watch_count)}`,
+        html`${isLagging(row) && html`<${Badge} tone="warning">${formatCount(lagOf(row))} behind<//> `}${count(row.watch_count)}`,
     },
   ];
 }
@@ -161,6 +165,9 @@ function columns(params) {
 function count(value) {
   return num(value) ? formatCount(value) : html`<span class="muted">–</span>`;
 }
+
+/** @type {(connection: Connection) => boolean} */
+const isLagging = (connection) => lagOf(connection) >= MIN_NOTABLE_LAG;
 
 /** @param {Connection} connection */
 function lagOf({ watches = [] }) {
