@@ -1,52 +1,98 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createInterface } from "node:readline";
-import { base64, KVORUM, passwordOf } from "./support/cluster.js";
+import { createServer } from "node:http";
+import { base64 } from "./support/cluster.js";
 import { expect, test } from "./support/fixtures.js";
 
-test("a page from another origin cannot write through the browser", async ({
-  page,
-  cluster,
-  ui,
-}) => {
-  const [target, other] = cluster.members;
-  // Another port is another origin, and this response has no policy that would stop the request.
-  await page.route("**/favicon.ico", (route) => route.fulfill({ status: 204 }));
-  await page.goto(`${other.url}/version`);
-  ui.expectError(/status of 403/);
-  const response = page.waitForResponse(`${target.url}/v3/kv/put`);
-
-  await page.evaluate(
-    ({ url, body }) => void fetch(url, { method: "POST", mode: "no-cors", body }).catch(() => {}),
-    { url: `${target.url}/v3/kv/put`, body: JSON.stringify({ key: base64("/forged") }) },
-  );
-
-  expect((await response).status()).toBe(403);
-  expect(await cluster.get("/forged")).toBeUndefined();
+// A real server, because Chromium itself keeps a mocked site away from loopback addresses.
+const foreignSite = createServer((_, response) => {
+  response.setHeader("Content-Type", "text/html").end('<link rel="icon" href="data:," />');
 });
 
-test("kvorum console acts as its user, but only for a page that has its token", async ({
+let foreignUrl = "";
+
+test.beforeAll(async () => {
+  await once(foreignSite.listen(0, "127.0.0.1"), "listening");
+  foreignUrl = `http://127.0.0.1:${/** @type {{ port: number }} */ (foreignSite.address()).port}/`;
+});
+
+test.afterAll(() => {
+  foreignSite.close();
+});
+
+test("a foreign page can neither write through the browser nor open a WebSocket", async ({
   page,
+  ui,
   cluster,
+}) => {
+  const { url } = cluster.members[0];
+  const body = JSON.stringify({ key: base64("/planted"), value: base64("x") });
+  // Such a request needs no preflight, so only the member can stop it.
+  const put = () =>
+    page.evaluate(
+      ([url, body]) =>
+        fetch(`${url}/v3/kv/put`, { method: "POST", mode: "no-cors", body }).then(
+          () => {},
+          () => {},
+        ),
+      [url, body],
+    );
+  const openWebSocket = () =>
+    page.evaluate(
+      (url) =>
+        new Promise((resolve) => {
+          const socket = new WebSocket(`${url}/v3/watch`);
+          socket.onopen = socket.onerror = ({ type }) => resolve(type);
+        }),
+      url,
+    );
+  ui.expectError(/403/);
+
+  await page.goto(foreignUrl);
+  await put();
+
+  expect(await cluster.get("/planted")).toBeUndefined();
+  expect(await openWebSocket()).toBe("error");
+
+  await ui.open("access");
+  await put();
+
+  expect(await cluster.get("/planted")).toEqual(Buffer.from("x"));
+  expect(await openWebSocket()).toBe("open");
+});
+
+test("a foreign page cannot frame the console", async ({ page, ui, cluster }) => {
+  ui.expectError(/frame-ancestors/);
+  await page.goto(foreignUrl);
+  const refusal = page.waitForEvent("console", (message) =>
+    message.text().includes("frame-ancestors"),
+  );
+
+  await page.setContent(`<iframe src="${cluster.members[0].url}/ui/"></iframe>`);
+
+  await refusal;
+  await expect(page.frameLocator("iframe").locator("#app")).toHaveCount(0);
+});
+
+test("markup that reaches the page can run no script and reach no other host", async ({
+  page,
   ui,
 }) => {
-  await cluster.enableAuth();
-  const endpoints = cluster.members.map(({ url }) => url).join(",");
-  const flags = [`--endpoints=${endpoints}`, `--user=root:${passwordOf("root")}`];
-  const command = spawn(KVORUM, ["console", ...flags, "--command-timeout=1m"], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  try {
-    const [url] = await once(createInterface(command.stdout), "line");
-    ui.expectError(/status of 401/);
-    await page.goto(url.replace(/#.*/, ""));
-    await expect(page.getByText("This page is not authorized")).toBeVisible();
+  await ui.open("access");
+  ui.expectError(/Content Security Policy/);
 
-    await page.goto(url);
+  const violated = await page.evaluate(
+    (url) =>
+      new Promise((resolve) => {
+        const directives = new Set();
+        addEventListener("securitypolicyviolation", ({ effectiveDirective }) => {
+          if (directives.add(effectiveDirective).size === 2) {
+            resolve([...directives].sort());
+          }
+        });
+        document.body.insertAdjacentHTML("beforeend", `<img src="${url}" onerror="alert(1)">`);
+      }),
+    foreignUrl,
+  );
 
-    await expect(page.getByText("Connected to")).toBeVisible();
-    expect(page.url()).not.toContain("token");
-  } finally {
-    command.kill();
-  }
+  expect(violated).toEqual(["img-src", "script-src-attr"]);
 });

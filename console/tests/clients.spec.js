@@ -1,0 +1,71 @@
+import { once } from "node:events";
+import { request } from "node:http";
+import { prefixRange } from "./support/cluster.js";
+import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
+
+/**
+ * Watches a prefix over a connection of its own, and does not read the events.
+ *
+ * @param {{ url: string }} member
+ * @param {string} prefix
+ * @param {string} userAgent
+ * @returns {Promise<import("node:http").IncomingMessage>}
+ */
+async function watch(member, prefix, userAgent) {
+  const call = request(`${member.url}/v3/watch`, {
+    method: "POST",
+    agent: false,
+    headers: { "User-Agent": userAgent },
+  });
+  const [response] = await once(
+    call.end(JSON.stringify({ create_request: prefixRange(prefix) })),
+    "response",
+  );
+  return response.on("error", () => {});
+}
+
+test("a client of another member is listed with its watch, and is disconnected after a confirmation", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const events = (await watch(cluster.members[2], "/app/<i>/", "<b>billing</b>")).resume();
+  await ui.open("clients");
+  const row = page.getByRole("row", { name: "<b>billing</b>" });
+  await expect(row).toContainText("m3");
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+
+  await page.getByRole("searchbox").fill("billing");
+  await expect(page.getByRole("row")).toHaveCount(2);
+  await row.getByRole("link").press("Enter");
+  await page.reload();
+  const dialog = page.getByRole("dialog");
+  await expect(dialog).toContainText("/app/<i>/ prefix");
+  await dialog.getByRole("button", { name: "Disconnect…" }).click();
+  await expect(dialog).toContainText("This cancels its calls and 1 watch.");
+  await expectAccessible(page);
+  await page.keyboard.press("Escape");
+  await dialog.getByRole("button", { name: "Disconnect…" }).click();
+  expect(events.destroyed).toBe(false);
+
+  await dialog.getByRole("button", { name: "Disconnect", exact: true }).click();
+
+  await expect.poll(() => events.destroyed).toBe(true);
+  await expect(dialog).toBeHidden();
+  await expect(page.getByText("No connection matches")).toBeVisible();
+});
+
+test("a watch that falls behind is listed first, with its lag", async ({ page, ui, cluster }) => {
+  const events = await watch(cluster.members[0], "/app/", "stalled");
+  // Large values fill the socket's buffers, and the revisions after them cannot be sent.
+  for (let i = 0; i < 12; i++) {
+    await cluster.put("/app/large", Buffer.alloc(1_000_000));
+  }
+  await Promise.all(Array.from({ length: 110 }, () => cluster.put("/app/small", "")));
+
+  await ui.open("clients");
+
+  await expect(page.getByRole("row").nth(1)).toContainText(/stalled.*1\d\d behind/);
+  events.destroy();
+});

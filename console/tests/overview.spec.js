@@ -1,0 +1,122 @@
+import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
+
+/** @import { Page } from "@playwright/test" */
+
+/** @type {(page: Page, name: string) => import("@playwright/test").Locator} */
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+
+/** @type {(page: Page, member: { name: string }) => import("@playwright/test").Locator} */
+const card = (page, { name }) => page.getByRole("group", { name });
+
+test("a healthy cluster shows its verdict, members, and load, and welcomes a newcomer", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await ui.open("overview");
+
+  await expect(region(page, "Verdict")).toContainText("It can tolerate the failure of 1");
+  await expect(card(page, await cluster.leader())).toContainText("Leader");
+  await expect(region(page, "Members").getByText("Follower")).toHaveCount(2);
+  await expect(region(page, "Checks").locator("code", { hasText: "snapshot save" })).toBeVisible();
+  await expect(region(page, "The store is empty")).toContainText(cluster.members[0].url);
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+
+  await expect(async () => {
+    await cluster.put("/big", Buffer.alloc(1000));
+    expect(await region(page, "Requests").locator("strong").innerText()).toMatch(/^[1-9]/);
+  }).toPass({ intervals: [50] });
+  await expect(region(page, "The store is empty")).toBeHidden();
+  await expect(region(page, "Size")).toContainText("of the 2 GiB quota");
+});
+
+test("the plots keep their samples while another page is open", async ({ page, ui }) => {
+  await ui.open("access");
+  await page.waitForResponse(/doctor/);
+  await page.waitForResponse(/doctor/);
+  await page.waitForResponse(/doctor/);
+  await page.route(/doctor/, () => {});
+
+  await ui.goTo("Overview");
+
+  // A rate takes two reports.
+  await expect(region(page, "Requests").locator("strong")).toHaveText("0");
+});
+
+test("when the leader is killed, another member's page shows the new one", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const leader = await cluster.leader();
+  await ui.open("overview", { member: cluster.members.find((member) => member !== leader) });
+  await expect(card(page, leader)).toContainText("Leader");
+
+  ui.expectOutage();
+  await leader.kill();
+
+  await expect(card(page, leader)).toContainText("Unreachable");
+  await expect(region(page, "Verdict")).toContainText("The cluster needs attention.");
+  await expect(region(page, "Members").getByText("Leader", { exact: true })).toBeVisible();
+  const successor = await cluster.leader();
+  await expect(card(page, successor)).toContainText("Leader");
+  await expect(region(page, "Recent elections").getByRole("listitem").first()).toContainText(
+    `${successor.name} won term`,
+  );
+});
+
+test("when the leader that serves the page is killed, the page links to the others and recovers", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const leader = await cluster.leader();
+  const other = cluster.members.filter((member) => member !== leader)[0];
+  await ui.open("overview", { member: leader });
+  await expect(card(page, leader)).toContainText("Leader");
+
+  ui.expectOutage();
+  await leader.kill();
+
+  const banner = page.getByRole("alert");
+  await expect(banner).toContainText("This member is not responding.");
+  await expect(region(page, "Verdict")).toContainText("The state of the cluster is unknown.");
+  await ui.goTo("Access");
+  await expect(page.getByText("Not available right now")).toBeVisible();
+  await expect(banner.getByRole("link")).toHaveCount(2);
+  await expect(banner.getByRole("link", { name: other.name })).toHaveAttribute(
+    "href",
+    `${other.url}/ui/#/access`,
+  );
+
+  await leader.start();
+
+  await expect(banner).toBeHidden();
+  await expect(page.getByText("Auth is disabled.")).toBeVisible();
+});
+
+test("without a quorum, the overview loads, explains the outage, and recovers", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const [, ...others] = cluster.members;
+  ui.expectOutage();
+  await Promise.all(others.map((member) => member.kill()));
+
+  await ui.open("overview");
+
+  await expect(page.getByRole("alert")).toContainText("This member has no quorum.");
+  await expect(region(page, "Verdict").getByRole("listitem").first()).toContainText(
+    "Critical: Quorum",
+  );
+  await expect(region(page, "Members").getByText("Unreachable")).toHaveCount(2);
+  await expect(region(page, "Members")).toContainText("No leader");
+  await expectAccessible(page);
+
+  await cluster.startMembers();
+
+  await expect(region(page, "Verdict")).toContainText("It can tolerate the failure of 1");
+  await expect(page.getByRole("alert")).toBeHidden();
+});
