@@ -78,7 +78,7 @@ test("a user with one prefix sees only its space", async ({ page, ui, cluster })
 
   await ui.open("space", { user: "bob" });
 
-  await expect(rows(page)).toHaveText([/bob\/110 B100%/]);
+  await expect(rows(page)).toHaveText([/bob\/a110 B100%/]);
   await expect(page.getByText("Quota")).toBeHidden();
   await ui.open("space?prefix=bob/none/");
   await expect(page.getByText("No keys have this prefix")).toBeVisible();

@@ -25,14 +25,15 @@ const COLUMNS = [
   {
     title: "Name",
     fill: true,
+ width: "50%",
     cell: ({ prefix }) =>
       html`<a href=${href("leases", { queue: prefix })}><${Key} value=${queueName(prefix)} /></a>`,
   },
   { title: "Kind", cell: ({ queue }) => html`<${Badge}>${queue?.kind ?? "Unknown"}<//>` },
   {
     title: "Held by",
-    secondary: true,
-    cell: ({ queue }) => queue && html`<div class="holder truncate">${holderOf(queue)}</div>`,
+    fill: true, width: "35%", secondary: true,
+    cell: ({ queue }) => queue && holderOf(queue),
   },
   {
     title: "Waiting",

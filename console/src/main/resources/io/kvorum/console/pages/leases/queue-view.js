@@ -10,7 +10,7 @@ import { html } from "../../vendor/preact.js";
 import { Countdown } from "./countdown.js";
 import { readTtl } from "./leases.js";
 import { BackLink, leaseLink } from "./links.js";
-import { holderCount, loadQueue, queueName } from "./queues.js";
+import { enclosingSemaphore, holderCount, loadQueue, queueName } from "./queues.js";
 import { RevokeButton } from "./revoke.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
@@ -23,9 +23,9 @@ const LISTED_CONTENDERS = 25;
 const INTERVAL_MILLIS = 2000;
 
 const HOW_RECOGNIZED = {
-  Lock: "The keys are empty, as those of a lock are.",
-  Election: "The keys have values, as the candidates of an election do.",
-  Semaphore: "The keys all contain the same number, which a semaphore uses for its permits.",
+  Lock: "This looks like a lock, because the values are empty.",
+  Election: "This looks like an election, because the keys have values.",
+  Semaphore: "This looks like a semaphore, because every value is the same number.",
 };
 
 /** @param {{ prefix: Bytes }} props */
@@ -44,7 +44,7 @@ export function QueueView({ prefix }) {
       ? html`<${Table} label="Contenders" columns=${columnsOf(data, query.refresh)} rows=${data.rows} rowKey=${(/** @type {Row} */ row) => row.key} />`
       : html`<${Empty} icon="lock" title="Nobody holds it or waits for it" />`;
   return html`
-    <${PageHeader} title=${queue?.kind ?? "Queue"} description=${html`<${Key} value=${queueName(prefix)} />`}>
+    <${PageHeader} title=${queue?.kind ?? "Queue"} description=${html`<${Key} value=${queueName(queue?.prefix ?? prefix)} />`}>
       <${BackLink} />
     <//>
     <${Card} flush title="Queue" note=${queue && summaryOf(queue)}>
@@ -56,7 +56,9 @@ export function QueueView({ prefix }) {
 
 /** @type {(prefix: Bytes, previous: Row[], signal: AbortSignal) => Promise<TimedQueue>} */
 async function load(prefix, previous, signal) {
-  const queue = await loadQueue(prefix, LISTED_CONTENDERS, previous, signal);
+  const named = await loadQueue(prefix, LISTED_CONTENDERS, previous, signal);
+  const outer = await enclosingSemaphore(named, previous, signal);
+  const queue = outer ? await loadQueue(outer.prefix, LISTED_CONTENDERS, previous, signal) : named;
   const rows = queue.front.map(async (contender, i) => {
     const { lease } = contender;
     const ttl = lease
@@ -105,7 +107,7 @@ function columnsOf({ prefix, kind, permits }, onRevoked) {
       title: "User",
       secondary: true,
       cell: ({ modified }) =>
-        modified && html`<div class="holder truncate"><${Author} revision=${modified} /></div>`,
+        modified && html`<div class="author truncate"><${Author} revision=${modified} /></div>`,
     },
     {
       title: "Written",

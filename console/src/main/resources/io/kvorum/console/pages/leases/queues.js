@@ -62,17 +62,28 @@ export async function loadQueue(prefix, limit, known, signal) {
  */
 export async function previewQueue(prefix, known, signal) {
   const queue = await tryPreview(prefix, known, signal);
-  const parent = parentPrefix(prefix);
-  if (queue?.kind !== "Semaphore" || queue.length > 1 || !parent) {
-    return queue;
+  return queue && ((await enclosingSemaphore(queue, known, signal)) ?? queue);
+}
+
+/**
+ * A key that waits for a durable permit is named `name/holder/lease`, so it seems to hold a semaphore
+ * of its own. In that case, this returns the front of the semaphore `name`.
+ *
+ * @param {Queue} queue
+ * @param {Contender[]} known
+ * @param {AbortSignal} signal
+ */
+export async function enclosingSemaphore(queue, known, signal) {
+  const parent = parentPrefix(queue.prefix);
+  if (queue.kind !== "Semaphore" || queue.length > 1 || !parent) {
+    return undefined;
   }
-  // The key may be `name/holder/lease`, which waits for a durable permit of the semaphore `name`.
   const outer = await tryPreview(parent, known, signal);
   const isHeld =
     outer?.kind === "Semaphore" &&
     outer.permits === queue.permits &&
     outer.front.some(({ key, lease }) => !lease || parentPrefix(key) === parent);
-  return isHeld ? outer : queue;
+  return isHeld ? outer : undefined;
 }
 
 /** @type {(prefix: Bytes, known: Contender[], signal: AbortSignal) => Promise<Queue | undefined>} */
@@ -118,7 +129,7 @@ async function readContender(kv, known, signal) {
 }
 
 /**
- * The keys of a lock are empty, and those of a semaphore all contain its number of permits.
+ * The values of a lock are empty, and those of a semaphore are its number of permits.
  *
  * @param {Contender[]} front
  * @returns {Pick<Queue, "kind" | "permits">}

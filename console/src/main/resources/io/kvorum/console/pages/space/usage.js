@@ -32,6 +32,7 @@ import { formatBytes, num, plural } from "../../lib/format.js";
 const CHILDREN = { examined: 20_000, kept: 40 };
 const GRANDCHILDREN = { examined: 1000, kept: 12 };
 
+const MAX_SKIPPED_LEVELS = 8;
 const MAX_EXPANDED = 8;
 const MIN_EXPANDED_SHARE = 0.03;
 
@@ -43,7 +44,7 @@ const MIN_EXPANDED_SHARE = 0.03;
  */
 export async function loadBreakdown({ prefix, metric, exhaustive }, signal) {
   const limits = exhaustive ? { ...CHILDREN, examined: 0 } : CHILDREN;
-  const breakdown = await largestChildren(prefix, metric, limits, signal);
+  const breakdown = await firstBranching(prefix, metric, limits, signal);
   const large = breakdown.parts
     .filter(
       ({ kind, usage }) =>
@@ -52,10 +53,26 @@ export async function loadBreakdown({ prefix, metric, exhaustive }, signal) {
     .slice(0, MAX_EXPANDED);
   await Promise.all(
     large.map(async (part) => {
-      part.parts = (await largestChildren(part.key, metric, GRANDCHILDREN, signal)).parts;
+      part.parts = (await firstBranching(part.key, metric, GRANDCHILDREN, signal)).parts;
     }),
   );
   return breakdown;
+}
+
+/**
+ * Skips directories that contain nothing but another directory, as `/` does in Kubernetes.
+ *
+ * @type {typeof largestChildren}
+ */
+async function firstBranching(prefix, metric, limits, signal) {
+  let level = await largestChildren(prefix, metric, limits, signal);
+  for (let skipped = 0; skipped < MAX_SKIPPED_LEVELS; skipped++) {
+    if (level.examined !== 1 || level.parts[0].kind !== "directory") {
+      break;
+    }
+    level = await largestChildren(level.parts[0].key, metric, limits, signal);
+  }
+  return { ...level, prefix };
 }
 
 /**
