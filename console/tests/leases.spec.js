@@ -93,7 +93,11 @@ test("elections and semaphores are told apart, with their holders", async ({
   await page.getByRole("link", { name: HOSTILE_TEXT }).click();
   await expect(rows(page, "Contenders").first()).toContainText("Leader<b>node-1</b>");
   await ui.open("leases?queue=restarts/replica-3/");
-  await expect(rows(page, "Contenders")).toHaveText([/^Holderreplica-1.*none/, /replica-2/, /^Waiting #2replica-3/]);
+  await expect(rows(page, "Contenders")).toHaveText([
+    /^Holderreplica-1.*none/,
+    /replica-2/,
+    /^Waiting #2replica-3/,
+  ]);
 });
 
 test("a lease counts down, lists some of its keys, and is revoked only after asking", async ({

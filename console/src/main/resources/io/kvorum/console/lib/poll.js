@@ -18,6 +18,7 @@ import { asApiError } from "./api.js";
  */
 
 const DEFAULT_INTERVAL_MILLIS = 1000;
+const COSTLY_PAUSE_FACTOR = 4;
 const RETRY_MILLIS = 2000;
 
 /**
@@ -27,12 +28,13 @@ const RETRY_MILLIS = 2000;
  * @template T
  * @param {Loader<T>} load
  * @param {unknown[]} dependencies
- * @param {{ interval?: number, keepData?: boolean }} options `interval` is the pause between calls.
+ * @param {{ interval?: number, keepData?: boolean, costly?: boolean }} options `interval` is the
+ *   pause between calls. `costly` extends it after a slow call, to limit the load on the member.
  *   `keepData` keeps the result for the old dependencies until there is a new one.
  * @returns {Query<T>}
  */
 export function usePoll(load, dependencies, options = {}) {
-  const { interval = DEFAULT_INTERVAL_MILLIS, keepData = false } = options;
+  const { interval = DEFAULT_INTERVAL_MILLIS, keepData = false, costly = false } = options;
   const subject = useMemo(() => ({}), dependencies);
   const [refreshes, setRefreshes] = useState(0);
   const [result, setResult] = useState(
@@ -48,11 +50,12 @@ export function usePoll(load, dependencies, options = {}) {
 
     /** @returns {Promise<number>} the pause before the next attempt */
     async function attempt() {
+      const start = performance.now();
       try {
         data = await latest.current.load(signal, data);
         signal.throwIfAborted();
         setResult({ subject, data });
-        return interval;
+        return Math.max(interval, costly ? (performance.now() - start) * COSTLY_PAUSE_FACTOR : 0);
       } catch (thrown) {
         if (signal.aborted) {
           return Infinity;

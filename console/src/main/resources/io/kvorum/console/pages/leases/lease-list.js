@@ -21,7 +21,7 @@ export function LeaseList({ prefix, start = "" }) {
   const query = usePoll(
     (signal, previous) => loadLeases(request, previous?.leases ?? [], signal),
     [prefix, start],
-    { interval: INTERVAL_MILLIS },
+    { interval: INTERVAL_MILLIS, costly: true },
   );
 
   /** @type {import("../../components/table.js").Column<Lease>[]} */

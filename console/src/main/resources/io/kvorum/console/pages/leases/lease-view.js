@@ -25,7 +25,7 @@ export function LeaseView({ id, prefix }) {
     async (signal, previous = []) =>
       (await loadLeases({ id, prefix, key_limit: LISTED_KEYS }, previous, signal)).leases,
     [id, prefix],
-    { interval: INTERVAL_MILLIS, keepData: true },
+    { interval: INTERVAL_MILLIS, costly: true, keepData: true },
   );
   const contentOf = (/** @type {Lease[]} */ [lease]) =>
     lease

@@ -20,6 +20,9 @@ import { num } from "../../lib/format.js";
  * @property {boolean} hasOtherKeys whether it has keys outside the prefix, or unreadable ones
  */
 
+/** The server may read every key that has a lease before it responds. */
+export const SCAN_TIMEOUT_MILLIS = 60_000;
+
 const MAX_TTL_AGE_MILLIS = 10_000;
 
 /**
@@ -42,7 +45,11 @@ export function parseLeaseId(text) {
  */
 export async function loadLeases(request, previous, signal) {
   const prefix = toBase64(request.prefix ?? "");
-  const responses = await collect("Leases", { ...request, prefix }, { signal });
+  const responses = await collect(
+    "Leases",
+    { ...request, prefix },
+    { signal, timeout: SCAN_TIMEOUT_MILLIS },
+  );
   const leases = responses
     .flatMap((response) => response.leases ?? [])
     .map(async ({ id, key_count, keys = [], has_other_keys = false }) => {

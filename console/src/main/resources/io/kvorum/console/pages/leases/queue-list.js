@@ -8,6 +8,7 @@ import { formatCount, plural } from "../../lib/format.js";
 import { usePoll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
+import { SCAN_TIMEOUT_MILLIS } from "./leases.js";
 import { keyLink, leaseLink, Pager } from "./links.js";
 import { holderCount, previewQueue, queueName } from "./queues.js";
 
@@ -25,14 +26,16 @@ const COLUMNS = [
   {
     title: "Name",
     fill: true,
- width: "50%",
+    width: "50%",
     cell: ({ prefix }) =>
       html`<a href=${href("leases", { queue: prefix })}><${Key} value=${queueName(prefix)} /></a>`,
   },
   { title: "Kind", cell: ({ queue }) => html`<${Badge}>${queue?.kind ?? "Unknown"}<//>` },
   {
     title: "Held by",
-    fill: true, width: "35%", secondary: true,
+    fill: true,
+    width: "35%",
+    secondary: true,
     cell: ({ queue }) => queue && holderOf(queue),
   },
   {
@@ -50,6 +53,7 @@ export function QueueList({ prefix, start = "" }) {
     [prefix, start],
     {
       interval: INTERVAL_MILLIS,
+      costly: true,
     },
   );
   const pager = html`<${Pager} param="queues" next=${query.data?.next} />`;
@@ -63,7 +67,10 @@ export function QueueList({ prefix, start = "" }) {
 /** @type {(prefix: Bytes, start: Bytes, previous: QueuePage | undefined, signal: AbortSignal) => Promise<QueuePage>} */
 async function loadPage(prefix, start, previous, signal) {
   const request = { prefix: toBase64(prefix), start: toBase64(start), limit: PAGE_SIZE };
-  const { locks = [], next } = await call("Locks", request, { signal });
+  const { locks = [], next } = await call("Locks", request, {
+    signal,
+    timeout: SCAN_TIMEOUT_MILLIS,
+  });
   const known = previous?.rows.flatMap(({ queue }) => queue?.front ?? []) ?? [];
   const rows = await Promise.all(
     locks.map(async (lock) => {

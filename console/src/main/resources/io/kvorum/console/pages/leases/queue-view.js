@@ -36,6 +36,7 @@ export function QueueView({ prefix }) {
     [prefix],
     {
       interval: INTERVAL_MILLIS,
+      costly: true,
     },
   );
   const queue = query.data?.length ? query.data : undefined;

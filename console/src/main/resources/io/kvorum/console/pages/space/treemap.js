@@ -12,8 +12,8 @@ import { formatUsage } from "./usage.js";
 // In pixels.
 const GAP = 3;
 const HEADING_HEIGHT = 26;
-const MIN_LABELED = { width: 52, height: 24 };
-const MIN_HEIGHT_FOR_SIZE = 42;
+const MIN_LABELED = { width: 42, height: 24 };
+const MIN_WITH_SIZE = { width: 68, height: 42 };
 const MIN_EXPANDED = { width: 130, height: 80 };
 
 const MAX_TOOLTIP_BYTES = 200;
@@ -59,7 +59,7 @@ function Tile({ box: { part, ...style }, parent, metric }) {
           fits(MIN_LABELED) &&
           html`
           <span class="truncate"><${PartName} part=${part} parent=${parent} /></span>
-          ${height >= MIN_HEIGHT_FOR_SIZE && html`<span class="tile-size truncate">${size}</span>`}
+          ${fits(MIN_WITH_SIZE) && html`<span class="tile-size truncate">${size}</span>`}
         `
         }
       </a>
