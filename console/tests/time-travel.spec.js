@@ -52,6 +52,10 @@ test("the slider moves the tree, and shows what has happened since", async ({
   await expect(page.getByRole("group", { name: "Content" })).toHaveText("80");
   await button(page, "Now").click();
   await expect(page.getByRole("group", { name: "Content" })).toHaveText("0");
+
+  await page.getByLabel("Time", { exact: true }).fill("2099-01-01T00:00");
+  await button(page, "Go").click();
+  await expect(page).toHaveURL(new RegExp(`revision=${revision + 2}$`));
 });
 
 test("a rollback does what its preview shows", async ({ page, ui, cluster }) => {

@@ -40,7 +40,7 @@ function TreeCard({ revision, ...props }) {
           </p>
         `;
   return html`
-    <section class="card tree-card" aria-label="Tree">
+    <section class="card tree-card" aria-label="Tree" aria-busy=${String(query.loading)}>
       <${GoTo} onSelect=${props.onSelect} />
       <${Async} query=${query} denied="Your roles do not allow you to read any of these keys.">${content}<//>
     </section>

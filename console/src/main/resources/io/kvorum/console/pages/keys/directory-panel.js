@@ -8,13 +8,9 @@ import { href } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
 import { DeleteButton } from "./delete.js";
 import { EntryCard, Facts } from "./entry-card.js";
-import { entryParams } from "./entry.js";
 
 /** @import { ListResponse } from "../../lib/messages.js" */
 /** @import { Entry } from "./entry.js" */
-
-/** @param {Entry} entry */
-const hrefFor = (entry) => href("keys", entryParams(entry));
 
 /** @param {{ entry: Entry }} props */
 export function DirectoryPanel({ entry }) {
@@ -37,7 +33,7 @@ export function DirectoryPanel({ entry }) {
     </div>
   `;
   return html`
-    <${EntryCard} entry=${entry} hrefFor=${hrefFor} actions=${prefix && actions}>
+    <${EntryCard} entry=${entry} actions=${prefix && actions}>
       <${Async} query=${query} denied="Your roles do not allow you to read any key in this directory.">${summary}<//>
     <//>
   `;

@@ -1,17 +1,22 @@
 import { Breadcrumbs } from "../../components/key.js";
+import { href } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
+import { entryParams } from "./entry.js";
 
 /** @import { ComponentChildren } from "preact" */
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { Entry } from "./entry.js" */
 
+/** @param {Entry} entry */
+const keysHref = (entry) => href("keys", entryParams(entry));
+
 /**
  * A card that is headed by the path to a key or a directory.
  *
- * @param {{ entry: Entry, hrefFor: (entry: Entry) => string, actions?: ComponentChildren,
+ * @param {{ entry: Entry, hrefFor?: (entry: Entry) => string, actions?: ComponentChildren,
  *   children: ComponentChildren }} props
  */
-export function EntryCard({ entry, hrefFor, actions, children }) {
+export function EntryCard({ entry, hrefFor = keysHref, actions, children }) {
   /** @param {Bytes} key */
   const link = (key) => hrefFor(key === entry.key ? entry : { key, directory: true });
   return html`

@@ -5,7 +5,6 @@ import { html, useState } from "../../vendor/preact.js";
 import { DeleteButton } from "./delete.js";
 import { Editor } from "./edit/editor.js";
 import { EntryCard } from "./entry-card.js";
-import { entryParams } from "./entry.js";
 import { History } from "./history.js";
 import { useKey } from "./show.js";
 import { VersionView } from "./version-view.js";
@@ -19,9 +18,6 @@ const TABS = [
   { value: "", label: "Value" },
   { value: "history", label: "History" },
 ];
-
-/** @param {Entry} entry */
-const hrefFor = (entry) => href("keys", entryParams(entry));
 
 /** @param {{ entry: Entry, params: Params }} props */
 export function KeyPanel({ entry, params }) {
@@ -38,7 +34,7 @@ export function KeyPanel({ entry, params }) {
       query.refresh();
     };
     return html`
-      <${EntryCard} entry=${entry} hrefFor=${hrefFor}>
+      <${EntryCard} entry=${entry}>
         <${Editor} name=${key} from=${Number(params.from) || undefined} onClose=${close} ...${secrecy} />
       <//>
     `;
@@ -60,7 +56,7 @@ export function KeyPanel({ entry, params }) {
       ? html`<${VersionView} version=${version} modified=${modified} ...${secrecy} />`
       : html`<${Absent} name=${key} />`;
   return html`
-    <${EntryCard} entry=${entry} hrefFor=${hrefFor} actions=${actions}>
+    <${EntryCard} entry=${entry} actions=${actions}>
       ${
         tab === "history"
           ? html`<${History} name=${key} params=${params} ...${secrecy} />`

@@ -23,16 +23,16 @@ export function show(key, { revision, revealed, maxBytes = MAX_VALUE_BYTES, sign
  * Follows a key, and transfers its value only when it has changed. At a revision, it reads it once.
  *
  * @param {Bytes} key
- * @param {{ revision?: number, revealed: boolean }} options
+ * @param {{ revision?: number, revealed?: boolean, maxBytes?: number }} options
  */
-export function useKey(key, { revision, revealed }) {
+export function useKey(key, { revision, revealed, maxBytes }) {
   /** @type {(signal: AbortSignal, previous?: ShowResponse) => Promise<ShowResponse>} */
   const load = async (signal, previous) => {
     if (previous) {
       const { version } = await show(key, { maxBytes: 0, signal });
       if (version?.mod_revision === previous.version?.mod_revision) return previous;
     }
-    return show(key, { revision, revealed, signal });
+    return show(key, { revision, revealed, maxBytes, signal });
   };
   const interval = revision === undefined ? undefined : Infinity;
   return usePoll(load, [key, revision, revealed], { interval, keepData: true });

@@ -22,7 +22,7 @@ export function VersionView({ version, modified, revealed, onReveal }) {
     By: modified?.cause && html`<${Author} revision=${modified} />`,
     Revision: formatCount(version.mod_revision),
     Version: formatCount(version.version),
-    Size: formatBytes(value.size),
+    "Value size": formatBytes(value.size),
     Lease: lease && html`<a class="mono" href=${href("leases", { lease })}>${lease}</a>`,
     Object: value.kubernetes && describe(value.kubernetes),
   };

@@ -1,15 +1,13 @@
 import { Button, Segmented } from "../../components/controls.js";
 import { Async, Empty, Notice } from "../../components/states.js";
 import { num } from "../../lib/format.js";
-import { usePoll } from "../../lib/poll.js";
 import { href, updateParams } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
 import { EntryCard } from "../keys/entry-card.js";
-import { show, useKey } from "../keys/show.js";
+import { useKey } from "../keys/show.js";
 import { VersionDiff } from "../keys/version-diff.js";
 import { VersionView } from "../keys/version-view.js";
 
-/** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { ShowResponse } from "../../lib/messages.js" */
 /** @import { Entry } from "../keys/entry.js" */
 
@@ -30,7 +28,7 @@ export function KeyThen({ entry, revision, params, hrefFor }) {
   const [revealed, setRevealed] = useState(false);
   const secrecy = { revealed, onReveal: setRevealed };
   const then = useKey(key, { revision, revealed });
-  const now = useLatestChange(key);
+  const now = useKey(key, { maxBytes: 0 }).data;
   const hasChanged =
     revision && now && then.data?.version?.mod_revision !== now.version?.mod_revision;
 
@@ -71,20 +69,4 @@ export function KeyThen({ entry, revision, params, hrefFor }) {
       <${Async} query=${then} denied="Your roles do not allow you to read this key.">${content}<//>
     <//>
   `;
-}
-
-/**
- * Follows the current version of a key, without its value. The result changes only with the key.
- *
- * @param {Bytes} key
- */
-function useLatestChange(key) {
-  /** @type {(signal: AbortSignal, previous?: ShowResponse) => Promise<ShowResponse>} */
-  const load = async (signal, previous) => {
-    const shown = await show(key, { maxBytes: 0, signal });
-    return previous && previous.version?.mod_revision === shown.version?.mod_revision
-      ? previous
-      : shown;
-  };
-  return usePoll(load, [key]).data;
 }

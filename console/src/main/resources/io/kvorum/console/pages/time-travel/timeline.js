@@ -1,12 +1,11 @@
-import { Button, Form } from "../../components/controls.js";
+import { Button } from "../../components/controls.js";
 import { Time } from "../../components/revision.js";
-import { Notice } from "../../components/states.js";
-import { useAction } from "../../lib/action.js";
 import { asApiError, call } from "../../lib/api.js";
 import { formatCount, formatTime, num } from "../../lib/format.js";
 import { useLoad, usePoll } from "../../lib/poll.js";
 import { updateParams } from "../../lib/router.js";
 import { html, useLayoutEffect, useState } from "../../vendor/preact.js";
+import { GoToTime } from "./go-to-time.js";
 
 /** @import { RevisionsResponse, RevisionTime } from "../../lib/messages.js" */
 
@@ -47,8 +46,8 @@ export function Timeline({ history, revision }) {
   const value = position ?? current;
   const moveTo = (/** @type {number} */ target) =>
     setPosition(target < current ? Math.max(target, oldest) : undefined);
-  const time = useRevisionTime(position && position >= oldest ? position : undefined);
-  const when = position ? time : "Now";
+  const millis = useRevisionTime(position && position >= oldest ? position : undefined);
+  const when = position ? millis && formatTime(millis) : "Now";
 
   return html`
     <section class="card time-slider" aria-label="Timeline">
@@ -58,7 +57,7 @@ export function Timeline({ history, revision }) {
           <span class="muted">revision ${formatCount(value)}</span>
         </p>
         <div class="row">
-          <${GoToTime} />
+          <${GoToTime} millis=${millis} />
           <${Button} icon="chevron-left" label="Previous revision" disabled=${value <= oldest} onClick=${() => moveTo(value - 1)} />
           <${Button} icon="chevron-right" label="Next revision" disabled=${!position} onClick=${() => moveTo(value + 1)} />
           <${Button} disabled=${!position} onClick=${() => moveTo(current)}>Now<//>
@@ -67,7 +66,7 @@ export function Timeline({ history, revision }) {
       <input
         type="range"
         aria-label="Revision"
-        aria-valuetext="Revision ${value}, ${when}"
+        aria-valuetext=${[`Revision ${value}`, when].filter(Boolean).join(", ")}
         min=${oldest}
         max=${current}
         value=${value}
@@ -109,7 +108,7 @@ function useSettledPosition(revision) {
 }
 
 /**
- * Returns the formatted time of a revision, or an empty string if it has none.
+ * Returns the time of a revision, if it has one.
  *
  * @param {number | undefined} revision
  */
@@ -122,25 +121,5 @@ function useRevisionTime(revision) {
     [revision],
     { keepData: true },
   );
-  const millis = data?.[0]?.time_millis;
-  return millis ? formatTime(millis) : "";
-}
-
-function GoToTime() {
-  const [text, setText] = useState("");
-  const go = useAction(async () => {
-    // The last moment of the chosen second, so that its own revisions are included.
-    const selectors = [{ time_millis: new Date(text).getTime() + 999 }];
-    const { revisions } = await call("Revisions", { selectors });
-    updateParams({ revision: revisions?.[0].revision });
-  });
-  /** @param {{ currentTarget: HTMLInputElement }} event */
-  const onInput = (event) => setText(event.currentTarget.value);
-  return html`
-    <${Form} class="row go-to-time" onSubmit=${go.run}>
-      <input class="input" type="datetime-local" step="1" required aria-label="Time" value=${text} onInput=${onInput} />
-      <${Button} type="submit">Go<//>
-    <//>
-    ${go.error && html`<${Notice} tone="warning">${go.error.message}<//>`}
-  `;
+  return data?.[0]?.time_millis;
 }

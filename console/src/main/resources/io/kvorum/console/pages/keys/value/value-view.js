@@ -36,7 +36,11 @@ export function ValueView({ value, revealed, onReveal }) {
     ${value.truncated && html`<${Notice} tone="warning">Only the first ${formatBytes(bytes.length)} are shown.<//>`}
     <div class="value">
       <div class="toolbar">
-        <${Segmented} label="Format" options=${options} value=${view} onValue=${setView} />
+        ${
+          options.length > 1
+            ? html`<${Segmented} label="Format" options=${options} value=${view} onValue=${setView} />`
+            : html`<span class="hint">${view}</span>`
+        }
         <div class="row">
           ${revealed && html`<${Button} small variant="quiet" icon="eye" onClick=${() => onReveal(false)}>Mask<//>`}
           ${isExact && value.format && navigator.clipboard && html`<${Button} small variant="quiet" icon="copy" onClick=${copy}>Copy<//>`}
@@ -57,11 +61,11 @@ export function ValueView({ value, revealed, onReveal }) {
  */
 function viewsOf({ format }, bytes) {
   const Hex = html`<${HexView} bytes=${bytes} />`;
-  if (!format) return { Hex };
+  if (!format) return { "Binary data": Hex };
   const text = decodeText(bytes);
   /** @type {(text: string, language: Language) => unknown} */
   const as = (text, language) => html`<${TextView} text=${text} language=${language} />`;
-  if (format === "KUBERNETES") return { Decoded: as(text, "yaml") };
+  if (format === "KUBERNETES") return { "Decoded from protobuf": as(text, "yaml") };
   const json = formatJson(text);
   if (json) return { JSON: as(json, "json"), Text: as(text, "text"), Hex };
   return looksLikeYaml(text) ? { YAML: as(text, "yaml"), Hex } : { Text: as(text, "text"), Hex };

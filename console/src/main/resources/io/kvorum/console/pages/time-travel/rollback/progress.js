@@ -3,13 +3,16 @@ import { Card, Meter } from "../../../components/layout.js";
 import { Notice } from "../../../components/states.js";
 import { formatCount, num, plural } from "../../../lib/format.js";
 import { useStore } from "../../../lib/store.js";
-import { html } from "../../../vendor/preact.js";
+import { html, useEffect, useRef } from "../../../vendor/preact.js";
 import { Actions, Scope, Totals } from "./report.js";
 import { rollback, startRollback, writtenKeys } from "./run.js";
 
 /** The progress of the latest rollback, and then its result. */
 export function RollbackProgress() {
   const run = useStore(rollback);
+  const element = useRef(/** @type {HTMLElement | null} */ (null));
+  // The button that started the rollback can be far below, especially on a phone.
+  useEffect(() => element.current?.focus(), [run?.preview]);
   if (!run) return null;
   const { target, preview, report, stop } = run;
   const written = writtenKeys(report.summary);
@@ -23,31 +26,39 @@ export function RollbackProgress() {
   const note = html`of <${Scope} prefix=${target.prefix} /> to revision ${formatCount(target.revision)}`;
   const { tone, text } = outcomeOf(run);
   return html`
-    <${Card} title="Rollback" note=${note} actions=${actions}>
-      <div class="stack">
-        ${
-          stop
-            ? html`<p>${formatCount(written)} of ${plural(planned, "key")}…</p><${Meter} fraction=${written / planned} />`
-            : html`<${Notice} tone=${tone}>${text}<//>`
-        }
-        <${Totals} summary=${report.summary} />
-        <${Actions} label="Conflicts" actions=${report.actions.filter((action) => action.result === "CONFLICT")} />
-      </div>
-    <//>
+    <div ref=${element} class="rollback" tabindex="-1">
+      <${Card} title="Rollback" note=${note} actions=${actions}>
+        <div class="stack">
+          ${
+            stop
+              ? html`<p>${formatCount(written)} of ${plural(planned, "key")}…</p><${Meter} fraction=${written / planned} />`
+              : html`<${Notice} tone=${tone}>${text}<//>`
+          }
+          <${Totals} summary=${report.summary} />
+          <${Actions} label="Conflicts" actions=${report.actions.filter((action) => action.result === "CONFLICT")} />
+        </div>
+      <//>
+    </div>
   `;
 }
 
 /** @param {import("./run.js").Run} run */
 function outcomeOf({ report: { summary }, error }) {
   const keys = plural(writtenKeys(summary), "key");
-  const conflicts = `${plural(summary.conflicts, "key")} changed after the preview`;
+  const conflicts = `${plural(summary.conflicts, "key")}`;
   switch (summary.state) {
     case "COMPLETE":
       return num(summary.conflicts) > 0
-        ? { tone: "warning", text: `Rolled back ${keys}. The rollback skipped ${conflicts}.` }
+        ? {
+            tone: "warning",
+            text: `Rolled back ${keys}. It skipped ${conflicts} that changed after the preview.`,
+          }
         : { tone: "ok", text: `Rolled back ${keys}.` };
     case "ABORTED":
-      return { tone: "danger", text: `Nothing was written, because ${conflicts}.` };
+      return {
+        tone: "danger",
+        text: `Nothing was written, because ${conflicts} changed after the preview.`,
+      };
     case "COMPACTED":
       return {
         tone: "danger",
