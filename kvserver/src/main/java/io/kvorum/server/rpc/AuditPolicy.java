@@ -1,6 +1,10 @@
 package io.kvorum.server.rpc;
 
 import com.google.protobuf.MessageLite;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
@@ -33,22 +37,28 @@ enum AuditPolicy {
           "v3electionpb.Election/Leader",
           "v3electionpb.Election/Observe",
           "kvorum.v1.Admin/Revisions",
+          "kvorum.v1.Admin/List",
           "kvorum.v1.Admin/Leases",
           "kvorum.v1.Admin/Locks",
           "kvorum.v1.Admin/Top",
           "kvorum.v1.Admin/Doctor" ->
           IF_DENIED;
       case "kvorum.v1.Admin/Rollback" -> WITH_WRITES;
-      default -> method.startsWith("grpc.") || isReadOnly(request) ? IF_DENIED : ALWAYS;
+      default -> method.startsWith("grpc.") || isOrdinaryRead(request) ? IF_DENIED : ALWAYS;
     };
   }
 
-  private static boolean isReadOnly(MessageLite request) {
+  /// Whether the request changes nothing and does not ask to reveal Secrets.
+  private static boolean isOrdinaryRead(MessageLite request) {
     return switch (request) {
       case AlarmRequest alarm -> alarm.getAction() == AlarmRequest.AlarmAction.GET;
       case TxnRequest txn ->
           txn.getSuccessList().stream().allMatch(RequestOp::hasRequestRange)
               && txn.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
+      case ShowRequest show -> !show.getValues().getRevealSecrets();
+      case SearchRequest search -> !search.getRevealSecrets();
+      case HistoryRequest history -> !history.getValues().getRevealSecrets();
+      case DiffRequest diff -> !diff.getValues().getRevealSecrets();
       default -> false;
     };
   }
