@@ -18,6 +18,8 @@ public final class AdminCommands {
         new LsCommand(context),
         new DuCommand(context),
         new SearchCommand(context),
+        new LeasesCommand(context),
+        new LocksCommand(context),
         new TopCommand(context),
         new ClientsCommand(context));
   }

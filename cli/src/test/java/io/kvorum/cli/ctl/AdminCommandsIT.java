@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.cli.ctl.CtlFixture.CtlResult;
 import io.kvorum.client.core.Get;
+import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.KvorumServer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -40,6 +42,13 @@ class AdminCommandsIT {
 
   private static long put(String key, String value) {
     return client.kv().put(key, value).join().getHeader().getRevision();
+  }
+
+  private static void putWithNewLease(long lease, String... keys) {
+    var _ = client.lease().grant(lease, Duration.ofHours(1)).join();
+    for (String key : keys) {
+      var _ = client.kv().put(Put.of(key, "").lease(lease)).join();
+    }
   }
 
   private static String output(String commandLine) {
@@ -87,6 +96,38 @@ class AdminCommandsIT {
     assertThat(output("du /tree")).containsSubsequence("/tree/large/", "/tree/a", "940 B");
     assertThat(output("du")).contains("History:", "Quota:");
     assertThat(output("search -i NEEDLE")).contains("/tree/large/a").doesNotContain("/tree/a");
+  }
+
+  @Test
+  void leases_listedByPrefix_showTheirKeys() {
+    putWithNewLease(0x1a, "/leased/a", "/leased/b", "/leased/c");
+    putWithNewLease(0x1b, "/leased/d", "/elsewhere");
+
+    assertThat(output("leases /leased/ --key-limit 2"))
+        .containsPattern("0+1a +1h\\S* +3 +/leased/a /leased/b \\(1 more\\)\n")
+        .containsPattern("0+1b +1h\\S* +1 +/leased/d \\(also has keys elsewhere\\)\n");
+    assertThat(output("leases /leased/ -w json")).contains("\"key_count\":\"3\"");
+    assertThat(ctl.run("leases /leased/ --limit 1").stderr()).contains("more leases");
+  }
+
+  @Test
+  void locks_listed_showTheirQueuesInOrderOfArrival() {
+    putWithNewLease(0x2c, "/locks/a/2c");
+    putWithNewLease(0x2a, "/locks/a/2a", "/locks/b/2a");
+    putWithNewLease(0x2b, "/locks/a/2b");
+
+    assertThat(output("locks /locks/ --key-limit 2").lines())
+        .map(line -> line.replaceAll(" +(\\d+ +(?=/))?", " "))
+        .containsExactly(
+            "LOCK POSITION REVISION KEY",
+            "/locks/a/ holder /locks/a/2c",
+            "/locks/a/ 1 /locks/a/2a",
+            "/locks/a/ (1 more)",
+            "/locks/b/ holder /locks/b/2a");
+    assertThat(output("locks /locks/ -w json"))
+        .hasLineCount(3)
+        .containsSubsequence("\"contenders\":\"3\"", "\"count\":\"3\"", "\"count\":\"1\"");
+    assertThat(ctl.run("locks /locks/ --limit 1").stderr()).contains("more locks");
   }
 
   @Test

@@ -33,10 +33,19 @@ class AdminCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"r, role", "ro, role", "s, snapshot", "t, txn"})
+  @CsvSource({
+    "lea, lease",
+    "lease, lease",
+    "loc, lock",
+    "lock, lock",
+    "r, role",
+    "ro, role",
+    "s, snapshot",
+    "t, txn"
+  })
   void etcdctlAbbreviation_given_keepsItsMeaning(String abbreviation, String command) {
     assertThat(ctl.run(abbreviation + " --help").output())
-        .startsWith("Usage: kvorum ctl " + command);
+        .startsWith("Usage: kvorum ctl " + command + " ");
   }
 
   @ParameterizedTest

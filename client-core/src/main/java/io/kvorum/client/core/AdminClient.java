@@ -11,8 +11,12 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.LeasesRequest;
+import io.kvorum.proto.admin.LeasesResponse;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.LocksRequest;
+import io.kvorum.proto.admin.LocksResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -64,6 +68,15 @@ public final class AdminClient {
   public CompletableFuture<SearchResponse> search(
       SearchRequest request, Consumer<SearchResponse> consumer) {
     return streams.readStream(AdminGrpc.getSearchMethod(), request, consumer);
+  }
+
+  public CompletableFuture<LeasesResponse> leases(
+      LeasesRequest request, Consumer<LeasesResponse> consumer) {
+    return streams.readStream(AdminGrpc.getLeasesMethod(), request, consumer);
+  }
+
+  public CompletableFuture<LocksResponse> locks(LocksRequest request) {
+    return calls.read(AdminGrpc.getLocksMethod(), request);
   }
 
   public CompletableFuture<HistoryResponse> history(
