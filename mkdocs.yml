@@ -68,6 +68,7 @@ nav:
       - Migration: operate/migration.md
       - operate/maintenance.md
       - operate/monitoring.md
+      - operate/console.md
       - operate/upgrades.md
       - operate/incidents.md
       - operate/troubleshooting.md
