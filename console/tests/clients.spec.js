@@ -42,14 +42,16 @@ test("a client of another member is listed with its watch, and is disconnected a
   await page.reload();
   const dialog = page.getByRole("dialog");
   await expect(dialog).toContainText("/app/<i>/ prefix");
-  await dialog.getByRole("button", { name: "Disconnect…" }).click();
+  await dialog.getByRole("button", { name: "Disconnect" }).click();
   await expect(dialog).toContainText("This cancels its calls and 1 watch.");
   await expectAccessible(page);
   await page.keyboard.press("Escape");
-  await dialog.getByRole("button", { name: "Disconnect…" }).click();
+  await expect(dialog).toContainText("User agent");
+  await dialog.getByRole("button", { name: "Disconnect" }).click();
+  await expect(dialog).toContainText("This cancels");
   expect(events.destroyed).toBe(false);
 
-  await dialog.getByRole("button", { name: "Disconnect", exact: true }).click();
+  await dialog.getByRole("button", { name: "Disconnect" }).click();
 
   await expect.poll(() => events.destroyed).toBe(true);
   await expect(dialog).toBeHidden();

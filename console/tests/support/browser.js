@@ -64,6 +64,7 @@ export async function expectFitsPhone(page) {
  * @param {string} name
  */
 export async function saveScreenshots(page, name) {
+  await page.mouse.move(0, 0);
   for (const [device, size] of Object.entries({ phone: PHONE, laptop: LAPTOP })) {
     await page.setViewportSize(size);
     for (const theme of THEMES) {

@@ -36,7 +36,7 @@ export function ConnectionDialog({ connection, onClose, onDisconnected }) {
     `;
   }
   const actions = html`
-    ${connection && html`<${Button} onClick=${() => setTarget(connection)}>Disconnect…<//>`}
+    ${connection && html`<${Button} onClick=${() => setTarget(connection)}>Disconnect<//>`}
     <${Button} autofocus onClick=${onClose}>Close<//>
   `;
   return html`

@@ -18,7 +18,7 @@ const LISTED_KEYS = 5;
 export function RevokeButton({ id, small, onRevoked }) {
   const [asking, setAsking] = useState(false);
   return html`
-    <${Button} small=${small} aria-label="Revoke lease ${formatId(id)}" onClick=${() => setAsking(true)}>Revoke…<//>
+    <${Button} small=${small} aria-label="Revoke lease ${formatId(id)}" onClick=${() => setAsking(true)}>Revoke<//>
     ${asking && html`<${RevokeDialog} id=${id} onRevoked=${onRevoked} onClose=${() => setAsking(false)} />`}
   `;
 }

@@ -32,7 +32,7 @@ export function Verdict({ report, keyCount, stale }) {
           <h2>${stale ? "The state of the cluster is unknown." : headline}</h2>
           <p class="muted">${stale ? `This is the last report, from ${formatTime(report.time_millis)}.` : detail}</p>
         </div>
-        <dl class="figures">
+        <dl class="facts">
           ${keyCount !== undefined && html`<div><dt>Keys</dt><dd>${formatCount(keyCount)}</dd></div>`}
           <div><dt>Revision</dt><dd>${formatCount(report.header.revision)}</dd></div>
         </dl>

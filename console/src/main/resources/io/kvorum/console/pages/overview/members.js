@@ -64,7 +64,7 @@ function Member({ health }) {
         <span class="hint truncate">${health.client_urls?.[0]?.replace(/^https?:\/\//, "")}</span>
         <${Badge} tone=${ROLES[role].tone}>${ROLES[role].label}<//>
       </div>
-      <dl class="figures">
+      <dl class="facts">
         ${Object.entries(figures).map(
           ([label, value]) =>
             html`<div><dt>${label}</dt><dd>${health.role ? value : "–"}</dd></div>`,

@@ -32,7 +32,7 @@ export function StoreUsage() {
           value: formatDuration(num(seconds_until_quota) * 1000),
           note: "At the recent rate of growth",
         }
-      : { label: "Time until full", value: "—", note: "No estimate available" },
+      : { label: "Time until full", value: "–", note: "No estimate available" },
   ];
   return html`<${Stats} items=${items} />`;
 }

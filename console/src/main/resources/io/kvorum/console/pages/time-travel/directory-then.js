@@ -20,7 +20,7 @@ const MAX_LISTED = 100;
 
 const KINDS = {
   deleted: { label: "Deleted", tone: "danger" },
-  changed: { label: "Changed", tone: "warning" },
+  changed: { label: "Changed", tone: "neutral" },
   added: { label: "Added", tone: "ok" },
 };
 
