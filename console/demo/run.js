@@ -70,6 +70,8 @@ async function withConsole(action) {
 /** @param {ConsolePage} ui */
 async function saveReadmeScreenshot({ page }) {
   await sleep(PLOT_MILLIS);
+  const checks = await page.getByRole("region", { name: "Checks" }).boundingBox();
+  await page.setViewportSize({ ...LAPTOP, height: Math.floor(checks?.y ?? LAPTOP.height) });
   await page.screenshot({ path: README_SCREENSHOT });
 }
 

@@ -23,7 +23,7 @@ export function Login({ reason }) {
           <${Input} type="password" autocomplete="current-password" value=${password} onValue=${setPassword} />
         <//>
         <${Button} type="submit" variant="primary" disabled=${busy}>Sign in<//>
-        <p class="hint">The console can do only what your user is allowed to do.</p>
+        <p class="hint">The console acts with your permissions.</p>
       <//>
     <//>
   `;
