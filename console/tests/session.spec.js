@@ -51,6 +51,37 @@ test("when the token becomes invalid, the user signs in again and returns to the
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Access");
 });
 
+test("a link cannot make a member's console use another user's token", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.addUser("mallory", { "/drop/": "READWRITE" });
+  const link = `${cluster.members[0].url}/ui/#token=${await cluster.authenticate("mallory")}`;
+
+  await page.goto(link);
+  await ui.signIn("root");
+  await expect(page.getByRole("button", { name: "Sign out" })).toBeVisible();
+  const signedIn = await sessionStorageOf(page);
+
+  const probe = page.waitForResponse(/auth\/status/);
+  await page.goto(link);
+  await probe;
+  await ui.goTo("Access");
+
+  await expect(page.getByRole("table", { name: "Users" })).toContainText("mallory");
+  expect(await sessionStorageOf(page)).toBe(signedIn);
+});
+
+test("an error that quotes a link does not end the session", async ({ page, ui }) => {
+  ui.expectError(/400.*search/);
+
+  await ui.open("keys?regex=true&search=(etcdserver: authentication failed");
+  await ui.signIn("root");
+
+  await expect(page.getByRole("alert")).toContainText("not valid RE2 syntax");
+});
+
 test("without a quorum, a password opens the overview, and becomes a token once it can", async ({
   page,
   ui,

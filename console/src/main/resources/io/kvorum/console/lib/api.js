@@ -60,8 +60,10 @@ const KINDS_BY_GRPC_CODE = {
   16: "unauthenticated",
 };
 
-// etcd reports these failures of authentication as INVALID_ARGUMENT.
-const BAD_CREDENTIALS = /user name is empty|revision of auth store is old|authentication failed/;
+// etcd reports these failures of authentication as INVALID_ARGUMENT. Only the start of a message
+// counts, because the rest may quote the request.
+const BAD_CREDENTIALS =
+  /^(etcdserver|auth): (user name is empty|revision of auth store is old|authentication failed)/;
 
 export class ApiError extends Error {
   /**

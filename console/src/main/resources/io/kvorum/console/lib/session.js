@@ -36,7 +36,7 @@ let pendingLogin;
 export async function startSession() {
   rejection.subscribe((error) => endRejectedSession(error?.message));
   addEventListener("hashchange", adoptProxyToken);
-  if (adoptProxyToken()) {
+  if (await adoptProxyToken()) {
     return;
   }
   const stored = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? "null");
@@ -102,14 +102,29 @@ async function authenticate(name, password) {
   }
 }
 
-/** Takes the token from the URL that `kvorum console` prints, and keeps it out of the history. */
-function adoptProxyToken() {
+/**
+ * Takes the token from the URL that `kvorum console` prints, and keeps it out of the history. On a
+ * member, it is ignored, or a link could make its reader act as the user who sent it.
+ */
+async function adoptProxyToken() {
   const secret = /^#token=([\w.~-]+)/.exec(location.hash)?.[1];
-  if (secret) {
-    history.replaceState(null, "", "#/overview");
+  if (!secret) {
+    return false;
+  }
+  history.replaceState(null, "", "#/overview");
+  const isProxied = await isServedByProxy();
+  if (isProxied) {
     enter({ state: "proxied" }, secret);
   }
-  return Boolean(secret);
+  return isProxied;
+}
+
+/** Unlike a member, `kvorum console` requires a token even for AuthStatus. */
+function isServedByProxy() {
+  return call("AuthStatus", {}, { token: "", timeout: QUORUM_TIMEOUT_MILLIS }).then(
+    () => false,
+    (error) => asApiError(error).kind === "unauthenticated",
+  );
 }
 
 /** @param {string} [message] */
