@@ -62,6 +62,22 @@ test("revoking the holder of a lock passes it to the next in the queue", async (
   expect((await calls[1]).key).toBe(base64("jobs/nightly/-3c"));
 });
 
+test("a question about a lease closes when the key moves to another", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.put("jobs/1", "", { lease: await grant(cluster, 1n) });
+  await ui.open("leases?queue=jobs/");
+  await page.getByRole("button", { name: "Revoke lease 1" }).click();
+  await expect(page.getByRole("dialog")).toContainText("This deletes 1 key.");
+
+  await cluster.put("jobs/1", "", { lease: await grant(cluster, 2n) });
+
+  await expect(page.getByRole("dialog")).toBeHidden();
+  await expect(page.getByRole("button", { name: "Revoke lease 2" })).toBeVisible();
+});
+
 test("elections and semaphores are told apart, with their holders", async ({
   page,
   ui,

@@ -115,6 +115,44 @@ test("a large rollback is not atomic, and resumes after a lost connection", asyn
   await expect(page.getByText("No differences since this revision")).toBeVisible();
 });
 
+test("a resumed rollback does not deny what the first attempt wrote", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await ui.open(`time-travel?prefix=/app/&revision=${await makeMistake(cluster)}`);
+  await button(page, "Roll back").click();
+  await expect(button(page, "Roll back 3 keys")).toBeVisible();
+  ui.expectOutage();
+  await page.route("**/rollback", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await button(page, "Roll back 3 keys").click();
+  await expect(button(page, "Resume")).toBeVisible();
+
+  await cluster.put("/app/port", "8080");
+  await button(page, "Resume").click();
+
+  await expect(result(page)).toContainText("Nothing more was written, because 1 key changed");
+  await expect(result(page)).toContainText("The figures leave out");
+  expect(String(await cluster.get("/app/<b>gone"))).toBe("<i>old");
+  expect(String(await cluster.get("/app/port"))).toBe("8080");
+});
+
+test("a question about a rollback closes when the revision changes", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const revision = await makeMistake(cluster);
+  await ui.open(`time-travel?prefix=/app/&revision=${revision}`);
+  await button(page, "Roll back").click();
+  await expect(button(page, "Roll back 3 keys")).toBeVisible();
+
+  // The Back button can do this, and so can the page that opened the console.
+  await ui.open(`time-travel?prefix=/app/&revision=${revision - 1}`);
+
+  await expect(page.getByRole("dialog")).toBeHidden();
+});
+
 test("a user who may only read one prefix has nothing to roll back", async ({
   page,
   ui,

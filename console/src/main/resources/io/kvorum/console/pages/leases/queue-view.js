@@ -136,7 +136,7 @@ function columnsOf({ prefix, kind, permits }, onRevoked) {
       untitled: true,
       numeric: true,
       cell: ({ lease }) =>
-        lease && html`<${RevokeButton} small id=${lease} onRevoked=${onRevoked} />`,
+        lease && html`<${RevokeButton} key=${lease} small id=${lease} onRevoked=${onRevoked} />`,
     },
   ];
 }

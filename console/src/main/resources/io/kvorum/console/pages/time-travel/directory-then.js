@@ -6,10 +6,10 @@ import { Table } from "../../components/table.js";
 import { formatBytes, formatCount, plural } from "../../lib/format.js";
 import { useLoad } from "../../lib/poll.js";
 import { href, updateParams } from "../../lib/router.js";
-import { html, useState } from "../../vendor/preact.js";
+import { html } from "../../vendor/preact.js";
 import { EntryCard } from "../keys/entry-card.js";
 import { loadDifferences } from "./differences.js";
-import { RollbackDialog } from "./rollback/dialog.js";
+import { RollbackButton } from "./rollback/dialog.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { Entry } from "../keys/entry.js" */
@@ -31,10 +31,8 @@ const KINDS = {
  *   hrefFor: (entry: Entry) => string }} props
  */
 export function DirectoryThen({ entry, revision, params, hrefFor }) {
-  const [asking, setAsking] = useState(false);
-  const actions = html`
-    <${Button} icon="undo" disabled=${!revision} onClick=${() => setAsking(true)}>Roll back<//>
-  `;
+  // The key closes an open dialog, which must not come to ask about another revision.
+  const actions = html`<${RollbackButton} key=${revision} prefix=${entry.key} revision=${revision} />`;
   return html`
     <${EntryCard} entry=${entry} hrefFor=${hrefFor} actions=${actions}>
       ${
@@ -47,13 +45,6 @@ export function DirectoryThen({ entry, revision, params, hrefFor }) {
           `
       }
     <//>
-    ${
-      asking &&
-      revision &&
-      html`
-      <${RollbackDialog} prefix=${entry.key} revision=${revision} onClose=${() => setAsking(false)} />
-    `
-    }
   `;
 }
 

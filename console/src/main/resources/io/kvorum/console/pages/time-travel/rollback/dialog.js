@@ -1,4 +1,4 @@
-import { Checkbox } from "../../../components/controls.js";
+import { Button, Checkbox } from "../../../components/controls.js";
 import { ConfirmDialog } from "../../../components/dialog.js";
 import { Async, Notice } from "../../../components/states.js";
 import { formatCount, formatTime, plural } from "../../../lib/format.js";
@@ -8,14 +8,24 @@ import { html, useState } from "../../../vendor/preact.js";
 import { Actions, Scope, Totals } from "./report.js";
 import { previewRollback, rollback, startRollback, writtenKeys } from "./run.js";
 
+/** @import { Bytes } from "../../../lib/bytes.js" */
 /** @import { Report } from "./run.js" */
+
+/** @param {{ prefix: Bytes, revision?: number }} props */
+export function RollbackButton(props) {
+  const [asking, setAsking] = useState(false);
+  return html`
+    <${Button} icon="undo" disabled=${!props.revision} onClick=${() => setAsking(true)}>Roll back<//>
+    ${asking && html`<${RollbackDialog} onClose=${() => setAsking(false)} ...${props} />`}
+  `;
+}
 
 /**
  * Previews a rollback with a dry run, and starts it.
  *
- * @param {{ prefix: import("../../../lib/bytes.js").Bytes, revision: number, onClose: () => void }} props
+ * @param {{ prefix: Bytes, revision: number, onClose: () => void }} props
  */
-export function RollbackDialog({ prefix, revision, onClose }) {
+function RollbackDialog({ prefix, revision, onClose }) {
   const [includeLeased, setIncludeLeased] = useState(false);
   const target = { prefix, revision, includeLeased };
   const query = useLoad(

@@ -14,13 +14,13 @@ export function RollbackProgress() {
   // The button that started the rollback can be far below, especially on a phone.
   useEffect(() => element.current?.focus(), [run?.preview]);
   if (!run) return null;
-  const { target, preview, report, stop } = run;
+  const { target, preview, report, resumed, stop } = run;
   const written = writtenKeys(report.summary);
   const planned = writtenKeys(preview.summary);
   const actions = stop
     ? html`<${Button} small onClick=${stop}>Stop<//>`
     : html`
-        ${!report.summary.state && html`<${Button} small onClick=${() => startRollback(target, preview)}>Resume<//>`}
+        ${!report.summary.state && html`<${Button} small onClick=${() => startRollback(target, preview, { resumed: true })}>Resume<//>`}
         <${Button} small variant="quiet" onClick=${() => rollback.set(undefined)}>Dismiss<//>
       `;
   const note = html`of <${Scope} prefix=${target.prefix} /> to revision ${formatCount(target.revision)}`;
@@ -35,6 +35,7 @@ export function RollbackProgress() {
               : html`<${Notice} tone=${tone}>${text}<//>`
           }
           <${Totals} summary=${report.summary} />
+          ${resumed && html`<p class="hint">The figures leave out the keys that were rolled back before the interruption.</p>`}
           <${Actions} label="Conflicts" actions=${report.actions.filter((action) => action.result === "CONFLICT")} />
         </div>
       <//>
@@ -43,9 +44,9 @@ export function RollbackProgress() {
 }
 
 /** @param {import("./run.js").Run} run */
-function outcomeOf({ report: { summary }, error }) {
+function outcomeOf({ report: { summary }, resumed, error }) {
   const keys = plural(writtenKeys(summary), "key");
-  const conflicts = `${plural(summary.conflicts, "key")}`;
+  const conflicts = plural(summary.conflicts, "key");
   switch (summary.state) {
     case "COMPLETE":
       return num(summary.conflicts) > 0
@@ -57,7 +58,7 @@ function outcomeOf({ report: { summary }, error }) {
     case "ABORTED":
       return {
         tone: "danger",
-        text: `Nothing was written, because ${conflicts} changed after the preview.`,
+        text: `Nothing ${resumed ? "more " : ""}was written, because ${conflicts} changed after the preview.`,
       };
     case "COMPACTED":
       return {

@@ -21,6 +21,7 @@ import { Store } from "../../../lib/store.js";
  * @property {Target} target
  * @property {Report} preview
  * @property {Report} report
+ * @property {boolean} resumed whether an earlier attempt may have written keys that the report omits
  * @property {() => void} [stop] set while it is running
  * @property {ApiError} [error]
  */
@@ -58,12 +59,13 @@ export function previewRollback(target, signal) {
  * @param {Target} target
  * @param {Report} preview
  */
-export async function startRollback(target, preview) {
+export async function startRollback(target, preview, { resumed = false } = {}) {
   const controller = new AbortController();
   /** @type {Run} */
   let run = {
     target,
     preview,
+    resumed,
     report: { summary: {}, actions: [] },
     stop: () => controller.abort(),
   };
