@@ -66,9 +66,9 @@ test("a large directory opens at the key in the URL, and pages", async ({ page, 
 
   await expect(row(page, "1234")).toHaveAttribute("aria-selected", "true");
   await expect(page.getByRole("treeitem")).toHaveCount(104);
-  await row(page, "Next 100").click();
+  await row(page, "Next page").click();
   await expect(row(page, "1349")).toBeVisible();
-  await row(page, "Previous 100").click();
+  await row(page, "Previous page").click();
   await expect(row(page, "1234")).toBeVisible();
   await row(page, "Back to the start").click();
   await expect(row(page, "1000")).toBeVisible();
@@ -99,6 +99,21 @@ test("hostile keys and values are shown as text", async ({ page, ui, cluster }) 
   await page.getByRole("treeitem", { name: /^longlong/ }).click();
   await expect(page.getByText("The value is empty")).toBeVisible();
   await expectFitsPhone(page);
+});
+
+test("huge keys shorten the tree, a search, and a comparison", async ({ page, ui, cluster }) => {
+  const revision = await cluster.put("/z", "");
+  for (let i = 0; i < 6; i++) await cluster.put(`/${i}${"k".repeat(400_000)}`, "");
+
+  await ui.open("keys?search=k");
+
+  await expect(page.getByText("3 matches shown. Narrow the search")).toBeVisible();
+  await expect(page.getByRole("treeitem")).toHaveText([/7 keys/, /^0k/, /^1k/, /^2k/, /^Next/]);
+  await page.getByRole("treeitem", { name: /^Next/ }).click();
+  await expect(page.getByRole("treeitem", { name: /^5k/ })).toBeVisible();
+
+  await ui.open(`time-travel?revision=${revision}`);
+  await expect(page.getByRole("table", { name: "Differences" }).getByRole("link")).toHaveCount(3);
 });
 
 test("a 1 MB value is paged, and an edit changes only what was typed", async ({
@@ -191,6 +206,32 @@ test("a write whose response is lost is reported as unknown", async ({ page, ui,
   await expect(page.getByRole("alert")).toContainText("It is unknown whether the value was saved");
   await button(page, "Save").click();
   await expect(page.getByText("The key already has this value")).toBeVisible();
+});
+
+test("a write that has been sent cannot seem to be canceled", async ({ page, ui, cluster }) => {
+  await cluster.put("/flag", "old");
+  await ui.open("keys?key=/flag&edit=true");
+  /** @type {import("@playwright/test").Route[]} */
+  const held = [];
+  await page.route("**/kv/txn", (route) => held.push(route));
+
+  /** @param {string} cancel */
+  async function expectOpenUntilResponse(cancel) {
+    await expect(button(page, cancel)).toBeDisabled();
+    await page.keyboard.press("Escape");
+    await expect(page.getByRole("dialog")).toBeVisible();
+    await expect.poll(() => held.length).toBe(1);
+    await held.pop()?.continue();
+    await expect(page.getByRole("dialog")).toBeHidden();
+  }
+
+  await editor(page).fill("new");
+  await reviewAnd(page, "Save");
+  await expectOpenUntilResponse("Keep editing");
+
+  await button(page, "Delete").click();
+  await button(page, "Delete 1 key").click();
+  await expectOpenUntilResponse("Cancel");
 });
 
 test("a Secret is masked everywhere until it is revealed", async ({ page, ui, cluster }) => {

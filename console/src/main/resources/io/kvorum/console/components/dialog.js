@@ -6,12 +6,13 @@ import { Notice } from "./states.js";
 /** @import { ComponentChildren } from "preact" */
 
 /**
- * A modal dialog, which is open for as long as it is rendered.
+ * A modal dialog, which is open for as long as it is rendered. While it is `busy`, Escape does not
+ * close it: that would not stop the write, but would hide its outcome.
  *
- * @param {{ title: string, wide?: boolean, onClose: () => void, actions?: ComponentChildren,
- *   children: ComponentChildren }} props
+ * @param {{ title: string, wide?: boolean, busy?: boolean, onClose: () => void,
+ *   actions?: ComponentChildren, children: ComponentChildren }} props
  */
-export function Dialog({ title, wide, onClose, actions, children }) {
+export function Dialog({ title, wide, busy, onClose, actions, children }) {
   const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
   useLayoutEffect(() => {
     const dialog = element.current;
@@ -20,8 +21,9 @@ export function Dialog({ title, wide, onClose, actions, children }) {
     return () => dialog?.close();
   }, []);
   const closed = () => element.current && onClose();
+  const canceled = (/** @type {Event} */ event) => busy && event.preventDefault();
   return html`
-    <dialog ref=${element} class=${wide ? "dialog wide" : "dialog"} aria-label=${title} onclose=${closed}>
+    <dialog ref=${element} class=${wide ? "dialog wide" : "dialog"} aria-label=${title} oncancel=${canceled} onclose=${closed}>
       <h2>${title}</h2>
       <div class="dialog-body stack">${children}</div>
       ${actions && html`<div class="dialog-actions">${actions}</div>`}
@@ -40,11 +42,11 @@ export function ConfirmDialog(props) {
   const { title, confirmLabel, variant = "danger", wide, disabled, onConfirm, onClose } = props;
   const { run, busy, error } = useAction(() => onConfirm().then(onClose));
   const actions = html`
-    <${Button} autofocus onClick=${onClose}>Cancel<//>
+    <${Button} autofocus disabled=${busy} onClick=${onClose}>Cancel<//>
     <${Button} variant=${variant} disabled=${disabled || busy} onClick=${run}>${confirmLabel}<//>
   `;
   return html`
-    <${Dialog} title=${title} wide=${wide} onClose=${onClose} actions=${actions}>
+    <${Dialog} title=${title} wide=${wide} busy=${busy} onClose=${onClose} actions=${actions}>
       ${props.children}
       ${
         error &&

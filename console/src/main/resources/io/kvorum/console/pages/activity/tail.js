@@ -1,6 +1,7 @@
 import { asApiError, call, stream } from "../../lib/api.js";
 import { fromBase64, toBase64 } from "../../lib/bytes.js";
 import { num } from "../../lib/format.js";
+import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { KeyVersion, RevisionInfo } from "../../lib/messages.js" */
@@ -23,7 +24,6 @@ import { num } from "../../lib/format.js";
 
 const CHANGES_PER_POLL = 50;
 const MAX_ROWS = 200;
-const MAX_KEY_BYTES = 2 << 20;
 
 // History reads the changes to all keys, so for a quiet prefix, the limit does not bound its cost.
 const MAX_REVISIONS_PER_POLL = 50_000;
@@ -84,16 +84,15 @@ async function readChanges(prefix, since, until, signal) {
   };
   /** @type {Change[]} */
   const changes = [];
-  let keyBytes = 0;
+  const budget = new KeyBudget();
   let more = false;
   for await (const response of stream("History", request, { signal })) {
     for (const change of response.changes ?? []) {
-      if (keyBytes > MAX_KEY_BYTES) {
+      const key = fromBase64(change.key);
+      if (!budget.admit(key)) {
         return { changes, more: true };
       }
-      const key = fromBase64(change.key);
       changes.push({ ...change, key, id: `${until}.${changes.length}` });
-      keyBytes += key.length;
     }
     more = Boolean(response.more);
   }
@@ -110,10 +109,7 @@ const gap = (reason, after, last) => ({
 
 /** @param {Tail["rows"]} rows */
 function newest(rows) {
-  let keyBytes = 0;
-  return rows.slice(0, MAX_ROWS).filter((row) => {
-    const fits = keyBytes <= 2 * MAX_KEY_BYTES;
-    keyBytes += "key" in row ? row.key.length : 0;
-    return fits;
-  });
+  // This leaves room for all that one poll fetches, and for the gap after it.
+  const budget = new KeyBudget(4 * MAX_KEY_BYTES);
+  return rows.slice(0, MAX_ROWS).filter((row) => budget.admit("key" in row ? row.key : ""));
 }

@@ -5,6 +5,7 @@ import { Empty, Notice } from "../../components/states.js";
 import { asApiError, stream } from "../../lib/api.js";
 import { decodeText, encodeText, fromBase64, toBase64 } from "../../lib/bytes.js";
 import { plural } from "../../lib/format.js";
+import { KeyBudget } from "../../lib/key-budget.js";
 import { href, updateParams } from "../../lib/router.js";
 import { html, useLayoutEffect, useMemo, useState } from "../../vendor/preact.js";
 import { visible } from "./value/visible.js";
@@ -81,14 +82,17 @@ function Results({ request }) {
 
   async function search() {
     const { signal } = controller;
+    const budget = new KeyBudget();
     let more;
     try {
       for await (const response of stream("Search", request, {
         signal,
         timeout: SEARCH_TIMEOUT_MILLIS,
       })) {
-        const found = response.matches;
-        if (found) setMatches((earlier) => [...earlier, ...found]);
+        const found = response.matches ?? [];
+        const kept = found.filter(({ key }) => budget.admit(fromBase64(key)));
+        if (kept.length > 0) setMatches((earlier) => [...earlier, ...kept]);
+        if (kept.length < found.length) return setEnd({ more: true });
         more = response.more;
       }
       setEnd({ more });

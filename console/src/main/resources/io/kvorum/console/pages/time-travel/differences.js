@@ -1,6 +1,7 @@
 import { stream } from "../../lib/api.js";
 import { fromBase64, toBase64 } from "../../lib/bytes.js";
 import { num } from "../../lib/format.js";
+import { KeyBudget } from "../../lib/key-budget.js";
 import { useLoad } from "../../lib/poll.js";
 import { useMemo } from "../../vendor/preact.js";
 import { directoriesOf, entryId } from "../keys/entry.js";
@@ -33,15 +34,18 @@ export async function loadDifferences(prefix, revision, { limit, keep, signal })
     more: false,
   };
   const request = { prefix: toBase64(prefix), from: { revision }, limit };
+  const budget = new KeyBudget();
   for await (const response of stream("Diff", request, { signal })) {
+    result.comparedWith = num(response.to.revision);
     for (const { key, from, to } of response.differences ?? []) {
       const kind = !to ? "deleted" : from ? "changed" : "added";
       if (++result.counts[kind] <= keep) {
+        const name = fromBase64(key);
+        if (!budget.admit(name)) return { ...result, more: true };
         const [sizeThen, sizeNow] = [from, to].map((version) => version && num(version.value.size));
-        result.differences.push({ key: fromBase64(key), kind, sizeThen, sizeNow });
+        result.differences.push({ key: name, kind, sizeThen, sizeNow });
       }
     }
-    result.comparedWith = num(response.to.revision);
     result.more = Boolean(response.more);
   }
   return result;

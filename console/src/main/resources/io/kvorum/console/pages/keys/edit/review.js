@@ -46,7 +46,7 @@ export function ReviewDialog({ name, bytes, edit, revealed, onConflict, onSaved,
   });
 
   const actions = html`
-    <${Button} onClick=${onClose}>Keep editing<//>
+    <${Button} disabled=${save.busy} onClick=${onClose}>Keep editing<//>
     <${Button}
       key=${base.modRevision}
       variant=${conflict && exists ? "danger" : "primary"}
@@ -57,7 +57,7 @@ export function ReviewDialog({ name, bytes, edit, revealed, onConflict, onSaved,
     <//>
   `;
   return html`
-    <${Dialog} wide title="Review the change" onClose=${onClose} actions=${actions}>
+    <${Dialog} wide title="Review the change" busy=${save.busy} onClose=${onClose} actions=${actions}>
       <p>
         <${Key} value=${name} />
         <span class="muted"> · ${formatBytes(bytes.length)}${base.leased && " · keeps its lease"}</span>

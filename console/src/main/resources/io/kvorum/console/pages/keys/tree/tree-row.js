@@ -2,7 +2,6 @@ import { Icon } from "../../../components/icon.js";
 import { Key } from "../../../components/key.js";
 import { formatBytes, plural } from "../../../lib/format.js";
 import { html, useMemo } from "../../../vendor/preact.js";
-import { PAGE_SIZE } from "./use-tree.js";
 
 /** @import { ChildRow, Row } from "./tree-model.js" */
 
@@ -10,8 +9,8 @@ const MAX_NAME_BYTES = 120;
 
 const PAGING_LABELS = {
   first: "Back to the start",
-  previous: `Previous ${PAGE_SIZE}`,
-  next: `Next ${PAGE_SIZE}`,
+  previous: "Previous page",
+  next: "Next page",
   loading: "Loading…",
 };
 

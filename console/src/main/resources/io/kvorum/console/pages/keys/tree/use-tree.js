@@ -1,14 +1,16 @@
-import { collect } from "../../../lib/api.js";
+import { stream } from "../../../lib/api.js";
 import { fromBase64, toBase64 } from "../../../lib/bytes.js";
 import { num } from "../../../lib/format.js";
+import { KeyBudget } from "../../../lib/key-budget.js";
 import { usePoll } from "../../../lib/poll.js";
 import { useLayoutEffect, useMemo, useState } from "../../../vendor/preact.js";
 import { directoriesOf, entryId } from "../entry.js";
 import { TreeModel } from "./tree-model.js";
 
 /** @import { Bytes } from "../../../lib/bytes.js" */
+/** @import { Listing } from "./tree-model.js" */
 
-export const PAGE_SIZE = 100;
+const PAGE_SIZE = 100;
 
 /** The tree starts this many levels above a deeply nested selection, rather than at the top. */
 const MAX_LEVELS = 12;
@@ -51,7 +53,7 @@ export function useTree(selection, revision) {
  * @param {Bytes} startAfter
  * @param {number | undefined} revision
  * @param {AbortSignal} signal
- * @returns {Promise<import("./tree-model.js").Listing>}
+ * @returns {Promise<Listing>}
  */
 async function list(prefix, startAfter, revision, signal) {
   const request = {
@@ -60,17 +62,21 @@ async function list(prefix, startAfter, revision, signal) {
     at: { revision },
     limit: PAGE_SIZE,
   };
-  const responses = await collect("List", request, { signal });
-  const children = responses.flatMap((response) => response.children ?? []);
-  return {
-    children: children.map(({ key, directory = false, usage }) => ({
-      key: fromBase64(key),
-      directory,
-      keys: num(usage.keys),
-      bytes: num(usage.bytes),
-    })),
-    more: responses.some((response) => response.more),
-    keys: num(responses[0].total?.keys),
-    bytes: num(responses[0].total?.bytes),
-  };
+  /** @type {Listing} */
+  const listing = { children: [], more: false, keys: 0, bytes: 0 };
+  const budget = new KeyBudget();
+  for await (const { children = [], total, more = false } of stream("List", request, { signal })) {
+    Object.assign(listing, { more }, total && usageOf(total));
+    for (const child of children) {
+      const key = fromBase64(child.key);
+      if (!budget.admit(key)) return { ...listing, more: true };
+      listing.children.push({ key, directory: Boolean(child.directory), ...usageOf(child.usage) });
+    }
+  }
+  return listing;
+}
+
+/** @param {import("../../../lib/messages.js").Usage} usage */
+function usageOf({ keys, bytes }) {
+  return { keys: num(keys), bytes: num(bytes) };
 }
