@@ -4,6 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.kvorum.client.core.ForwardingClient;
+import io.kvorum.invariant.Threads;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc;
@@ -66,7 +67,8 @@ public final class ConsoleProxy implements AutoCloseable {
     GrpcServices services =
         new GrpcServices(services(cluster), List.of(tokens), List.of(), UnaryOperator.identity());
     HttpEndpoints http =
-        HttpEndpoints.forConsole(new Gateway(services, () -> false), Thread::startVirtualThread);
+        HttpEndpoints.forConsole(
+            new Gateway(services, () -> false), Threads.threadPerTask("console-files"));
     List<ListenerSpec> listeners = List.of(new ListenerSpec(listenUrl, GrpcServices.none(), http));
     NettyEventLoops loops = NettyEventLoops.start(1);
     try {
