@@ -43,6 +43,7 @@ class GrpcurlIT {
             "grpc.health.v1.Health",
             "grpc.reflection.v1.ServerReflection",
             "grpc.reflection.v1alpha.ServerReflection",
+            "kvorum.v1.Admin",
             "v3electionpb.Election",
             "v3lockpb.Lock");
   }
