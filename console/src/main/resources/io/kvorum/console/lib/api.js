@@ -10,7 +10,7 @@ import { Store } from "./store.js";
  */
 
 /**
- * `unreachable`: the member did not answer. `unavailable`: it answered, but has no leader.
+ * `unreachable`: the member did not respond. `unavailable`: it responded, but has no leader.
  *
  * @typedef {"unreachable" | "unavailable" | "timeout" | "unauthenticated" | "denied"
  *   | "not-found" | "out-of-range" | "overloaded" | "failed"} ErrorKind

@@ -130,7 +130,7 @@ function isServedByProxy() {
 /** @param {string} [message] */
 function endRejectedSession(message) {
   const { state } = session.value;
-  // A member answers AuthStatus without a token, so a rejection at the start is the proxy's.
+  // A member accepts AuthStatus without a token, so a rejection at the start is the proxy's.
   if (state === "starting" || state === "proxied") {
     enter({ state: "proxy-rejected", reason: message });
   } else if (state === "signed-in") {
