@@ -29,6 +29,7 @@ final class Diagnosis {
                 StorageChecks.alarms(cluster),
                 StorageChecks.quota(cluster),
                 StorageChecks.compaction(cluster),
+                ActionCheck.actions(cluster),
                 BackupCheck.backups(cluster),
                 SecurityChecks.certificates(cluster),
                 SecurityChecks.tls(cluster),

@@ -2,6 +2,7 @@ package io.kvorum.server.doctor;
 
 import io.kvorum.backup.BackupScheduler;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.server.tls.Tls;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +20,7 @@ public final class HealthRecorder {
 
   private final LongSupplier nanoClock;
   private final long startNanos;
+  private final AutomaticActions actions;
   private final SyncLatencyWindow syncs = new SyncLatencyWindow();
   private final LongAdder requests = new LongAdder();
   private final LongAdder requestNanos = new LongAdder();
@@ -33,6 +35,12 @@ public final class HealthRecorder {
   public HealthRecorder(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.startNanos = nanoClock.getAsLong();
+    this.actions = new AutomaticActions(nanoClock);
+  }
+
+  /// Returns the record of this member's automatic actions.
+  public AutomaticActions actions() {
+    return actions;
   }
 
   /// Records a sync of the Raft log.

@@ -11,6 +11,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.data.DiskMonitor;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.HealthReportRequest;
@@ -113,6 +114,15 @@ public final class HealthReporter {
         .addAllListeners(listeners())
         .addAllAlarms(sources.cluster().get().alarms().all())
         .setAuthEnabled(sources.store().auth(AuthState::of).isEnabled())
+        .addAllActions(recorder.actions().summaries().stream().map(this::actions).toList())
+        .build();
+  }
+
+  private HealthReport.Actions actions(AutomaticActions.Summary summary) {
+    return HealthReport.Actions.newBuilder()
+        .setCount(summary.count())
+        .setAgeMillis(recorder.millisSince(summary.latestNanos()))
+        .setDescription(summary.latestDescription())
         .build();
   }
 

@@ -14,6 +14,7 @@ import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
@@ -312,6 +313,14 @@ public final class ServerMetrics {
         "kvorum_cluster_feature_level",
         "Cluster feature level, or 0 if not yet set.",
         () -> sources.cluster().get().version().map(ClusterVersion::getFeatureLevel).orElse(0));
+    for (AutomaticActions.Kind kind : AutomaticActions.Kind.values()) {
+      meters.functionCounter(
+          "kvorum_automatic_actions_total",
+          "Total number of actions that this member took without being asked.",
+          () -> health.actions().count(kind),
+          "action",
+          kind.label());
+    }
     ProcessMetrics.register(meters);
   }
 

@@ -374,6 +374,16 @@ class DiagnosisTest {
   }
 
   @Test
+  void automaticActions_diagnosed_areNotedForADay() {
+    change(1, "actions { count: 1 age_millis: " + days(1) + " description: 'slept' }");
+    change(3, "actions { count: 4 age_millis: 300000 description: 'tidied up' }");
+
+    assertThat(problems()).containsExactly("INFO actions");
+    assertThat(worst().getMessage())
+        .isEqualTo("n3 tidied up. It did so 5 minutes ago, and 4 times since it started.");
+  }
+
+  @Test
   void smallHistoryNeverCompacted_diagnosed_isANote() {
     change(3, "history { auto_compaction: false }");
 
