@@ -169,7 +169,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} has exceeded its quota, and {{ $labels.job }} rejects writes.'
-          description: 'See "Database space exceeded" in docs/operate/troubleshooting.md.'
+          description: 'Delete keys or compact the history. By default, writes resume after a minute below 90% of the quota. See "Database space exceeded" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumQuotaNear
         expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.95

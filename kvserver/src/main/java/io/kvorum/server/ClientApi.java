@@ -12,8 +12,11 @@ import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.limits.HeapLimits;
+import io.kvorum.replica.maintenance.AlarmDisarmer;
 import io.kvorum.replica.maintenance.AutoCompactor;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.maintenance.CompactionPolicy;
+import io.kvorum.replica.maintenance.QuotaCompactor;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.server.admin.AdminService;
@@ -219,8 +222,10 @@ final class ClientApi {
         () -> store.leaseCount() >= maxLeases);
   }
 
-  /// Starts auto-compaction and scheduled backups, if they are configured.
+  /// Starts auto-compaction, scheduled backups and the recovery from a full store, if they are
+  /// configured.
   void scheduleMaintenance() {
+    scheduleQuotaRecovery(config.storage().quotaRecovery());
     config.storage().backups().ifPresent(this::scheduleBackups);
     compactionPolicy()
         .ifPresent(
@@ -233,6 +238,35 @@ final class ClientApi {
                       replica.proposals());
               threads.scheduleAtFixedRate(TICK_MILLIS, compactor::tick);
             });
+  }
+
+  private void scheduleQuotaRecovery(MemberConfig.QuotaRecovery recovery) {
+    AutomaticActions actions = metrics.health().actions();
+    if (recovery.autoDisarm()) {
+      var disarmer =
+          new AlarmDisarmer(
+              replica.self(),
+              quota.quotaBytes(),
+              store,
+              replica::clusterState,
+              replica.proposals(),
+              actions);
+      threads.scheduleAtFixedRate(
+          SLOW_TICK_MILLIS, nowNanos -> disarmer.tick(nowNanos, replica.raft().status().role()));
+    }
+    if (recovery.compactNearQuota()) {
+      var compactor =
+          new QuotaCompactor(
+              replica.self(),
+              quota.quotaBytes(),
+              store,
+              replica::clusterState,
+              replica.proposals(),
+              actions,
+              threads.pools().background());
+      quota.setWriteListener(compactor::maybeCompact);
+      threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, nowNanos -> compactor.tick());
+    }
   }
 
   private void scheduleBackups(MemberConfig.Backups settings) {

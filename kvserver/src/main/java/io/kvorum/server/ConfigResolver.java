@@ -218,6 +218,9 @@ final class ConfigResolver {
   private MemberConfig.Storage storage() {
     return new MemberConfig.Storage(
         quota(),
+        new MemberConfig.QuotaRecovery(
+            settings.autoDisarmNoSpace,
+            settings.compactNearQuota && settings.quotaBackendBytes > 0),
         settings.snapshotCount,
         settings.snapshotCatchUpEntries,
         settings.unsafeNoFsync ? MemberConfig.Durability.NO_FSYNC : MemberConfig.Durability.FSYNC,

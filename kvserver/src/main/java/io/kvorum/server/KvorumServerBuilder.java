@@ -95,6 +95,8 @@ public final class KvorumServerBuilder {
   int bcryptCost = 10;
 
   long quotaBackendBytes = 2L << 30;
+  boolean autoDisarmNoSpace = true;
+  boolean compactNearQuota;
   long snapshotCount = 10_000;
   long snapshotCatchUpEntries = 5_000;
   boolean unsafeNoFsync;
@@ -478,6 +480,23 @@ public final class KvorumServerBuilder {
   public KvorumServerBuilder quotaBackendBytes(long bytes) {
     check(bytes != 0, "--quota-backend-bytes must not be 0");
     quotaBackendBytes = bytes;
+    return this;
+  }
+
+  /// Sets whether the member clears the `NOSPACE` alarm for its quota once the store has been below
+  /// 90% of it for a minute, and, as the leader, the alarms of removed members. Alarms that clients
+  /// raised always stay. Default: `true`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder autoDisarmNoSpace(boolean enabled) {
+    autoDisarmNoSpace = enabled;
+    return this;
+  }
+
+  /// Sets whether the member compacts the oldest history when the store nears its quota, even
+  /// history that automatic compaction would retain. Default: `false`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder compactNearQuota(boolean enabled) {
+    compactNearQuota = enabled;
     return this;
   }
 

@@ -1,11 +1,16 @@
 package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.Finding;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
@@ -14,13 +19,20 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests what clients and operators see when a member exceeds its quota (decision 22).
+/// Tests what clients and operators see when a member exceeds its quota (decisions 22 and 56).
 class QuotaIT {
   private static final long QUOTA_BYTES = 4 << 20;
   private static final int VALUE_BYTES = 40_000;
+  private static final PutRequest PUT =
+      PutRequest.newBuilder()
+          .setKey(ByteString.copyFromUtf8("k"))
+          .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
+          .build();
 
   @TempDir private Path directory;
 
@@ -50,17 +62,54 @@ class QuotaIT {
     }
   }
 
+  @Test
+  void compactNearQuota_overwritesOfThreeTimesTheQuota_allSucceedAndAreReported() throws Exception {
+    try (RunningMember served =
+        new RunningMember(
+            directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES).compactNearQuota(true))) {
+      KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
+
+      for (int i = 0; i < 3 * QUOTA_BYTES / VALUE_BYTES; i++) {
+        var _ = kv.put(PUT);
+      }
+
+      StatusResponse status =
+          MaintenanceGrpc.newBlockingStub(served.channel())
+              .status(StatusRequest.getDefaultInstance());
+      assertThat(status.getDbSize()).as("retained history").isGreaterThan(QUOTA_BYTES * 68 / 100);
+      assertThat(served.get("/metrics"))
+          .containsPattern("kvorum_automatic_actions_total\\{action=\"quota_compaction\"} [1-9]");
+      assertThat(
+              AdminGrpc.newBlockingStub(served.channel())
+                  .doctor(DoctorRequest.getDefaultInstance())
+                  .getFindingsList())
+          .extracting(Finding::getMessage)
+          .anyMatch(message -> message.startsWith("alone compacted the history up to revision"));
+    }
+  }
+
+  @Test
+  @Tag("soak")
+  void quotaExceeded_historyCompacted_writesResumeWithoutADisarm() throws Exception {
+    try (RunningMember served =
+        new RunningMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
+      KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
+      int puts = putUntilRejected(kv);
+
+      var _ = kv.compact(CompactionRequest.newBuilder().setRevision(puts).build());
+
+      assertThat(served.get("/health")).contains("ALARM NOSPACE");
+      await().atMost(Duration.ofMinutes(2)).until(() -> !served.get("/health").contains("ALARM"));
+      assertThat(kv.put(PUT).getHeader().getRevision()).isEqualTo(puts + 2);
+    }
+  }
+
   /// Puts the same key until a put is rejected, and returns the number of successful puts.
   private static int putUntilRejected(KVBlockingStub kv) {
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("k"))
-            .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
-            .build();
     int puts = 0;
     while (true) {
       try {
-        var _ = kv.put(put);
+        var _ = kv.put(PUT);
         puts++;
       } catch (StatusRuntimeException refused) {
         assertThat(refused).hasMessageContaining("mvcc: database space exceeded");

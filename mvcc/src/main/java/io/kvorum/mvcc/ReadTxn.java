@@ -8,11 +8,13 @@ import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.KeyUsage;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.mvcc.rocks.ReverseHistoryIterator;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -114,6 +116,35 @@ public final class ReadTxn implements AutoCloseable {
   /// Returns the part of [#sizeBytes] that consists of replaced versions.
   public long historyBytes() {
     return pinnedState.state().historyBytes();
+  }
+
+  /// Returns the earliest revision at which a compaction frees at least `bytes`, which must be
+  /// between 1 and [#historyBytes]. Throws [RevisionOutOfRangeException] if a concurrent compaction
+  /// invalidates the search.
+  public long revisionThatFrees(long bytes) {
+    checkOpen();
+    Invariant.check(bytes > 0 && bytes <= historyBytes(), "cannot free %d bytes", bytes);
+    StateRecord state = pinnedState.state();
+    long low = Math.max(state.compactedRevision(), StateRecord.EMPTY.currentRevision()) + 1;
+    long high = state.currentRevision();
+    while (low < high) {
+      long middle = (low + high) >>> 1;
+      long cumulativeBytes = readChecked(middle, () -> cumulativeHistoryBytes(middle));
+      if (cumulativeBytes - state.compactedHistoryBytes() >= bytes) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return high;
+  }
+
+  /// Returns the size of all versions that had been replaced by the end of `revision`.
+  private long cumulativeHistoryBytes(long revision) {
+    try (ReverseHistoryIterator entries =
+        pinnedState.view().scanHistoryBackward(revision, revision + 1, 0)) {
+      return Objects.requireNonNull(entries.next()).cumulativeSize();
+    }
   }
 
   /// Returns when, by whom and why `revision` was created. The result is empty for the initial

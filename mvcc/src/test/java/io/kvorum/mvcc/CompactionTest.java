@@ -43,6 +43,27 @@ class CompactionTest {
   }
 
   @Test
+  void historyWithInsertsAndLargeRevisions_searched_yieldsTheEarliestRevisionThatFreesEnough() {
+    store.put("a", "1");
+    store.put("a", "2"); // revision 3 replaces a version of 50 bytes
+    store.put("b", "1");
+    store.put("c", "1");
+    store.write(txn -> txn.deleteRange(TestStore.range("b", "d"))); // and revision 6 two of them
+    store.put("a", "3");
+    store.put("d", "1");
+
+    try (ReadTxn txn = store.store().read()) {
+      assertThat(LongStream.of(1, 50, 51, 150, 151, 200).map(txn::revisionThatFrees))
+          .containsExactly(3L, 3L, 6L, 6L, 7L, 7L);
+    }
+    store.compact(3);
+    try (ReadTxn txn = store.store().read()) {
+      assertThat(LongStream.of(1, 100, 101).map(txn::revisionThatFrees))
+          .containsExactly(6L, 6L, 7L);
+    }
+  }
+
+  @Test
   void case2_compactionAtCurrentRevision_keepsCurrentRevisionAndItsEvents() {
     store.put("a", "1");
     store.put("a", "2");

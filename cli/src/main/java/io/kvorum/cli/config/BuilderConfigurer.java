@@ -85,6 +85,8 @@ final class BuilderConfigurer {
 
   private void configureStorage() throws InvalidFlagException {
     applyIfNonZero("quota-backend-bytes", builder::quotaBackendBytes);
+    applyIfSet("auto-disarm-nospace", flagValues::getBoolean, builder::autoDisarmNoSpace);
+    applyIfSet("compact-near-quota", flagValues::getBoolean, builder::compactNearQuota);
     applyIfNonZero("snapshot-count", builder::snapshotCount);
     applyIfNonZero("snapshot-catchup-entries", builder::snapshotCatchUpEntries);
     applyIfSet("unsafe-no-fsync", flagValues::getBoolean, builder::unsafeNoFsync);

@@ -154,6 +154,8 @@ final class FlagTable {
       join-user                       | text     |                       | User with the `root` role in that cluster, as `name` or `name:password`.
       join-password                   | text     |                       | Password for `--join-user`.
       join-auth-jwt-token             | text     |                       | Auth token to use instead of `--join-user`.
+      auto-disarm-nospace             | bool     | true                  | Clear the NOSPACE alarm once the store has been below 90% of the quota for a minute.
+      compact-near-quota              | bool     | false                 | Compact the oldest history when the store nears the quota.
       snapshot-dir                    | text     |                       | Directory for automatic backups. If unset, they are disabled.
       snapshot-interval               | duration | 1h0m0s                | Interval between automatic backups.
       snapshot-keep                   | uint     | 24                    | Number of automatic backups to retain.

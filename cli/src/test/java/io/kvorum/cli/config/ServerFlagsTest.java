@@ -417,6 +417,17 @@ class ServerFlagsTest {
   }
 
   @Test
+  void quotaRecoveryFlags_parsed_compactOnlyOnRequestAndWithAQuota() {
+    assertThat(config().storage().quotaRecovery())
+        .isEqualTo(new MemberConfig.QuotaRecovery(true, false));
+    assertThat(
+            config("--auto-disarm-nospace=false", "--compact-near-quota").storage().quotaRecovery())
+        .isEqualTo(new MemberConfig.QuotaRecovery(false, true));
+    assertThat(config("--compact-near-quota", "--quota-backend-bytes=-1").storage().quotaRecovery())
+        .isEqualTo(new MemberConfig.QuotaRecovery(true, false));
+  }
+
+  @Test
   void negativeQuota_parsed_disablesQuota() {
     assertThat(config("--quota-backend-bytes=-1").storage().quotaBytes()).isEmpty();
   }

@@ -273,6 +273,7 @@ public record MemberConfig(
   /// automatic backups.
   public record Storage(
       OptionalLong quotaBytes,
+      QuotaRecovery quotaRecovery,
       long snapshotEntries,
       long catchUpEntries,
       Durability durability,
@@ -284,6 +285,11 @@ public record MemberConfig(
   ///
   /// @param retainCount the number of backups to retain
   public record Backups(Path directory, Duration interval, int retainCount) {}
+
+  /// What the member does about a full store (decision 56).
+  ///
+  /// @param compactNearQuota never true without a quota
+  public record QuotaRecovery(boolean autoDisarm, boolean compactNearQuota) {}
 
   /// Whether writes are fsynced.
   public enum Durability {

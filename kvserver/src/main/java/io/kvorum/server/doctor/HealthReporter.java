@@ -162,7 +162,8 @@ public final class HealthReporter {
         .setUncompactedMillis(recorder.millisSince(progress.compactionNanos()))
         .setSizeBytes(store.historyBytes())
         .setAutoCompaction(
-            !(config.storage().compaction() instanceof MemberConfig.AutoCompaction.Off));
+            !(config.storage().compaction() instanceof MemberConfig.AutoCompaction.Off)
+                || config.storage().quotaRecovery().compactNearQuota());
   }
 
   private HealthReport.Backups.Builder backups() {

@@ -46,7 +46,8 @@ final class StorageChecks {
           "The NOSPACE alarm is active for %s: the quota was exceeded, and puts are rejected."
               .formatted(list(full)),
           "Delete the keys that you do not need and then discard all history with `kvorum ctl"
-              + " compaction 0s`, or raise --quota-backend-bytes. Then run `kvorum ctl alarm"
+              + " compaction 0s`, or raise --quota-backend-bytes. By default, a member clears its alarm"
+              + " after a minute below 90% of its quota. If the alarm stays, run `kvorum ctl alarm"
               + " disarm`.");
     }
     findings.addOkIfEmpty("No alarm is active.");

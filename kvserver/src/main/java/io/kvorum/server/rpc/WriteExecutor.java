@@ -2,9 +2,6 @@ package io.kvorum.server.rpc;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
-import io.kvorum.proto.etcd.AlarmRequest;
-import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
-import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApplyResult;
@@ -15,6 +12,7 @@ import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.QuotaAlarm;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.net.EventLoops;
@@ -205,14 +203,8 @@ public final class WriteExecutor {
     if (inFlight != null) {
       return inFlight;
     }
-    AlarmRequest alarm =
-        AlarmRequest.newBuilder()
-            .setAction(AlarmAction.ACTIVATE)
-            .setMemberID(self.value())
-            .setAlarm(AlarmType.NOSPACE)
-            .build();
     submitInternal(
-        LogCommand.newBuilder().setAlarm(alarm),
+        LogCommand.newBuilder().setQuotaAlarm(QuotaAlarm.newBuilder().setMemberId(self.value())),
         ignored -> {
           pendingAlarm.set(null);
           future.complete(null);

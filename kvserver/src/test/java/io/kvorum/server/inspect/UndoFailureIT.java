@@ -167,7 +167,9 @@ class UndoFailureIT {
     assertThatThrownBy(() -> client.rollback(rollbackOf("p/", target)))
         .hasMessageContaining("database space exceeded");
 
-    assertThat(server.commands.proposed()).singleElement().matches(command -> command.hasAlarm());
+    assertThat(server.commands.proposed())
+        .singleElement()
+        .matches(command -> command.hasQuotaAlarm());
   }
 
   @Test

@@ -7,10 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.proto.etcd.AlarmRequest;
-import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
 import io.kvorum.proto.etcd.AlarmResponse;
-import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.CompactionResponse;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
@@ -28,6 +25,7 @@ import io.kvorum.replica.command.Rejection.RevisionBounds;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.QuotaAlarm;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
@@ -210,11 +208,7 @@ class KvServiceIT {
     assertThat(fixture.commands.proposed())
         .containsExactly(
             LogCommand.newBuilder()
-                .setAlarm(
-                    AlarmRequest.newBuilder()
-                        .setAction(AlarmAction.ACTIVATE)
-                        .setAlarm(AlarmType.NOSPACE)
-                        .setMemberID(ApiServerFixture.MEMBER.value()))
+                .setQuotaAlarm(QuotaAlarm.newBuilder().setMemberId(ApiServerFixture.MEMBER.value()))
                 .build());
   }
 

@@ -22,12 +22,15 @@ import io.kvorum.replica.proposal.CallbackBatch;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.AppliedIndex;
+import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Applies committed entries to the store in batches. After each batch, it publishes the results in
 /// the order that readers rely on: the store, watch events, the [ClusterState], the applied index,
@@ -35,6 +38,8 @@ import java.util.function.Supplier;
 ///
 /// Confined to the `apply` thread.
 public final class BatchApplier {
+  private static final Logger log = LoggerFactory.getLogger(BatchApplier.class);
+
   /// Caps the duration of a batch, so that its responses are not delayed by subsequent slow
   /// commands.
   private static final long MAX_BATCH_NANOS = 10_000_000;
@@ -232,6 +237,9 @@ public final class BatchApplier {
     if (!previous.membership().equals(publishedState.membership())) {
       listener.onMembershipChanged(publishedState);
     }
+    if (previous.alarms() != publishedState.alarms()) {
+      logChanges(previous.alarms(), publishedState.alarms());
+    }
     CallbackBatch responses = new CallbackBatch();
     for (Completion command : completions) {
       proposalTracker
@@ -240,5 +248,20 @@ public final class BatchApplier {
     }
     appliedIndex.advanceTo(lastApplied.index(), responses);
     responses.dispatch();
+  }
+
+  private static void logChanges(Alarms previous, Alarms current) {
+    for (Alarms.Alarm alarm : current.notIn(previous)) {
+      log.atWarn()
+          .addKeyValue("alarm", alarm.type())
+          .addKeyValue("member-id", alarm.member())
+          .log("alarm raised");
+    }
+    for (Alarms.Alarm alarm : previous.notIn(current)) {
+      log.atInfo()
+          .addKeyValue("alarm", alarm.type())
+          .addKeyValue("member-id", alarm.member())
+          .log("alarm disarmed");
+    }
   }
 }

@@ -75,6 +75,7 @@ final class StateMachine {
       case LEASE_EXPIRY -> leases.expire(command.getLeaseExpiry(), applyContext);
       case LEASE_CHECKPOINTS -> leases.checkpoint(command.getLeaseCheckpoints(), applyContext);
       case ALARM -> alarms.execute(command.getAlarm(), applyContext);
+      case QUOTA_ALARM -> alarms.execute(command.getQuotaAlarm(), applyContext);
       case MEMBER_ATTRIBUTES -> members.execute(command.getMemberAttributes(), applyContext);
       case MEMBER_CHANGE -> members.execute(command.getMemberChange(), applyContext);
       case MEMBER_ADDRESSES -> members.execute(command.getMemberAddresses(), applyContext);

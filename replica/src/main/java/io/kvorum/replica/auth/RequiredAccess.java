@@ -172,7 +172,12 @@ public sealed interface RequiredAccess {
       case ALARM ->
           command.getAlarm().getAction() == AlarmRequest.AlarmAction.GET ? ANY_USER : ROOT;
       case COMPACTION, MEMBER_CHANGE, MEMBER_ADDRESSES, AUTH_CHANGE -> ROOT;
-      case LEASE_EXPIRY, LEASE_CHECKPOINTS, MEMBER_ATTRIBUTES, CLUSTER_VERSION, AUTHENTICATE ->
+      case LEASE_EXPIRY,
+          LEASE_CHECKPOINTS,
+          MEMBER_ATTRIBUTES,
+          CLUSTER_VERSION,
+          AUTHENTICATE,
+          QUOTA_ALARM ->
           MEMBERS_ONLY;
       case COMMAND_NOT_SET -> NONE; // the state machine stops the member
     };

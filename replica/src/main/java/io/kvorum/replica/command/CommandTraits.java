@@ -101,7 +101,7 @@ public record CommandTraits(
       case LEASE_EXPIRY -> internalCommand(RESERVED, FAIL_FAST, CORRUPT, REVOKES_LEASES);
       case LEASE_CHECKPOINTS ->
           etcdCommand("LeaseCheckpoint", RESERVED, FAIL_FAST, NO_ALARM, BOUNDED);
-      case ALARM -> etcdCommand("Alarm", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case ALARM, QUOTA_ALARM -> etcdCommand("Alarm", RESERVED, RETRY, NO_ALARM, BOUNDED);
       case MEMBER_ATTRIBUTES ->
           etcdCommand("ClusterMemberAttrSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
       case CLUSTER_VERSION -> etcdCommand("ClusterVersionSet", RESERVED, RETRY, NO_ALARM, BOUNDED);

@@ -13,11 +13,13 @@ import io.kvorum.replica.command.CommandTraits.BlockedBy;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.kv.TxnPath;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.QuotaAlarm;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.Alarms.Alarm;
 import io.kvorum.replica.state.ClusterMetaKey;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Activates, deactivates and lists alarms (spec/api.md §3.6), and rejects the commands that an
 /// active alarm blocks.
@@ -45,6 +47,24 @@ public final class AlarmCommands {
     return new ApplyResult.Applied(
         AlarmResponse.newBuilder().addAllAlarms(members).build(),
         applyContext.batch().currentRevision());
+  }
+
+  /// Raises or clears the alarm for a member's quota, unless a client has raised the same alarm
+  /// (decision 56). The response lists the alarm if the command had an effect.
+  public ApplyResult execute(QuotaAlarm command, ApplyContext applyContext) {
+    Alarm alarm = new Alarm(new MemberId(command.getMemberId()), AlarmType.NOSPACE);
+    OptionalLong raisedIndex = alarms.raisedIndex(alarm);
+    AlarmResponse.Builder response = AlarmResponse.newBuilder();
+    if (command.hasClearIndex()) {
+      if (raisedIndex.equals(OptionalLong.of(command.getClearIndex()))) {
+        store(alarms.without(alarm), applyContext);
+        response.addAlarms(alarm.toProto());
+      }
+    } else if (!alarms.contains(alarm) || raisedIndex.isPresent()) {
+      store(alarms.with(alarm, OptionalLong.of(applyContext.entry().index())), applyContext);
+      response.addAlarms(alarm.toProto());
+    }
+    return new ApplyResult.Applied(response.build(), applyContext.batch().currentRevision());
   }
 
   /// Returns a rejection if an active alarm blocks the command. CORRUPT takes precedence over
@@ -76,8 +96,8 @@ public final class AlarmCommands {
       return List.of();
     }
     Alarm alarm = new Alarm(new MemberId(request.getMemberID()), type);
-    if (!alarms.contains(alarm)) {
-      store(alarms.with(alarm), applyContext);
+    if (!alarms.contains(alarm) || alarms.raisedIndex(alarm).isPresent()) {
+      store(alarms.with(alarm, OptionalLong.empty()), applyContext);
     }
     return List.of(alarm.toProto());
   }

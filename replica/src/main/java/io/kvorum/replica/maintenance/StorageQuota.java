@@ -24,6 +24,7 @@ public final class StorageQuota {
   private final LongSupplier storedBytes;
   private final AtomicLong inFlightBytes = new AtomicLong();
   private final GrowthEstimator growth = new GrowthEstimator();
+  private volatile Runnable writeListener = () -> {};
 
   /// Creates a quota from the flag value: 0 selects the default, and a negative value disables the
   /// quota.
@@ -66,8 +67,16 @@ public final class StorageQuota {
         || storedBytes.getAsLong() + inFlightBytes.get() + costBytes < quotaBytes;
   }
 
+  /// Sets a listener that runs for every write that reserves space. It must not block.
+  public void setWriteListener(Runnable listener) {
+    writeListener = listener;
+  }
+
   public void reserve(long costBytes) {
     inFlightBytes.addAndGet(costBytes);
+    if (costBytes > 0) {
+      writeListener.run();
+    }
   }
 
   public void release(long costBytes) {

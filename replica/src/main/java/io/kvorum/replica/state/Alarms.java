@@ -8,19 +8,21 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.TreeSet;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /// An immutable set of active alarms, sorted by member and type.
 public final class Alarms {
   /// The empty set.
-  public static final Alarms NONE = new Alarms(Collections.emptyNavigableSet());
+  public static final Alarms NONE = new Alarms(Collections.emptyNavigableMap());
 
   private static final int FORMAT_VERSION = 1;
 
-  private final NavigableSet<Alarm> active;
+  /// Maps each alarm to its [#raisedIndex].
+  private final NavigableMap<Alarm, OptionalLong> active;
 
-  private Alarms(NavigableSet<Alarm> active) {
+  private Alarms(NavigableMap<Alarm, OptionalLong> active) {
     this.active = active;
   }
 
@@ -40,7 +42,7 @@ public final class Alarms {
 
   /// Returns all active alarms as API messages.
   public List<AlarmMember> all() {
-    return active.stream().map(Alarm::toProto).toList();
+    return active.keySet().stream().map(Alarm::toProto).toList();
   }
 
   public boolean isEmpty() {
@@ -49,7 +51,7 @@ public final class Alarms {
 
   /// Returns whether an alarm of this type is active for any member.
   public boolean isActive(AlarmType type) {
-    for (Alarm alarm : active) { // hot path: avoid streams
+    for (Alarm alarm : active.keySet()) { // hot path: avoid streams
       if (alarm.type() == type) {
         return true;
       }
@@ -63,12 +65,12 @@ public final class Alarms {
   }
 
   public boolean contains(Alarm alarm) {
-    return active.contains(alarm);
+    return active.containsKey(alarm);
   }
 
   public List<AlarmMember> ofType(AlarmType type) {
     List<AlarmMember> matching = new ArrayList<>();
-    for (Alarm alarm : active) {
+    for (Alarm alarm : active.keySet()) {
       if (alarm.type() == type) {
         matching.add(alarm.toProto());
       }
@@ -76,25 +78,39 @@ public final class Alarms {
     return matching;
   }
 
-  public Alarms with(Alarm alarm) {
-    NavigableSet<Alarm> next = new TreeSet<>(active);
-    next.add(alarm);
+  /// Returns the log index at which a member last raised this alarm for its quota. Empty if the
+  /// alarm is not active, or if it must stay until a client clears it (decision 56).
+  public OptionalLong raisedIndex(Alarm alarm) {
+    return active.getOrDefault(alarm, OptionalLong.empty());
+  }
+
+  /// Returns the alarms that are in this set but not in `other`.
+  public List<Alarm> notIn(Alarms other) {
+    return active.keySet().stream().filter(alarm -> !other.contains(alarm)).toList();
+  }
+
+  /// Adds an alarm, or replaces its [#raisedIndex].
+  public Alarms with(Alarm alarm, OptionalLong raisedIndex) {
+    NavigableMap<Alarm, OptionalLong> next = new TreeMap<>(active);
+    next.put(alarm, raisedIndex);
     return new Alarms(next);
   }
 
   public Alarms without(Alarm alarm) {
-    NavigableSet<Alarm> next = new TreeSet<>(active);
+    NavigableMap<Alarm, OptionalLong> next = new TreeMap<>(active);
     next.remove(alarm);
     return new Alarms(next);
   }
 
   public ByteString encode() {
     var record = io.kvorum.replica.proto.storage.Alarms.newBuilder().setVersion(FORMAT_VERSION);
-    for (Alarm alarm : active) {
-      record.addAlarms(
+    for (Alarm alarm : active.keySet()) {
+      var stored =
           io.kvorum.replica.proto.storage.Alarm.newBuilder()
               .setMemberId(alarm.member().value())
-              .setType(alarm.type()));
+              .setType(alarm.type());
+      raisedIndex(alarm).ifPresent(stored::setRaisedIndex);
+      record.addAlarms(stored);
     }
     return record.build().toByteString();
   }
@@ -103,9 +119,11 @@ public final class Alarms {
     var record =
         ClusterMetaKey.ALARMS.parse(bytes, io.kvorum.replica.proto.storage.Alarms.parser());
     ClusterMetaKey.ALARMS.checkFormat(record.getVersion(), FORMAT_VERSION);
-    NavigableSet<Alarm> active = new TreeSet<>();
+    NavigableMap<Alarm, OptionalLong> active = new TreeMap<>();
     for (var alarm : record.getAlarmsList()) {
-      active.add(new Alarm(new MemberId(alarm.getMemberId()), alarm.getType()));
+      active.put(
+          new Alarm(new MemberId(alarm.getMemberId()), alarm.getType()),
+          alarm.hasRaisedIndex() ? OptionalLong.of(alarm.getRaisedIndex()) : OptionalLong.empty());
     }
     return new Alarms(active);
   }

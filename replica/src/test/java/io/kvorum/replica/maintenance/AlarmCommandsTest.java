@@ -17,8 +17,10 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.QuotaAlarm;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -137,6 +139,58 @@ class AlarmCommandsTest {
 
     assertThat(fixture.batchApplier.clusterState().alarms().isActive(AlarmType.NOSPACE)).isTrue();
     assertThat(fixture.executeRejected(put())).isEqualTo(new Rejection.NoSpace());
+  }
+
+  @Test
+  void quotaAlarm_clearedAfterARestart_isCleared() {
+    long index = raiseForQuota();
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    assertThat(fixture.executeRejected(put())).isEqualTo(new Rejection.NoSpace());
+
+    assertThat(clearForQuota(index)).containsExactly(raised(5, AlarmType.NOSPACE));
+
+    assertThat(alarm(AlarmAction.GET, 0, AlarmType.NONE)).isEmpty();
+  }
+
+  @Test
+  void quotaAlarm_raisedAgain_survivesTheEarlierClear() {
+    long first = raiseForQuota();
+    long second = raiseForQuota();
+
+    assertThat(clearForQuota(first)).isEmpty();
+    assertThat(clearForQuota(second)).hasSize(1);
+  }
+
+  @Test
+  void quotaAlarm_takenOverByAClient_staysTheClientsAcrossARestart() {
+    long before = raiseForQuota();
+    alarm(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE);
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+    long after = raiseForQuota();
+
+    for (long index : List.of(before, after, 0L)) {
+      assertThat(clearForQuota(index)).isEmpty();
+    }
+    assertThat(alarm(AlarmAction.DEACTIVATE, 5, AlarmType.NOSPACE)).hasSize(1);
+  }
+
+  /// Returns the index of the command.
+  private long raiseForQuota() {
+    execute(QuotaAlarm.newBuilder());
+    return fixture.store.appliedIndex();
+  }
+
+  private List<AlarmMember> clearForQuota(long index) {
+    return execute(QuotaAlarm.newBuilder().setClearIndex(index));
+  }
+
+  private List<AlarmMember> execute(QuotaAlarm.Builder command) {
+    fixture.principal = Principal.MEMBER;
+    return fixture
+        .execute(LogCommand.newBuilder().setQuotaAlarm(command.setMemberId(5)), AlarmResponse.class)
+        .getAlarmsList();
   }
 
   /// Returns a grant that, with no alarm active, is rejected for its TTL.
