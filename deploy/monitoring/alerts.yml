@@ -20,6 +20,15 @@ groups:
           summary: '{{ $labels.job }} has only {{ $value | humanizePercentage }} of its members up and has lost quorum.'
           description: 'The cluster rejects writes. Start members until a majority is up. If that is impossible, see "Recover from quorum loss" in docs/operate/clusters.md.'
 
+      - alert: KvorumNoFailureTolerance
+        # The highest value counts, because a member that is cut off underestimates it. One or two voters never tolerate a failure.
+        expr: max without (instance, pod) (kvorum_cluster_failure_tolerance) < 1 and max without (instance, pod) (kvorum_cluster_voters) > 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} cannot tolerate the failure of another member.'
+          description: 'Run "kvorum ctl doctor" to see which members are unavailable. Do not restart or upgrade another member until they are back.'
+
       - alert: KvorumNoLeader
         expr: etcd_server_has_leader == 0
         for: 1m
@@ -170,6 +179,22 @@ groups:
         annotations:
           summary: 'Member {{ $labels.server_id }} has exceeded its quota, and {{ $labels.job }} rejects writes.'
           description: 'Delete keys or compact the history. By default, writes resume after a minute below 90% of the quota. See "Database space exceeded" in docs/operate/troubleshooting.md.'
+
+      - alert: KvorumDisksFull
+        expr: max without (instance, pod) (kvorum_disk_rejecting_writes) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} rejects writes, because too few members have disk space.'
+          description: 'See "Disk full" in docs/operate/troubleshooting.md.'
+
+      - alert: KvorumDiskNearlyFull
+        expr: max without (directory) (kvorum_disk_nearly_full) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A disk of {{ $labels.instance }} is nearly full.'
+          description: 'The member exits if it fills up. See "Disk full" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumQuotaNear
         expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.95

@@ -13,6 +13,15 @@ tests:
       - {series: 'up{job="kvorum", instance="up-1"}', values: '1x90'}
       - {series: 'up{job="kvorum", instance="up-2"}', values: '1x90'}
       - {series: 'up{job="web", instance="not-ours"}', values: '0x90'}
+      - {series: 'kvorum_cluster_failure_tolerance{job="degraded", instance="n1"}', values: '0x90'}
+      - {series: 'kvorum_cluster_voters{job="degraded", instance="n1"}', values: '3x90'}
+      - {series: 'kvorum_cluster_failure_tolerance{job="restarting", instance="n1"}', values: '1x79 0x10'}
+      - {series: 'kvorum_cluster_voters{job="restarting", instance="n1"}', values: '3x90'}
+      - {series: 'kvorum_cluster_failure_tolerance{job="one-cut-off", instance="n1"}', values: '1x90'}
+      - {series: 'kvorum_cluster_failure_tolerance{job="one-cut-off", instance="n2"}', values: '-2x90'}
+      - {series: 'kvorum_cluster_voters{job="one-cut-off", instance="n1"}', values: '5x90'}
+      - {series: 'kvorum_cluster_failure_tolerance{job="pair", instance="n1"}', values: '0x90'}
+      - {series: 'kvorum_cluster_voters{job="pair", instance="n1"}', values: '2x90'}
       - {series: 'etcd_server_has_leader{instance="leaderless"}', values: '0x90'}
       - {series: 'etcd_server_has_leader{instance="led"}', values: '1x90'}
       - {series: 'etcd_server_leader_changes_seen_total{job="restless", instance="n1"}', values: '0+0.3x90'}
@@ -72,6 +81,11 @@ tests:
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="fast", To="b", le="0.15"}', values: '0+9x90'}
       - {series: 'etcd_network_peer_round_trip_time_seconds_bucket{instance="fast", To="b", le="+Inf"}', values: '0+9x90'}
 
+      - {series: 'kvorum_disk_rejecting_writes{job="full", instance="n1"}', values: '1x90'}
+      - {series: 'kvorum_disk_rejecting_writes{job="calm", instance="n1"}', values: '0x90'}
+      - {series: 'kvorum_disk_nearly_full{instance="nearly-full", directory="data"}', values: '1x90'}
+      - {series: 'kvorum_disk_nearly_full{instance="nearly-full", directory="log"}', values: '1x90'}
+      - {series: 'kvorum_disk_nearly_full{instance="growing", directory="data"}', values: '0x90'}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="nearly-full"}', values: '96x90'}
       - {series: 'etcd_server_quota_backend_bytes{instance="nearly-full"}', values: '100x90'}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="growing-fast"}', values: '50+0.2x90'}
@@ -115,6 +129,8 @@ tests:
         eval_time: 90m
         exp_samples:
           - {labels: '{alertname="KvorumQuorumLost", job="half-of-etcd"}', value: 1}
+          - {labels: '{alertname="KvorumNoFailureTolerance", job="degraded"}', value: 1}
+          - {labels: '{alertname="KvorumDisksFull", job="full"}', value: 1}
           - {labels: '{alertname="KvorumLeaderChanges", job="restless"}', value: 1}
           - {labels: '{alertname="KvorumDataDiffers", job="corrupt"}', value: 1}
           - {labels: '{alertname="KvorumSpaceUsedUp", job="full"}', value: 1}
@@ -139,6 +155,7 @@ tests:
           - {labels: '{alertname="KvorumApplySlow", severity="warning", instance="slow"}', value: 1}
           - {labels: '{alertname="KvorumProposalsFail", severity="warning", instance="failing"}', value: 1}
           - {labels: '{alertname="KvorumPeerSlow", severity="warning", instance="slow"}', value: 1}
+          - {labels: '{alertname="KvorumDiskNearlyFull", severity="warning", instance="nearly-full"}', value: 1}
           - {labels: '{alertname="KvorumQuotaNear", severity="critical", instance="nearly-full"}', value: 1}
           - {labels: '{alertname="KvorumQuotaSoonUsedUp", severity="warning", instance="growing-fast"}', value: 1}
           - {labels: '{alertname="KvorumFilesLarge", severity="warning", instance="fragmented"}', value: 1}

@@ -63,7 +63,18 @@ public final class Tmpfs implements AutoCloseable {
     }
   }
 
-  /// Releases the space that [#fill] used.
+  /// Fills the file system until about `mebibytes` are left.
+  public void fillUntilFree(int mebibytes) throws IOException {
+    byte[] block = new byte[BLOCK_BYTES];
+    long excessBytes = Files.getFileStore(root).getUsableSpace() - ((long) mebibytes << 20);
+    try (OutputStream filler = Files.newOutputStream(root.resolve("filler"))) {
+      for (; excessBytes > 0; excessBytes -= block.length) {
+        filler.write(block);
+      }
+    }
+  }
+
+  /// Releases the space that [#fill] or [#fillUntilFree] used.
   public void freeSpace() throws IOException {
     Files.delete(root.resolve("filler"));
   }

@@ -194,7 +194,15 @@ final class ClientApi {
     if (tracing.isPresent()) {
       submitter = tracing.get().instrument(submitter);
     }
-    var writes = new WriteExecutor(submitter, quota, headers, loops, replica.self(), access);
+    var writes =
+        new WriteExecutor(
+            submitter,
+            quota,
+            headers,
+            loops,
+            replica.self(),
+            access,
+            cluster.monitor()::rejectsGrowth);
     var readBudget =
         new ReadBudget(ReadBudget.Limits.ofBytes(config.requests().readMemoryBytes()), nanoClock);
     return new ServiceContext(

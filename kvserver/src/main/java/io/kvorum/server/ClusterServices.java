@@ -1,7 +1,9 @@
 package io.kvorum.server;
 
+import io.kvorum.mvcc.MvccStore;
 import io.kvorum.replica.LocalPeerHandler;
 import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.lease.ForwardingLessor;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.lease.LocalLessor;
@@ -16,10 +18,12 @@ import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.peer.PeerResponse;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.doctor.ClusterMonitor;
 import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.doctor.HealthReporter;
 import io.kvorum.server.peer.AdminFanOut;
 import java.time.InstantSource;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /// A member's cluster-level services: lease forwarding, membership change validation, leadership
@@ -35,12 +39,15 @@ final class ClusterServices implements AutoCloseable {
   private final PeerHashFetcher peerHashFetcher;
   private final CorruptionChecker corruptionChecker;
   private final ClusterVersionMonitor versionMonitor;
+  private final DiskSpaceMonitor diskSpace;
   private final HealthReporter healthReporter;
+  private final ClusterMonitor monitor;
 
   ClusterServices(
       MemberConfig config,
       Replica replica,
       HealthRecorder health,
+      Executor background,
       LongSupplier nanoClock,
       Lifecycle lifecycle) {
     MemberConfig.Consensus consensus = config.consensus();
@@ -106,17 +113,29 @@ final class ClusterServices implements AutoCloseable {
             replica.raft()::status,
             broadcaster,
             replica.proposals());
+    MvccStore store = replica.storage().store();
+    this.diskSpace =
+        new DiskSpaceMonitor(
+            replica.storage().directory(),
+            store::sizeBytes,
+            config.storage().reservesDiskSpace() ? store::flushAsync : () -> {},
+            background,
+            nanoClock.getAsLong());
     this.healthReporter =
         new HealthReporter(
             config,
             new HealthReporter.Sources(
-                replica.storage().store(),
+                store,
                 replica.raft()::status,
                 replica::clusterState,
                 replica.disk(),
+                diskSpace,
                 InstantSource.system()),
             health,
             fanOut);
+    this.monitor =
+        new ClusterMonitor(
+            config, replica.self(), healthReporter, health, leadershipTransferManager);
   }
 
   /// Returns the handler for peer requests.
@@ -130,6 +149,14 @@ final class ClusterServices implements AutoCloseable {
 
   HealthReporter healthReporter() {
     return healthReporter;
+  }
+
+  DiskSpaceMonitor diskSpace() {
+    return diskSpace;
+  }
+
+  ClusterMonitor monitor() {
+    return monitor;
   }
 
   /// Returns a lessor that works on any member by forwarding to the leader.
@@ -161,6 +188,8 @@ final class ClusterServices implements AutoCloseable {
     corruptionChecker.tick(nowNanos);
     versionMonitor.tick(nowNanos);
     healthReporter.tick(nowNanos);
+    diskSpace.tick(nowNanos);
+    monitor.tick(nowNanos);
   }
 
   /// Fails all pending and future lease requests to the leader.

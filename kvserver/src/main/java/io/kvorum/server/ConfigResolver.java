@@ -221,6 +221,7 @@ final class ConfigResolver {
         new MemberConfig.QuotaRecovery(
             settings.autoDisarmNoSpace,
             settings.compactNearQuota && settings.quotaBackendBytes > 0),
+        settings.reserveDiskSpace,
         settings.snapshotCount,
         settings.snapshotCatchUpEntries,
         settings.unsafeNoFsync ? MemberConfig.Durability.NO_FSYNC : MemberConfig.Durability.FSYNC,

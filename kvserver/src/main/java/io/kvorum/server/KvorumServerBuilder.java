@@ -97,6 +97,7 @@ public final class KvorumServerBuilder {
   long quotaBackendBytes = 2L << 30;
   boolean autoDisarmNoSpace = true;
   boolean compactNearQuota;
+  boolean reserveDiskSpace = true;
   long snapshotCount = 10_000;
   long snapshotCatchUpEntries = 5_000;
   boolean unsafeNoFsync;
@@ -513,6 +514,14 @@ public final class KvorumServerBuilder {
   @CanIgnoreReturnValue
   public KvorumServerBuilder snapshotCatchUpEntries(long entries) {
     snapshotCatchUpEntries = checkPositive("snapshot-catchup-entries", entries);
+    return this;
+  }
+
+  /// Sets whether this member acts on nearly full disks: it transfers leadership if its own is, and
+  /// rejects puts if the voters that have room are not a quorum. Default: `true`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder reserveDiskSpace(boolean enabled) {
+    reserveDiskSpace = enabled;
     return this;
   }
 

@@ -126,7 +126,10 @@ final class Member implements AutoCloseable {
                 threads.pools().background(),
                 CLOCK));
     this.replica = new Replica(config, storage, watches, metrics, hooks, CLOCK, lifecycle);
-    this.cluster = new ClusterServices(config, replica, metrics.health(), CLOCK, lifecycle);
+    this.cluster =
+        new ClusterServices(
+            config, replica, metrics.health(), threads.pools().background(), CLOCK, lifecycle);
+    metrics.register(cluster.monitor(), cluster.diskSpace());
     this.startupChecks = new StartupChecks(config, replica, cluster.peerHashFetcher(), lifecycle);
     this.apiServer = new ApiServer(config, replica, cluster, metrics, threads, hooks);
   }

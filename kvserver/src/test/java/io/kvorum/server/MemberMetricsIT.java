@@ -1,6 +1,7 @@
 package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -147,6 +148,8 @@ class MemberMetricsIT {
   @Test
   void activeMember_gcBetweenScrapes_allCountersStillIncrease() throws Exception {
     sendAllRequestTypes();
+    await("the first poll and disk sample")
+        .until(() -> !scrape().samples().containsValue(Double.NaN));
     Scrape before = scrape();
 
     collectGarbage();

@@ -89,6 +89,7 @@ final class BuilderConfigurer {
     applyIfSet("compact-near-quota", flagValues::getBoolean, builder::compactNearQuota);
     applyIfNonZero("snapshot-count", builder::snapshotCount);
     applyIfNonZero("snapshot-catchup-entries", builder::snapshotCatchUpEntries);
+    applyIfSet("reserve-disk-space", flagValues::getBoolean, builder::reserveDiskSpace);
     applyIfSet("unsafe-no-fsync", flagValues::getBoolean, builder::unsafeNoFsync);
     applyIfSet("corrupt-check-time", flagValues::getDuration, builder::corruptCheckTime);
     applyIfSet("compact-hash-check-time", flagValues::getDuration, builder::compactHashCheckTime);

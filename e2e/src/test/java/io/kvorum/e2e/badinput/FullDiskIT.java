@@ -21,6 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests a disk that is full at startup or fills up under writes. The member must report the error
 /// and exit. Once space is available, every acknowledged write must be present.
+///
+/// The member keeps no reserve, or it would reject the writes before they fail.
 @Tag("slow")
 class FullDiskIT {
   private static final int EXIT_STARTUP_FAILURE = 1;
@@ -145,6 +147,7 @@ class FullDiskIT {
   }
 
   private ServerProcess start(Tmpfs disk) throws IOException {
-    return ServerProcess.kvorum(directory, "--data-dir=" + disk.root().resolve("data"));
+    return ServerProcess.kvorum(
+        directory, "--data-dir=" + disk.root().resolve("data"), "--reserve-disk-space=false");
   }
 }

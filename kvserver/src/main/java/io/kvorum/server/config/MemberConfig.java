@@ -274,6 +274,7 @@ public record MemberConfig(
   public record Storage(
       OptionalLong quotaBytes,
       QuotaRecovery quotaRecovery,
+      boolean reservesDiskSpace,
       long snapshotEntries,
       long catchUpEntries,
       Durability durability,

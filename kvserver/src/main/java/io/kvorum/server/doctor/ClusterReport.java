@@ -56,6 +56,12 @@ record ClusterReport(String observer, List<MemberResponse<HealthReport>> members
     return Math.max(0, commitIndex - report.getRaft().getAppliedIndex());
   }
 
+  /// Returns whether a member has yet to apply an entry that a healthy one would have applied.
+  boolean isLagging(HealthReport report) {
+    long dueIndex = max(other -> other.getRaft().getEarlierCommitIndex());
+    return report.getRaft().getAppliedIndex() < dueIndex;
+  }
+
   /// Identifies a member, which has no name if it has never started or has been removed.
   MemberRef ref(long id) {
     String name =

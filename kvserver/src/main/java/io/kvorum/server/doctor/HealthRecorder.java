@@ -28,6 +28,7 @@ public final class HealthRecorder {
   private volatile List<Leadership> leaderships = List.of(); // newest first
   private volatile Optional<BackupScheduler> backups = Optional.empty();
   private volatile OptionalLong downloadNanos = OptionalLong.empty();
+  private volatile boolean rejectsGrowth;
 
   /// A period with one leader, or with none.
   record Leadership(long startNanos, long term, Optional<MemberId> leader) {}
@@ -74,6 +75,10 @@ public final class HealthRecorder {
     }
   }
 
+  void recordRejectsGrowth(boolean rejects) {
+    rejectsGrowth = rejects;
+  }
+
   public void register(Tls tls) {
     certificates.add(tls);
   }
@@ -114,6 +119,10 @@ public final class HealthRecorder {
       return millisSince(startNanos);
     }
     return known.getFirst().leader().isEmpty() ? millisSince(known.getFirst().startNanos()) : 0;
+  }
+
+  boolean rejectsGrowth() {
+    return rejectsGrowth;
   }
 
   List<Tls> certificates() {

@@ -11,6 +11,8 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.data.DiskMonitor;
+import io.kvorum.replica.data.DiskSpace;
+import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.proto.peer.HealthReport;
@@ -39,6 +41,7 @@ public final class HealthReporter {
   private final Sources sources;
   private final HealthRecorder recorder;
   private final ProgressSampler progress;
+  private final AdminFanOut.Method<HealthReportRequest, HealthReport> method;
   private final SingleFlight<ClusterReport> collection;
 
   /// The parts of a member that its report describes.
@@ -49,6 +52,7 @@ public final class HealthReporter {
       Supplier<RaftStatus> raft,
       Supplier<ClusterState> cluster,
       DiskMonitor disk,
+      DiskSpaceMonitor diskSpace,
       InstantSource clock) {}
 
   public HealthReporter(
@@ -57,18 +61,13 @@ public final class HealthReporter {
     this.sources = sources;
     this.recorder = recorder;
     this.progress = new ProgressSampler(recorder.startNanos(), sources.store().compactedRevision());
-    var method =
+    this.method =
         fanOut.register(
             "health",
             HealthReportRequest.parser(),
             HealthReport.parser(),
-            request -> completedFuture(report()));
-    this.collection =
-        new SingleFlight<>(
-            () ->
-                method
-                    .callAll(HealthReportRequest.getDefaultInstance())
-                    .thenApply(members -> new ClusterReport(config.identity().name(), members)));
+            request -> completedFuture(request.getBrief() ? briefReport() : report()));
+    this.collection = new SingleFlight<>(() -> callAll(HealthReportRequest.getDefaultInstance()));
   }
 
   /// Called a few times per second, on the `clock` thread.
@@ -80,6 +79,17 @@ public final class HealthReporter {
   /// Asks all members for their reports. Concurrent callers share one request to each peer.
   CompletableFuture<ClusterReport> collect() {
     return collection.get();
+  }
+
+  /// Asks all members only for their roles, their progress, and the state of their disks.
+  CompletableFuture<ClusterReport> collectBrief() {
+    return callAll(HealthReportRequest.newBuilder().setBrief(true).build());
+  }
+
+  private CompletableFuture<ClusterReport> callAll(HealthReportRequest request) {
+    return method
+        .callAll(request)
+        .thenApply(members -> new ClusterReport(config.identity().name(), members));
   }
 
   /// Returns the latest changes of leadership that this member has seen, newest first.
@@ -96,7 +106,7 @@ public final class HealthReporter {
     return changes;
   }
 
-  private HealthReport report() {
+  private HealthReport briefReport() {
     RaftStatus status = sources.raft().get();
     SyncLatencyWindow.Summary syncs = recorder.syncLatency();
     return HealthReport.newBuilder()
@@ -106,7 +116,22 @@ public final class HealthReporter {
             HealthReport.Disk.newBuilder()
                 .setRecentSyncs(syncs.count())
                 .setStalledMillis(sources.disk().stall().map(Duration::toMillis).orElse(0L))
-                .setSyncDisabled(config.storage().durability() == MemberConfig.Durability.NO_FSYNC))
+                .setSyncDisabled(config.storage().durability() == MemberConfig.Durability.NO_FSYNC)
+                .setDataSpace(space(sources.diskSpace().dataSpace()))
+                .setLogSpace(space(sources.diskSpace().logSpace()))
+                .setRejectsGrowth(recorder.rejectsGrowth()))
+        .build();
+  }
+
+  private static HealthReport.Disk.Space.Builder space(DiskSpace space) {
+    return HealthReport.Disk.Space.newBuilder()
+        .setFreeBytes(space.freeBytes())
+        .setNearlyFull(space.isNearlyFull())
+        .setRecoveryBytes(space.recoveryBytes());
+  }
+
+  private HealthReport report() {
+    return briefReport().toBuilder()
         .setHistory(history())
         .setBackups(backups())
         .addAllCertificates(

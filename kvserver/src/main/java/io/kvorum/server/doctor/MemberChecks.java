@@ -4,6 +4,7 @@ import static io.kvorum.server.doctor.ClusterReport.name;
 import static io.kvorum.server.doctor.Phrases.count;
 import static io.kvorum.server.doctor.Phrases.duration;
 import static io.kvorum.server.doctor.Phrases.latency;
+import static io.kvorum.server.doctor.Phrases.size;
 import static io.kvorum.server.doctor.Phrases.subjects;
 
 import io.kvorum.proto.admin.Finding.Severity;
@@ -55,6 +56,14 @@ final class MemberChecks {
   static Findings disks(ClusterReport cluster) {
     Findings findings = new Findings("disk");
     cluster.reports().forEach(report -> checkDisk(report, findings));
+    cluster.reports().forEach(report -> checkSpace(report, findings));
+    if (cluster.reports().stream().anyMatch(report -> report.getDisk().getRejectsGrowth())) {
+      findings.add(
+          Severity.CRITICAL,
+          "Puts are rejected, because the voting members that have disk space are not a quorum.",
+          "Free space on the nearly full disks, or delete keys in batches and then run `kvorum ctl"
+              + " compaction 0s`. Restart members that are down. Puts resume automatically.");
+    }
     List<String> unsynced =
         cluster.reports().stream()
             .filter(report -> report.getDisk().getSyncDisabled())
@@ -88,6 +97,23 @@ final class MemberChecks {
           "The disk of %s is slow: the median of its last %s is %s, and should be under 10 ms."
               .formatted(name(report), count(disk.getRecentSyncs(), "sync"), latency(medianMicros)),
           "Move other workloads off that disk, or put --data-dir or --wal-dir on a faster one.");
+    }
+  }
+
+  private static void checkSpace(HealthReport report, Findings findings) {
+    HealthReport.Disk disk = report.getDisk();
+    boolean isDataFull = disk.getDataSpace().getNearlyFull();
+    HealthReport.Disk.Space space = isDataFull ? disk.getDataSpace() : disk.getLogSpace();
+    if (space.getNearlyFull()) {
+      findings.add(
+          Severity.WARNING,
+          "The %s disk of %s is nearly full: %s is free, and it needs %s."
+              .formatted(
+                  isDataFull ? "data" : "log",
+                  name(report),
+                  size(space.getFreeBytes()),
+                  size(space.getRecoveryBytes())),
+          "Enlarge the disk, or remove other files from it. The member exits if it fills up.");
     }
   }
 
@@ -148,10 +174,9 @@ final class MemberChecks {
   /// Measures lag in time, because a healthy member under load can be thousands of entries behind.
   static Findings lag(ClusterReport cluster) {
     Findings findings = new Findings("lag");
-    long dueIndex = cluster.max(report -> report.getRaft().getEarlierCommitIndex());
     String delay = duration(ProgressSampler.MAX_APPLY_DELAY.toMillis());
     for (HealthReport report : cluster.reports()) {
-      if (report.getRaft().getAppliedIndex() < dueIndex) {
+      if (cluster.isLagging(report)) {
         findings.add(
             Severity.WARNING,
             "%s is more than %s behind, with %s to apply. Its reads are slow or stale."

@@ -20,6 +20,7 @@ final class QuorumCheck {
   private final int quorum;
   private final List<String> unreachable;
   private final List<String> stalled;
+  private final List<HealthReport> availableVoters;
   private final State state;
 
   private enum State {
@@ -41,6 +42,7 @@ final class QuorumCheck {
         voting.unreachable().stream().map(member -> cluster.name(member.getId())).toList();
     this.stalled =
         voting.reports().stream().filter(QuorumCheck::isStalled).map(ClusterReport::name).toList();
+    this.availableVoters = voting.reports().stream().filter(report -> !isStalled(report)).toList();
     boolean hasLeader =
         voting.reports().stream().anyMatch(report -> report.getHealth().getRole() == Role.LEADER);
     if (available() >= quorum) {
@@ -57,7 +59,20 @@ final class QuorumCheck {
   }
 
   private int available() {
-    return voters - unreachable.size() - stalled.size();
+    return availableVoters.size();
+  }
+
+  List<HealthReport> availableVoters() {
+    return availableVoters;
+  }
+
+  int voters() {
+    return voters;
+  }
+
+  /// Returns the number of voters that form a quorum.
+  int size() {
+    return quorum;
   }
 
   /// Returns how many more voters can fail, or a negative number if too few are available.

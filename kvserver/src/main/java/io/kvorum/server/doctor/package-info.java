@@ -2,6 +2,9 @@
 ///
 /// [HealthRecorder] observes a member, and [HealthReporter] turns its state into a report and
 /// collects those of all members. [Diagnosis] and its checks are pure functions of the reports.
+///
+/// [ClusterMonitor] polls for the same reports, to export the failure tolerance and to act on
+/// nearly full disks.
 @NullMarked
 package io.kvorum.server.doctor;
 

@@ -13,6 +13,8 @@ import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.data.DiskSpace;
+import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.storage.ClusterVersion;
@@ -22,6 +24,7 @@ import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.config.MemberConfig.FeatureGates;
 import io.kvorum.server.config.MemberConfig.Observability;
+import io.kvorum.server.doctor.ClusterMonitor;
 import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.rpc.CallRecorder;
 import io.kvorum.server.rpc.WriteExecutor;
@@ -29,6 +32,7 @@ import io.kvorum.server.tls.Tls;
 import io.micrometer.core.instrument.Counter;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -322,6 +326,41 @@ public final class ServerMetrics {
           kind.label());
     }
     ProcessMetrics.register(meters);
+  }
+
+  /// Registers the metrics for the failure tolerance and for disk space.
+  public void register(ClusterMonitor cluster, DiskSpaceMonitor disks) {
+    meters.gauge(
+        "kvorum_cluster_failure_tolerance",
+        "Number of further voting members that can fail. Negative if too few are available.",
+        () -> orNaN(cluster.failureTolerance()));
+    meters.gauge(
+        "kvorum_cluster_voters", "Number of voting members.", () -> orNaN(cluster.voters()));
+    meters.gauge(
+        "kvorum_disk_rejecting_writes",
+        "1 if puts are rejected because too few voting members have disk space.",
+        () -> cluster.rejectsGrowth() ? 1 : 0);
+    registerDiskSpace("data", disks::dataSpace);
+    registerDiskSpace("log", disks::logSpace);
+  }
+
+  private static double orNaN(OptionalInt value) {
+    return value.isPresent() ? value.getAsInt() : Double.NaN;
+  }
+
+  private void registerDiskSpace(String directory, Supplier<DiskSpace> space) {
+    meters.gauge(
+        "kvorum_disk_free_bytes",
+        "Free space on the file system of a directory.",
+        () -> space.get().isKnown() ? space.get().freeBytes() : Double.NaN,
+        "directory",
+        directory);
+    meters.gauge(
+        "kvorum_disk_nearly_full",
+        "1 if the file system of a directory is nearly full.",
+        () -> space.get().isNearlyFull() ? 1 : 0,
+        "directory",
+        directory);
   }
 
   /// Registers the metrics for the shared client memory and connection budget.

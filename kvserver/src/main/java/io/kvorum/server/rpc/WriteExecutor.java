@@ -23,6 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -54,22 +55,26 @@ public final class WriteExecutor {
   private final EventLoops loops;
   private final MemberId self;
   private final AccessControl access;
+  private final BooleanSupplier rejectsGrowth;
   private final AtomicReference<@Nullable CompletableFuture<Void>> pendingAlarm =
       new AtomicReference<>();
 
+  /// @param rejectsGrowth whether too few voters have disk space (decision 57)
   public WriteExecutor(
       Submitter submitter,
       StorageQuota quota,
       ResponseHeaders headers,
       EventLoops loops,
       MemberId self,
-      AccessControl access) {
+      AccessControl access,
+      BooleanSupplier rejectsGrowth) {
     this.submitter = submitter;
     this.quota = quota;
     this.headers = headers;
     this.loops = loops;
     this.self = self;
     this.access = access;
+    this.rejectsGrowth = rejectsGrowth;
   }
 
   /// Returns the submitter for client commands, which pass through [WriteAuthorizer] and then
@@ -92,14 +97,22 @@ public final class WriteExecutor {
 
   /// Checks the quota, which, as in etcd, precedes request validation. If the quota is exceeded,
   /// proposes the alarm that blocks writes cluster-wide, and fails the call once that proposal
-  /// completes.
+  /// completes. A lack of disk space fails the call with the same error, but without an alarm.
   public boolean checkQuota(long costBytes, Reply<?> reply) {
+    if (lacksDiskSpaceFor(costBytes)) {
+      reply.fail(GrpcErrors.NO_SPACE);
+      return false;
+    }
     if (quota.hasCapacityFor(costBytes)) {
       return true;
     }
     var unused =
         raiseNoSpaceAlarm().thenRunAsync(() -> reply.fail(GrpcErrors.NO_SPACE), loops.current());
     return false;
+  }
+
+  private boolean lacksDiskSpaceFor(long costBytes) {
+    return costBytes > 0 && rejectsGrowth.getAsBoolean();
   }
 
   /// Proposes a command and, once it is applied, sends the message that `response` builds from the
@@ -154,6 +167,10 @@ public final class WriteExecutor {
   /// the quota is exceeded, raises the alarm and rejects the command.
   public void submitWithinQuota(
       LogCommand.Builder command, long costBytes, Consumer<Outcome> onOutcome) {
+    if (lacksDiskSpaceFor(costBytes)) {
+      loops.current().execute(() -> onOutcome.accept(NO_SPACE));
+      return;
+    }
     if (!quota.hasCapacityFor(costBytes)) {
       var unused =
           raiseNoSpaceAlarm().thenRunAsync(() -> onOutcome.accept(NO_SPACE), loops.current());

@@ -412,6 +412,27 @@ class DiagnosisTest {
   }
 
   @Test
+  void sharedDiskNearlyFull_diagnosed_isOneWarning() {
+    change(
+        3,
+        "disk { data_space { nearly_full: true free_bytes: 1048576 recovery_bytes: 83886080 } }");
+    change(3, "disk { log_space { nearly_full: true } }");
+
+    assertOnlyProblem(
+        WARNING,
+        "disk",
+        "data disk of n3 is nearly full: 1.0 MiB is free, and it needs 80.0 MiB",
+        "Enlarge");
+  }
+
+  @Test
+  void putsRejectedForDiskSpace_diagnosed_isCritical() {
+    changeAll("disk { rejects_growth: true }");
+
+    assertOnlyProblem(CRITICAL, "disk", "Puts are rejected", "resume automatically");
+  }
+
+  @Test
   void noBackupKnown_diagnosed_admitsWhatItCannotSee() {
     reports.values().forEach(HealthReport.Builder::clearBackups);
 

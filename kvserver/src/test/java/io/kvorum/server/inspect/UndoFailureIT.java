@@ -173,6 +173,17 @@ class UndoFailureIT {
   }
 
   @Test
+  void disksNearlyFull_rollback_proposesNothing() {
+    long target = putAndDelete(3);
+    server.fillDisks();
+
+    assertThatThrownBy(() -> client.rollback(rollbackOf("p/", target)))
+        .hasMessageContaining("database space exceeded");
+
+    assertThat(server.commands.proposed()).isEmpty();
+  }
+
+  @Test
   void canceledRollback_repeated_writesOnlyTheRest() throws Exception {
     long target = putAndDelete(MANY);
     RollbackRequest.Builder request = rollbackOf("p/", target).setBaseRevision(target + 1);

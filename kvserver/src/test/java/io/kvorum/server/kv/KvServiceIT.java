@@ -19,6 +19,8 @@ import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.Rejection.RevisionBounds;
@@ -256,6 +258,23 @@ class KvServiceIT {
     kv.range(range("a").build());
 
     assertThat(fixture.commands.proposed()).hasSize(1);
+  }
+
+  @Test
+  void disksNearlyFull_transactions_onlyThoseThatCanPutAreRejected() {
+    fixture.fillDisks();
+    fixture.commands.apply(TxnResponse.getDefaultInstance(), 1);
+    TxnRequest.Builder delete = TxnRequest.newBuilder();
+    delete.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(bytes("a"));
+    TxnRequest.Builder put = delete.clone();
+    put.addFailureBuilder().getRequestPutBuilder().setKey(bytes("a"));
+
+    assertThat(failure(() -> kv.txn(put.build())))
+        .isEqualTo("RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
+    kv.txn(delete.build());
+
+    assertThat(fixture.commands.proposed())
+        .containsExactly(LogCommand.newBuilder().setTxn(delete).build());
   }
 
   @Test

@@ -141,6 +141,7 @@ public final class ApiServerFixture implements AutoCloseable {
   public volatile boolean hasTooManyLeases;
 
   private final AtomicLong quotaUsedBytes = new AtomicLong();
+  private volatile boolean areDisksFull;
 
   public static ApiServerFixture in(Path directory) throws IOException {
     return new ApiServerFixture(directory, ReadBudget.Limits.ofBytes(256L << 20));
@@ -351,7 +352,13 @@ public final class ApiServerFixture implements AutoCloseable {
         headers,
         loops(),
         MEMBER,
-        access);
+        access,
+        () -> areDisksFull);
+  }
+
+  /// Simulates a cluster in which too few voters have disk space.
+  public void fillDisks() {
+    areDisksFull = true;
   }
 
   /// Sets the usage reported to the quota.

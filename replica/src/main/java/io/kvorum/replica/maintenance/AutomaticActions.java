@@ -18,6 +18,9 @@ public final class AutomaticActions {
 
   /// The kinds of action, which spec/admin.md §6 lists.
   public enum Kind {
+    DISK_FULL_TRANSFER,
+    DISK_FULL_REJECT,
+    DISK_FULL_RESUME,
     NOSPACE_DISARM,
     QUOTA_COMPACTION;
 

@@ -1,0 +1,196 @@
+package io.kvorum.e2e.cluster;
+
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.e2e.Tmpfs;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.admin.Finding;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests members whose disks are nearly full (decision 57).
+@Tag("slow")
+class NearlyFullDiskIT {
+  private static final int DISK_MIB = 400;
+  private static final String TOLERANCE = "kvorum_cluster_failure_tolerance";
+  private static final String REJECTING = "kvorum_disk_rejecting_writes";
+
+  @TempDir private Path directory;
+
+  @BeforeEach
+  void check() throws Exception {
+    assumeTrue(
+        Tmpfs.isAvailable(directory),
+        "needs to mount a tmpfs: run as root with the capability SYS_ADMIN");
+  }
+
+  @Test
+  void threeMembers_disksFillOneAfterAnother_moveLeadershipThenRejectGrowth() throws Exception {
+    try (Cluster cluster =
+        Cluster.builder(directory).diskMebibytes(DISK_MIB).stableLeader().start()) {
+      ClusterMember first = cluster.leader();
+      awaitMetric(first, TOLERANCE, 1);
+
+      disk(first).fillUntilFree(40);
+      awaitMetric(first, actions("disk_full_transfer"), 1);
+      ClusterMember second = cluster.leader();
+      assertThat(second).isNotSameAs(first);
+      assertThat(tryPut(first, "kept", ByteString.EMPTY)).isTrue();
+      assertThat(messages(doctor(second)))
+          .anyMatch(it -> it.startsWith("The data disk of " + first.name() + " is nearly full"))
+          .anyMatch(it -> it.contains("transferred leadership to " + second.name()));
+
+      disk(second).fillUntilFree(40);
+      awaitMetric(second, actions("disk_full_transfer"), 1);
+      ClusterMember third = cluster.leader();
+      long term = third.status().getRaftTerm();
+      assertThat(third).isNotIn(first, second);
+      for (ClusterMember member : cluster.members()) {
+        awaitMetric(member, REJECTING, 1);
+        assertThat(tryPut(member, "rejected", ByteString.EMPTY)).isFalse();
+        assertThat(count(member, "kept")).isEqualTo(1);
+      }
+      assertThat(doctor(third).getSeverity()).isEqualTo(Finding.Severity.CRITICAL);
+      assertThat(third.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList())
+          .isEmpty();
+
+      disk(second).freeSpace();
+      awaitMetric(third, actions("disk_full_resume"), 1);
+      assertThat(tryPut(third, "resumed", ByteString.EMPTY)).isTrue();
+      assertThat(third.status().getRaftTerm()).isEqualTo(term);
+
+      second.kill(); // the quorum now depends on the disk of the first member
+      awaitMetric(third, TOLERANCE, 0);
+      awaitMetric(third, REJECTING, 1);
+      assertThat(doctor(third).getFailureTolerance()).isZero();
+    }
+  }
+
+  @Test
+  void singleMember_putsFillItsDisk_recoversThroughADeleteAndACompaction() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(DISK_MIB).start()) {
+      ClusterMember member = cluster.member(0);
+      SplittableRandom random = new SplittableRandom(57);
+      await("a put is rejected")
+          .until(() -> !tryPut(member, "big/" + random.nextLong(), randomValue(random)));
+
+      long revision =
+          member
+              .kv()
+              .deleteRange(
+                  DeleteRangeRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8("big/"))
+                      .setRangeEnd(ByteString.copyFromUtf8("big0"))
+                      .build())
+              .getHeader()
+              .getRevision();
+      var _ = member.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+
+      await("a put succeeds").until(() -> tryPut(member, "small", ByteString.EMPTY));
+    }
+  }
+
+  @Test
+  void separateLogDisk_nearlyFull_leasesStillExpire() throws Exception {
+    try (Tmpfs logDisk = Tmpfs.mount(directory.resolve("log"), DISK_MIB);
+        Cluster cluster =
+            Cluster.builder(directory)
+                .size(1)
+                .flags("--wal-dir=" + logDisk.root().resolve("wal"))
+                .start()) {
+      ClusterMember member = cluster.member(0);
+      long lease =
+          LeaseGrpc.newBlockingStub(member.channel())
+              .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(4).build())
+              .getID();
+      var _ =
+          member
+              .kv()
+              .put(
+                  PutRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8("leased"))
+                      .setLease(lease)
+                      .build());
+
+      logDisk.fillUntilFree(40);
+      awaitMetric(member, REJECTING, 1);
+
+      await("the lease expires").until(() -> count(member, "leased") == 0);
+      assertThat(tryPut(member, "rejected", ByteString.EMPTY)).isFalse();
+      assertThat(messages(doctor(member))).anyMatch(it -> it.startsWith("The log disk of"));
+    }
+  }
+
+  private static Tmpfs disk(ClusterMember member) {
+    return member.disk().orElseThrow();
+  }
+
+  private static String actions(String kind) {
+    return "kvorum_automatic_actions_total{action=\"" + kind + "\"}";
+  }
+
+  private static void awaitMetric(ClusterMember member, String series, int value) {
+    await("%s is %d on %s".formatted(series, value, member.name()))
+        .until(() -> member.process().metric(series) == value);
+  }
+
+  private static ByteString randomValue(SplittableRandom random) {
+    byte[] bytes = new byte[1 << 20];
+    random.nextBytes(bytes); // zeros would take no space in blob files
+    return ByteString.copyFrom(bytes);
+  }
+
+  /// Returns false if the put fails with etcd's NOSPACE error.
+  private static boolean tryPut(ClusterMember member, String key, ByteString value) {
+    try {
+      var _ =
+          member
+              .kv()
+              .put(
+                  PutRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8(key))
+                      .setValue(value)
+                      .build());
+      return true;
+    } catch (StatusRuntimeException e) {
+      assertThat(e)
+          .hasMessage(
+              Status.Code.RESOURCE_EXHAUSTED + ": etcdserver: mvcc: database space exceeded");
+      return false;
+    }
+  }
+
+  private static long count(ClusterMember member, String key) {
+    return member
+        .kv()
+        .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build())
+        .getCount();
+  }
+
+  private static DoctorResponse doctor(ClusterMember member) {
+    return AdminGrpc.newBlockingStub(member.channel()).doctor(DoctorRequest.getDefaultInstance());
+  }
+
+  private static List<String> messages(DoctorResponse response) {
+    return response.getFindingsList().stream().map(Finding::getMessage).toList();
+  }
+}
