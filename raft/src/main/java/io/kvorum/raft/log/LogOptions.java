@@ -12,7 +12,6 @@ import java.util.function.LongSupplier;
 ///   Kept small because they must be zero-filled before the member can serve requests
 /// @param reserveBytes the size of the ballast file, which is deleted to free space when the disk
 ///   is full (raft-W11)
-/// @param minFreeBytes the free space below which the log reports [LogSpace#LOW]
 /// @param syncMode whether batches are synced
 /// @param backgroundExecutor runs work off the `log` thread, such as preallocating the next segment
 /// @param nanoClock used to time syncs
@@ -21,7 +20,6 @@ public record LogOptions(
     int segmentBytes,
     int firstSegmentBytes,
     int reserveBytes,
-    long minFreeBytes,
     SyncMode syncMode,
     Executor backgroundExecutor,
     LongSupplier nanoClock,
@@ -69,7 +67,6 @@ public record LogOptions(
         16 * MIB,
         MIB,
         4 * MIB,
-        128L * MIB,
         SyncMode.ALWAYS,
         Threads.threadPerTask("log-files"),
         nanoClock,
@@ -81,7 +78,6 @@ public record LogOptions(
         bytes,
         Math.min(bytes, firstSegmentBytes),
         Math.min(bytes, reserveBytes),
-        minFreeBytes,
         syncMode,
         backgroundExecutor,
         nanoClock,
@@ -107,13 +103,6 @@ public record LogOptions(
   private LogOptions with(
       SyncMode mode, Executor executor, LongSupplier clock, DiskListener diskListener) {
     return new LogOptions(
-        segmentBytes,
-        firstSegmentBytes,
-        reserveBytes,
-        minFreeBytes,
-        mode,
-        executor,
-        clock,
-        diskListener);
+        segmentBytes, firstSegmentBytes, reserveBytes, mode, executor, clock, diskListener);
   }
 }

@@ -42,8 +42,6 @@ final class SegmentPreallocator {
   /// single step.
   private volatile boolean isWriterWaiting;
 
-  private volatile boolean isReserveUsed;
-
   /// Whether the ballast file is known to be complete.
   private volatile boolean hasBallast;
 
@@ -111,12 +109,6 @@ final class SegmentPreallocator {
     return new PreallocatedFile(spare, files.open(spare), options.segmentBytes());
   }
 
-  /// The current free space status. Thread-safe.
-  LogSpace space() throws IOException {
-    boolean isLow = isReserveUsed || files.usableBytes() < options.minFreeBytes();
-    return isLow ? LogSpace.LOW : LogSpace.SUFFICIENT;
-  }
-
   /// Waits for background work to stop. Spares are deleted on the next startup.
   void close() {
     tasks.close();
@@ -149,7 +141,6 @@ final class SegmentPreallocator {
       extend(LogFileNames.BALLAST, options.reserveBytes());
     }
     hasBallast = true;
-    isReserveUsed = false;
     int newSize = isWriterWaiting ? options.segmentBytes() : bytes;
     extend(SPARE_TEMP_FILE, newSize);
     if (newSize == options.segmentBytes()) {
@@ -175,7 +166,6 @@ final class SegmentPreallocator {
       files.forceDirectory();
     }
     hasBallast = false;
-    isReserveUsed = true;
     int capacity = Math.min(options.reserveBytes(), options.segmentBytes());
     return allocate(Math.max(requiredBytes, capacity));
   }

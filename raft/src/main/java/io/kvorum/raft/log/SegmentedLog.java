@@ -23,9 +23,8 @@ import org.slf4j.LoggerFactory;
 /// A Raft log stored as checksummed batches in segment files, with one write and one sync for all
 /// pending commands (raft-W1 to raft-W14). See decision 4 for the format.
 ///
-/// Confined to the `log` thread, except that [#read] and [#space] are thread-safe. A crash during
-/// [#append] leaves a possibly empty prefix of the commands in the log; each command is atomic
-/// (raft-W4).
+/// Confined to the `log` thread, except that [#read] is thread-safe. A crash during [#append]
+/// leaves a possibly empty prefix of the commands in the log; each command is atomic (raft-W4).
 public final class SegmentedLog implements LogStore {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentedLog.class);
 
@@ -168,11 +167,6 @@ public final class SegmentedLog implements LogStore {
       failureCause = e;
       throw e;
     }
-  }
-
-  /// The free space status of the log's disk. Thread-safe.
-  public LogSpace space() throws IOException {
-    return preallocator.space();
   }
 
   /// Durably records a clean shutdown (raft-W13), unless the log has failed. Idempotent: once the

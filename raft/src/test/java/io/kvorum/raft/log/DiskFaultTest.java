@@ -243,10 +243,8 @@ class DiskFaultTest {
     NearlyFullLog full = NearlyFullLog.create();
     FaultyFiles files = full.files;
     SegmentedLog log = full.log;
-    assertThat(log.space()).isEqualTo(LogSpace.SUFFICIENT);
     files.usableBytes = 0;
 
-    assertThat(log.space()).isEqualTo(LogSpace.LOW);
     for (int i = 0; i < 10; i++) {
       append(log, write(entries(3, 9 + i, 1, 900)));
     }
@@ -257,7 +255,6 @@ class DiskFaultTest {
       append(log, write(entries(3, 19 + i, 1, 900)));
     }
     assertThat(files.list()).contains(LogFileNames.BALLAST);
-    assertThat(log.space()).isEqualTo(LogSpace.SUFFICIENT);
     assertThat(allEntries(open(files.afterKill()))).hasSize(27);
   }
 
