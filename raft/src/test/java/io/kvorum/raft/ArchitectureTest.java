@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 /// Enforces spec/code.md §1, §2 and §4, where they can be checked from bytecode.
 class ArchitectureTest {
   private static final String[] PURE = {
-    "io.kvorum.raft", "io.kvorum.raft.quorum", "io.kvorum.raft.membership"
+    "io.kvorum.raft",
+    "io.kvorum.raft.quorum",
+    "io.kvorum.raft.membership",
+    "io.kvorum.raft.recovery"
   };
 
   private static final JavaClasses CLASSES =
