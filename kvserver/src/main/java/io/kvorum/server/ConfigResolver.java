@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -173,7 +174,10 @@ final class ConfigResolver {
         discovery,
         settings.forceNewCluster
             ? MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER
-            : MemberConfig.BootstrapMode.NORMAL);
+            : MemberConfig.BootstrapMode.NORMAL,
+        settings.autoReplace
+            ? Optional.of(settings.joinOptions.resolveForJoin(clientTls))
+            : Optional.empty());
   }
 
   /// Returns the members that are known before discovery has run.

@@ -80,6 +80,8 @@ public final class KvorumServerBuilder {
   Function<TlsConfig, Discovery> discovery = clientTls -> new Discovery.None();
   String initialClusterToken = "etcd-cluster";
   boolean existingCluster;
+  boolean autoReplace;
+  ConnectionOptions joinOptions = ConnectionOptions.to();
   boolean forceNewCluster;
   Duration heartbeatInterval = Duration.ofMillis(100);
   Duration electionTimeout = Duration.ofSeconds(1);
@@ -334,6 +336,26 @@ public final class KvorumServerBuilder {
   public KvorumServerBuilder join(ConnectionOptions cluster) {
     cluster.checkEndpoints("join");
     discovery = clientTls -> new Discovery.Join(cluster.resolveForJoin(clientTls));
+    joinOptions = cluster;
+    return this;
+  }
+
+  /// Sets whether a server that has lost its data, or whose data directory is stale, replaces its
+  /// former self in the cluster under a new member ID. A stale directory is set aside. With this
+  /// setting, a new cluster forms only once all of its initial members are running. Default:
+  /// `false`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder autoReplace(boolean enabled) {
+    autoReplace = enabled;
+    return this;
+  }
+
+  /// Sets how the server connects to its cluster to [replace][#autoReplace] itself. The credentials
+  /// and TLS settings work as for [#join]. If `options` has no endpoints, the server uses the
+  /// client URLs that its peers advertise. Default: the options passed to [#join], if any.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder autoReplaceConnection(ConnectionOptions options) {
+    joinOptions = requireNonNull(options);
     return this;
   }
 

@@ -75,6 +75,7 @@ final class BuilderConfigurer {
   private void configureConsensus() {
     applyIfSet("initial-cluster-token", flagValues::getString, builder::initialClusterToken);
     builder.existingCluster(flagValues.getString("initial-cluster-state").equals("existing"));
+    applyIfSet("auto-replace", flagValues::getBoolean, builder::autoReplace);
     applyIfSet("force-new-cluster", flagValues::getBoolean, builder::forceNewCluster);
     applyIfSet("heartbeat-interval", flagValues::getMillis, builder::heartbeatInterval);
     applyIfSet("election-timeout", flagValues::getMillis, builder::electionTimeout);

@@ -39,6 +39,9 @@ final class DiscoveryConfigParser {
       throw InvalidFlagException.invalid(
           "both --discovery-token and --discovery-endpoints must be set");
     }
+    if (flagValues.getBoolean("auto-replace")) {
+      builder.autoReplaceConnection(joinConnection(flagValues, joinEndpoints));
+    }
     if (!joinEndpoints.isEmpty()) {
       if (flagValues.isSet("initial-cluster")
           || !domain.isEmpty()

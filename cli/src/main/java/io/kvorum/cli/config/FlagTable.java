@@ -151,9 +151,10 @@ final class FlagTable {
 
       Kvorum-specific flags
       join                            | text     |                       | Endpoints of a running cluster for a new member to join.
-      join-user                       | text     |                       | User with the `root` role in that cluster, as `name` or `name:password`.
+      join-user                       | text     |                       | User with the `root` role, for `--join` and `--auto-replace`, as `name` or `name:password`.
       join-password                   | text     |                       | Password for `--join-user`.
       join-auth-jwt-token             | text     |                       | Auth token to use instead of `--join-user`.
+      auto-replace                    | bool     | false                 | Replace this member in its cluster if its data directory is empty or stale.
       auto-disarm-nospace             | bool     | true                  | Clear the NOSPACE alarm once the store has been below 90% of the quota for a minute.
       compact-near-quota              | bool     | false                 | Compact the oldest history when the store nears the quota.
       snapshot-dir                    | text     |                       | Directory for automatic backups. If unset, they are disabled.

@@ -150,6 +150,14 @@ class DiscoveryConfigParserTest {
     assertThat(joiningUser("--join-auth-jwt-token=t")).contains(new UserCredentials.WithToken("t"));
   }
 
+  @Test
+  void autoReplace_parsedWithoutJoin_usesTheJoinCredentials() {
+    assertThat(config("--join-user=root:a").identity().autoReplace()).isEmpty();
+    assertThat(config("--auto-replace", "--join-user=root:a").identity().autoReplace())
+        .flatMap(MemberConfig.Discovery.ClientConfig::credentials)
+        .contains(new UserCredentials.WithPassword("root", "a"));
+  }
+
   private static Optional<UserCredentials> joiningUser(String... flags) {
     List<String> all = new ArrayList<>(List.of(flags));
     all.add("--join=a:1");

@@ -42,6 +42,9 @@ public record MemberConfig(
   ///
   /// With discovery, `cluster` is initially incomplete: it has no members for [Dns][Discovery.Dns]
   /// and [Join][Discovery.Join], and only this member for [Registry][Discovery.Registry].
+  ///
+  /// @param autoReplace how the member asks its cluster to replace it, if `--auto-replace` is on.
+  ///   Without endpoints, it uses the client URLs that its peers advertise
   public record Identity(
       String name,
       Path dataDirectory,
@@ -49,12 +52,20 @@ public record MemberConfig(
       AdvertisedUrls advertisedUrls,
       InitialCluster cluster,
       Discovery discovery,
-      BootstrapMode mode) {
+      BootstrapMode mode,
+      Optional<Discovery.ClientConfig> autoReplace) {
 
     /// Returns a copy with the discovered cluster.
     public Identity withCluster(InitialCluster discovered) {
       return new Identity(
-          name, dataDirectory, logDirectory, advertisedUrls, discovered, discovery, mode);
+          name,
+          dataDirectory,
+          logDirectory,
+          advertisedUrls,
+          discovered,
+          discovery,
+          mode,
+          autoReplace);
     }
   }
 
