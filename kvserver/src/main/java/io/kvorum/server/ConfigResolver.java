@@ -322,6 +322,8 @@ final class ConfigResolver {
         settings.corruptCheckTime,
         settings.featureGates.isEnabled("CompactHashCheck")
             ? settings.compactHashCheckTime
-            : Duration.ZERO);
+            : Duration.ZERO,
+        settings.divergenceCheckInterval,
+        settings.scrubInterval);
   }
 }

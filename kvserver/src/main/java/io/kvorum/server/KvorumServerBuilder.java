@@ -107,6 +107,8 @@ public final class KvorumServerBuilder {
   Optional<BackupOptions> backups = Optional.empty();
   Duration corruptCheckTime = Duration.ZERO;
   Duration compactHashCheckTime = Duration.ofMinutes(1);
+  Duration divergenceCheckInterval = Duration.ofSeconds(5);
+  Duration scrubInterval = Duration.ofDays(1);
 
   int maxRequestBytes = 1536 << 10;
   int maxTxnOps = 128;
@@ -596,6 +598,22 @@ public final class KvorumServerBuilder {
   @CanIgnoreReturnValue
   public KvorumServerBuilder compactHashCheckTime(Duration interval) {
     compactHashCheckTime = checkPositive("compact-hash-check-time", interval);
+    return this;
+  }
+
+  /// Sets how often this member compares its state hash with those of its peers. Zero disables the
+  /// comparison, but the member still reports its hashes to them. Default: 5 seconds.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder divergenceCheckInterval(Duration interval) {
+    divergenceCheckInterval = checkNonNegative("divergence-check-interval", interval);
+    return this;
+  }
+
+  /// Sets how often this member verifies its files and stored data in the background. Zero disables
+  /// the scrub. Default: 24 hours.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder scrubInterval(Duration interval) {
+    scrubInterval = checkNonNegative("scrub-interval", interval);
     return this;
   }
 

@@ -94,6 +94,9 @@ final class BuilderConfigurer {
     applyIfSet("unsafe-no-fsync", flagValues::getBoolean, builder::unsafeNoFsync);
     applyIfSet("corrupt-check-time", flagValues::getDuration, builder::corruptCheckTime);
     applyIfSet("compact-hash-check-time", flagValues::getDuration, builder::compactHashCheckTime);
+    applyIfSet(
+        "divergence-check-interval", flagValues::getDuration, builder::divergenceCheckInterval);
+    applyIfSet("scrub-interval", flagValues::getDuration, builder::scrubInterval);
 
     // The schedule is validated even if no directory is set and backups are disabled.
     Optional<Path> directory = flagValues.getPath("snapshot-dir");

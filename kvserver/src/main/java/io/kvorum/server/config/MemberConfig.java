@@ -361,8 +361,14 @@ public record MemberConfig(
   ///
   /// @param interval how often the leader runs a full check; zero disables it
   /// @param compactionInterval how often the leader compares compaction hashes; zero disables it
+  /// @param divergenceInterval how often this member compares state hashes; zero disables it
+  /// @param scrubInterval how often this member verifies its stored data; zero disables it
   public record CorruptionCheckConfig(
-      InitialCheck initialCheck, Duration interval, Duration compactionInterval) {
+      InitialCheck initialCheck,
+      Duration interval,
+      Duration compactionInterval,
+      Duration divergenceInterval,
+      Duration scrubInterval) {
     /// Whether a restarting member compares its data with its peers before serving clients.
     public enum InitialCheck {
       ENABLED,

@@ -1,4 +1,4 @@
-package io.kvorum.e2e.cluster;
+package io.kvorum.mvcc;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.DBOptions;
@@ -18,13 +19,24 @@ import org.rocksdb.WriteOptions;
 
 /// Corrupts a stopped member's database as a faulty disk or a bug would: the data is wrong but all
 /// checksums are valid.
-final class StoreCorruptor {
+public final class StoreCorruptor {
   private StoreCorruptor() {}
 
   /// Replaces `original` with `replacement`, which has the same length, in every row value.
   ///
   /// @return the number of rows changed
-  static int replace(Path database, String original, String replacement) throws RocksDBException {
+  public static int replace(Path database, String original, String replacement) {
+    return replace(database, family -> true, original, replacement);
+  }
+
+  /// Like [#replace], but only in one column family, such as `latest` or `history`.
+  public static int replaceIn(String family, Path database, String original, String replacement) {
+    return replace(database, family::equals, original, replacement);
+  }
+
+  private static int replace(
+      Path database, Predicate<String> isSelected, String original, String replacement) {
+    RocksDB.loadLibrary();
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     int changed = 0;
     try (DBOptions options = new DBOptions();
@@ -32,10 +44,14 @@ final class StoreCorruptor {
         FlushOptions flush = new FlushOptions().setWaitForFlush(true);
         RocksDB db = RocksDB.open(options, database.toString(), families(database), handles)) {
       for (ColumnFamilyHandle family : handles) {
-        changed += replace(db, family, noWal, original, replacement);
+        if (isSelected.test(new String(family.getName(), UTF_8))) {
+          changed += replace(db, family, noWal, original, replacement);
+        }
       }
       db.flush(flush, handles);
       handles.forEach(ColumnFamilyHandle::close);
+    } catch (RocksDBException e) {
+      throw new IllegalStateException("cannot modify " + database, e);
     }
     return changed;
   }

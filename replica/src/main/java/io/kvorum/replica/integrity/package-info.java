@@ -1,0 +1,6 @@
+/// Detects that this member's state has diverged from that of its peers, or that its stored data is
+/// damaged (decision 59).
+@NullMarked
+package io.kvorum.replica.integrity;
+
+import org.jspecify.annotations.NullMarked;
