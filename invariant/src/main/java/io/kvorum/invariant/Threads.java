@@ -50,6 +50,21 @@ public final class Threads {
     return thread;
   }
 
+  /// Waits for `thread` to exit. If the caller is interrupted, it keeps its interrupt status.
+  public static void joinUninterruptibly(Thread thread) {
+    boolean wasInterrupted = false;
+    while (thread.isAlive()) {
+      try {
+        thread.join();
+      } catch (InterruptedException e) {
+        wasInterrupted = true;
+      }
+    }
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /// Returns an executor that starts a new thread for each task.
   public static Executor threadPerTask(String role) {
     ThreadFactory factory = factory(role);

@@ -226,6 +226,7 @@ final class ConfigResolver {
             settings.autoDisarmNoSpace,
             settings.compactNearQuota && settings.quotaBackendBytes > 0),
         settings.reserveDiskSpace,
+        settings.autoRepair,
         settings.snapshotCount,
         settings.snapshotCatchUpEntries,
         settings.unsafeNoFsync ? MemberConfig.Durability.NO_FSYNC : MemberConfig.Durability.FSYNC,

@@ -22,11 +22,11 @@ import java.util.List;
 /// Instances are thread-safe.
 public final class KvorumServer implements AutoCloseable {
   private final MemberConfig config;
-  private final Member member;
+  private final Supervisor supervisor;
 
-  KvorumServer(MemberConfig config, Member member) {
+  KvorumServer(MemberConfig config, Supervisor supervisor) {
     this.config = config;
-    this.member = member;
+    this.supervisor = supervisor;
   }
 
   /// Returns a builder with the same defaults as `kvorum server`: a single-member cluster that
@@ -60,7 +60,7 @@ public final class KvorumServer implements AutoCloseable {
 
   /// Returns direct access to the member. Intended for `kvorum-embedded`.
   public ServerAdmin admin() {
-    return member.admin();
+    return new ServerAdmin(supervisor);
   }
 
   /// Shuts the server down gracefully. It transfers leadership if it is the leader, stops accepting
@@ -76,7 +76,7 @@ public final class KvorumServer implements AutoCloseable {
   ///   released
   @Override
   public void close() {
-    member.close();
+    supervisor.stop(Member::close);
   }
 
   private static List<URI> uris(List<ListenUrl> urls) {

@@ -99,6 +99,7 @@ public final class KvorumServerBuilder {
   long quotaBackendBytes = 2L << 30;
   boolean autoDisarmNoSpace = true;
   boolean compactNearQuota;
+  boolean autoRepair = true;
   boolean reserveDiskSpace = true;
   long snapshotCount = 10_000;
   long snapshotCatchUpEntries = 5_000;
@@ -144,12 +145,17 @@ public final class KvorumServerBuilder {
   /// @throws StartupException if a port or the data directory is unusable, the cluster rejects the
   ///   member, or the calling thread is interrupted
   public KvorumServer start() throws StartupException {
-    try (PortReservations ports = new PortReservations()) {
+    PortReservations ports = new PortReservations();
+    try {
       MemberConfig config = new ConfigResolver(this).resolve(ports::assignPort);
       return new KvorumServer(
-          config, Member.start(config, hooks, failureListener, removalListener));
+          config, new Supervisor(config, ports, hooks, failureListener, removalListener));
     } catch (UncheckedIOException e) {
+      ports.close();
       throw new StartupException(e);
+    } catch (Throwable e) {
+      ports.close();
+      throw e;
     }
   }
 
@@ -522,6 +528,14 @@ public final class KvorumServerBuilder {
   @CanIgnoreReturnValue
   public KvorumServerBuilder compactNearQuota(boolean enabled) {
     compactNearQuota = enabled;
+    return this;
+  }
+
+  /// Sets whether a member whose store is damaged, or differs from that of the majority, replaces
+  /// it with a snapshot from another member. This requires at least three voters. Default: `true`.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder autoRepair(boolean enabled) {
+    autoRepair = enabled;
     return this;
   }
 

@@ -5,6 +5,7 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.limits.HeapLimits;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.bootstrap.StartupProgressLogger;
@@ -20,7 +21,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /// and native libraries. A member never exits the process or changes process-wide settings.
 final class Member implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Member.class);
-  private static final LongSupplier CLOCK = System::nanoTime;
+  static final LongSupplier CLOCK = System::nanoTime;
   private static final long TICK_INTERVAL_MILLIS = 100;
 
   private final MemberConfig config;
@@ -56,27 +56,13 @@ final class Member implements AutoCloseable {
   /// Starts a member and blocks until it is serving clients, which may require waiting for a
   /// quorum. Interrupt the calling thread to abort.
   ///
-  /// Both callbacks run on one of the member's threads. [#close] joins that thread, so it must be
-  /// called from a different one.
-  ///
-  /// @param onFailure called once with the cause of a storage failure or an internal error. The
-  ///   member then stops participating in the cluster, acknowledges nothing, and should be closed.
-  ///   A failure during startup also makes this method throw
-  /// @param onRemoved called once when the member has been permanently removed from the cluster; it
-  ///   should then be closed
+  /// @param actions outlives the member, so that it includes the recovery from an earlier one
+  /// @param lifecycle each component is registered with it as soon as the component holds threads,
+  ///   files or native memory. A failure that is reported to it also makes this method throw
   /// @throws StartupException if the configuration or environment prevents startup; nothing is left
   ///   running
   static Member start(
-      MemberConfig config, ServerHooks hooks, Consumer<Throwable> onFailure, Runnable onRemoved)
-      throws StartupException {
-    return start(config, hooks, new Lifecycle(onFailure, onRemoved));
-  }
-
-  /// Starts a member managed by `lifecycle`.
-  ///
-  /// @param lifecycle each component is registered with it as soon as the component holds threads,
-  ///   files or native memory
-  static Member start(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle)
+      MemberConfig config, ServerHooks hooks, AutomaticActions actions, Lifecycle lifecycle)
       throws StartupException {
     log.atInfo()
         .addKeyValue("name", config.identity().name())
@@ -86,7 +72,7 @@ final class Member implements AutoCloseable {
         .addKeyValue("snapshot-catchup-entries", config.storage().catchUpEntries())
         .log("starting an etcd server");
     try {
-      Member member = new Member(config, hooks, lifecycle);
+      Member member = new Member(config, hooks, actions, lifecycle);
       member.startupChecks.checkNotAlreadyRunning();
       member.startReplica();
       member.publishAttributes();
@@ -108,13 +94,14 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private Member(MemberConfig config, ServerHooks hooks, Lifecycle lifecycle)
+  private Member(
+      MemberConfig config, ServerHooks hooks, AutomaticActions actions, Lifecycle lifecycle)
       throws StartupException {
     this.config = config;
     this.lifecycle = lifecycle;
-    this.metrics = new ServerMetrics(config.observability(), CLOCK);
+    this.metrics = new ServerMetrics(config.observability(), actions, CLOCK);
     this.storage = lifecycle.add(openStorage());
-    lifecycle.add(this::skipFlushIfCrashing);
+    lifecycle.add(this::skipFlushIfFailed);
     storage.store().addFailureListener(lifecycle::fail);
     this.auditLog = openAuditLog(); // outlives the threads that append to it
     this.threads = new MemberThreads(lifecycle, CLOCK);
@@ -260,7 +247,7 @@ final class Member implements AutoCloseable {
   }
 
   /// Stops the member as if its process had been killed; see [ServerAdmin#crash].
-  private void crash() {
+  void crash() {
     if (isClosing.compareAndSet(false, true)) {
       isCrashing = true;
       apiServer.abort(); // first, so that no client sees the errors that the next steps cause
@@ -269,14 +256,18 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private void skipFlushIfCrashing() {
-    if (isCrashing) {
+  private void skipFlushIfFailed() {
+    if (lifecycle.hasFailed() || isCrashing) {
       storage.store().closeWithoutFlush();
     }
   }
 
-  ServerAdmin admin() {
-    return new ServerAdmin(replica, cluster, this::crash);
+  Replica replica() {
+    return replica;
+  }
+
+  ClusterServices cluster() {
+    return cluster;
   }
 
   private static void close(MemberConfig config, Lifecycle lifecycle) {

@@ -17,14 +17,13 @@ import java.util.concurrent.Executor;
 /// authentication (decision 52). A standalone server never uses it.
 ///
 /// Every future completes within about the [request timeout][KvorumServer#requestTimeout], on one
-/// of the member's threads, so dependent actions must not block. Thread-safe.
+/// of the member's threads, so dependent actions must not block. While the server repairs or
+/// replaces its data, it behaves like one that has stopped. Thread-safe.
 public final class ServerAdmin {
   /// A constant, because the proposal tracker keeps state for each executor that it sees.
   private static final Executor DIRECT = Runnable::run;
 
-  private final Replica replica;
-  private final ClusterServices cluster;
-  private final Runnable crash;
+  private final Supervisor supervisor;
 
   /// A request failed because the member has no quorum, is overloaded, or has stopped.
   public static final class UnavailableException extends Exception {
@@ -35,26 +34,28 @@ public final class ServerAdmin {
     }
   }
 
-  ServerAdmin(Replica replica, ClusterServices cluster, Runnable crash) {
-    this.replica = replica;
-    this.cluster = cluster;
-    this.crash = crash;
+  ServerAdmin(Supervisor supervisor) {
+    this.supervisor = supervisor;
+  }
+
+  private Replica replica() {
+    return supervisor.member().replica();
   }
 
   /// Returns this member's ID, role, term, and leader.
   public RaftStatus status() {
-    return replica.raft().status();
+    return replica().raft().status();
   }
 
   /// Returns the members and alarms that this member has applied.
   public ClusterState clusterState() {
-    return replica.clusterState();
+    return replica().clusterState();
   }
 
   /// Returns the store, which must only be read. Once the member has stopped, reads throw
   /// [IllegalStateException].
   public MvccStore store() {
-    return replica.storage().store();
+    return replica().storage().store();
   }
 
   /// Proposes a command with the member's own authority, and completes once this member has applied
@@ -64,7 +65,7 @@ public final class ServerAdmin {
   /// The future fails with [UnavailableException], in which case the command may still take effect.
   public CompletableFuture<ApplyResult> propose(LogCommand.Builder command) {
     CompletableFuture<ApplyResult> result = new CompletableFuture<>();
-    replica
+    replica()
         .proposals()
         .submit(
             Principal.MEMBER,
@@ -88,7 +89,7 @@ public final class ServerAdmin {
   /// also proves that a quorum follows its leader. The future fails with [UnavailableException].
   public CompletableFuture<Void> readBarrier() {
     CompletableFuture<Void> ready = new CompletableFuture<>();
-    replica
+    replica()
         .reads()
         .whenReady(
             DIRECT,
@@ -109,7 +110,7 @@ public final class ServerAdmin {
   /// Asks the leader to transfer leadership to this member. The request can be dropped without
   /// notice, and it is safe to repeat.
   public void requestLeadership() {
-    cluster.leadershipTransferManager().requestLeadership();
+    supervisor.member().cluster().leadershipTransferManager().requestLeadership();
   }
 
   /// Stops the member as if its process had been killed: resets its client connections, keeps
@@ -117,6 +118,6 @@ public final class ServerAdmin {
   /// store. In all other respects, this method behaves like [KvorumServer#close], and only the
   /// first call to either has an effect.
   public void crash() {
-    crash.run();
+    supervisor.stop(Member::crash);
   }
 }

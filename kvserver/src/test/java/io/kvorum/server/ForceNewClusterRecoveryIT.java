@@ -27,6 +27,7 @@ import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.server.bootstrap.Bootstrapper;
@@ -140,7 +141,11 @@ class ForceNewClusterRecoveryIT {
     ManagedChannel channel =
         Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
     try (Member _ =
-        Member.start(config, ServerHooks.NONE, _ -> exitCodes.add(1), () -> exitCodes.add(0))) {
+        Member.start(
+            config,
+            ServerHooks.NONE,
+            new AutomaticActions(System::nanoTime),
+            new Lifecycle(_ -> exitCodes.add(1), () -> exitCodes.add(0)))) {
       assertThat(
               KVGrpc.newBlockingStub(channel)
                   .range(RangeRequest.newBuilder().setKey(KEY).build())

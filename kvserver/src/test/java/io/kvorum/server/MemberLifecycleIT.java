@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.kvorum.replica.maintenance.AutomaticActions;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -51,7 +52,11 @@ class MemberLifecycleIT {
   }
 
   private Member start(Lifecycle lifecycle) throws StartupException {
-    return Member.start(member.config(List.of(member)), ServerHooks.NONE, lifecycle);
+    return Member.start(
+        member.config(List.of(member)),
+        ServerHooks.NONE,
+        new AutomaticActions(System::nanoTime),
+        lifecycle);
   }
 
   /// The process's threads and the number of event loops with native handles.

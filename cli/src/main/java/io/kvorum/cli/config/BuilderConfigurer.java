@@ -88,6 +88,7 @@ final class BuilderConfigurer {
     applyIfNonZero("quota-backend-bytes", builder::quotaBackendBytes);
     applyIfSet("auto-disarm-nospace", flagValues::getBoolean, builder::autoDisarmNoSpace);
     applyIfSet("compact-near-quota", flagValues::getBoolean, builder::compactNearQuota);
+    applyIfSet("auto-repair", flagValues::getBoolean, builder::autoRepair);
     applyIfNonZero("snapshot-count", builder::snapshotCount);
     applyIfNonZero("snapshot-catchup-entries", builder::snapshotCatchUpEntries);
     applyIfSet("reserve-disk-space", flagValues::getBoolean, builder::reserveDiskSpace);

@@ -159,6 +159,7 @@ final class FlagTable {
       compact-near-quota              | bool     | false                 | Compact the oldest history when the store nears the quota.
       divergence-check-interval       | duration | 5s                    | Interval between comparisons of this member's state hash with those of its peers. 0 disables them.
       scrub-interval                  | duration | 24h0m0s               | Interval between verifications of this member's files and stored data. 0 disables them.
+      auto-repair                     | bool     | true                  | Replace a damaged or diverged store with a snapshot from another member.
       snapshot-dir                    | text     |                       | Directory for automatic backups. If unset, they are disabled.
       snapshot-interval               | duration | 1h0m0s                | Interval between automatic backups.
       snapshot-keep                   | uint     | 24                    | Number of automatic backups to retain.

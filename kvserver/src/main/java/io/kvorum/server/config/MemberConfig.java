@@ -286,6 +286,7 @@ public record MemberConfig(
       OptionalLong quotaBytes,
       QuotaRecovery quotaRecovery,
       boolean reservesDiskSpace,
+      boolean autoRepair,
       long snapshotEntries,
       long catchUpEntries,
       Durability durability,

@@ -33,10 +33,10 @@ public final class HealthRecorder {
   /// A period with one leader, or with none.
   record Leadership(long startNanos, long term, Optional<MemberId> leader) {}
 
-  public HealthRecorder(LongSupplier nanoClock) {
+  public HealthRecorder(AutomaticActions actions, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.startNanos = nanoClock.getAsLong();
-    this.actions = new AutomaticActions(nanoClock);
+    this.actions = actions;
   }
 
   /// Returns the record of this member's automatic actions.

@@ -69,8 +69,9 @@ public final class ServerMetrics {
   private final Counter healthFailures =
       meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
-  public ServerMetrics(Observability observability, LongSupplier nanoClock) {
-    this.health = new HealthRecorder(nanoClock);
+  public ServerMetrics(
+      Observability observability, AutomaticActions actions, LongSupplier nanoClock) {
+    this.health = new HealthRecorder(actions, nanoClock);
     this.storage = new StorageMetrics(meters, health);
     this.applyMetrics = new ApplyMetrics(meters, observability.slowApplyThreshold());
     this.calls = new CallMetrics(meters, observability, health);

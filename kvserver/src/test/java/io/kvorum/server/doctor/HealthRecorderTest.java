@@ -3,6 +3,7 @@ package io.kvorum.server.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.server.doctor.HealthRecorder.Leadership;
 import io.kvorum.server.doctor.SyncLatencyWindow.Summary;
 import java.time.Duration;
@@ -15,7 +16,8 @@ class HealthRecorderTest {
   private static final Optional<MemberId> LEADER = Optional.of(new MemberId(17));
 
   private final AtomicLong clock = new AtomicLong();
-  private final HealthRecorder recorder = new HealthRecorder(clock::get);
+  private final HealthRecorder recorder =
+      new HealthRecorder(new AutomaticActions(clock::get), clock::get);
 
   @Test
   void leaderLost_electionsFail_countsOneChangeAndTheWholeWait() {

@@ -2,6 +2,7 @@ package io.kvorum.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
@@ -83,7 +84,8 @@ class HttpEndpointsIT {
 
   private final FakeHealthProbes probes = new FakeHealthProbes();
   private final ServerMetrics metrics =
-      new ServerMetrics(TestObservability.BASIC, System::nanoTime);
+      new ServerMetrics(
+          TestObservability.BASIC, new AutomaticActions(System::nanoTime), System::nanoTime);
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private NettyEventLoops loops;

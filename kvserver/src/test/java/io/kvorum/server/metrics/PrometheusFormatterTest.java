@@ -2,6 +2,7 @@ package io.kvorum.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.replica.maintenance.AutomaticActions;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,7 +21,8 @@ class PrometheusFormatterTest {
           "([a-zA-Z_:][a-zA-Z0-9_:]*)(\\{([a-zA-Z_]\\w*=\"(?:[^\"\\\\]|\\\\.)*\",?)*\\})? (\\S+)");
 
   private final ServerMetrics metrics =
-      new ServerMetrics(TestObservability.BASIC, System::nanoTime);
+      new ServerMetrics(
+          TestObservability.BASIC, new AutomaticActions(System::nanoTime), System::nanoTime);
 
   /// Maps each sample name and its labels to its value. Fails on malformed output.
   private Map<String, Double> samples() {

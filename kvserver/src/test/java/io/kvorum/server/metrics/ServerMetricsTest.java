@@ -27,6 +27,7 @@ import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.ExpiredLease;
@@ -51,7 +52,8 @@ class ServerMetricsTest {
       new ApplyResult.Rejected(new Rejection.NoSpace());
 
   private final AtomicLong clock = new AtomicLong();
-  private final ServerMetrics metrics = new ServerMetrics(TestObservability.BASIC, clock::get);
+  private final ServerMetrics metrics =
+      new ServerMetrics(TestObservability.BASIC, new AutomaticActions(clock::get), clock::get);
 
   private static LogCommand put(String key, String value) {
     return LogCommand.newBuilder().setPut(putRequest(key, value)).build();
@@ -286,7 +288,9 @@ class ServerMetricsTest {
 
   @Test
   void calls_extensiveMetrics_haveLatencyHistograms() {
-    ServerMetrics extensive = new ServerMetrics(TestObservability.EXTENSIVE, clock::get);
+    ServerMetrics extensive =
+        new ServerMetrics(
+            TestObservability.EXTENSIVE, new AutomaticActions(clock::get), clock::get);
     for (ServerMetrics each : new ServerMetrics[] {metrics, extensive}) {
       CallRecorder.MethodRecorder range =
           each.calls().forMethod("unary", "etcdserverpb.KV", "Range");
