@@ -122,7 +122,10 @@ final class ClientApi {
             config.consensus().requestTimeout());
     var members =
         new ClusterService(
-            context, cluster.reconfigurationValidator(), () -> Instant.now().getEpochSecond());
+            context,
+            cluster.reconfigurationValidator(),
+            metrics.health().actions(),
+            () -> Instant.now().getEpochSecond());
     var maintenance =
         new MaintenanceService(
             context,
@@ -145,7 +148,8 @@ final class ClientApi {
             new StoreInspector(
                 context, InstantSource.system(), requests.sizes(), requests.maxTxnOperations()),
             clients,
-            doctor));
+            doctor,
+            members));
     services.replaceAll(service -> () -> hooks.decorate(service.bindService()));
     services.replaceAll(service -> () -> ServerInterceptors.intercept(service, load));
     var calls =

@@ -1,12 +1,14 @@
 package io.kvorum.server;
 
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.LocalPeerHandler;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.lease.ForwardingLessor;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.lease.LocalLessor;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.maintenance.CorruptAlarm;
 import io.kvorum.replica.maintenance.CorruptionChecker;
 import io.kvorum.replica.maintenance.KeyspaceHasher;
@@ -14,6 +16,7 @@ import io.kvorum.replica.maintenance.PeerHashFetcher;
 import io.kvorum.replica.membership.ClusterVersionMonitor;
 import io.kvorum.replica.membership.LeadershipTransferManager;
 import io.kvorum.replica.membership.ReconfigurationValidator;
+import io.kvorum.replica.membership.ReplacementPromoter;
 import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.peer.PeerResponse;
@@ -36,6 +39,7 @@ final class ClusterServices implements AutoCloseable {
   private final ForwardingLessor lessor;
   private final ReconfigurationValidator reconfigurationValidator;
   private final LeadershipTransferManager leadershipTransferManager;
+  private final ReplacementPromoter replacementPromoter;
   private final PeerHashFetcher peerHashFetcher;
   private final CorruptionChecker corruptionChecker;
   private final ClusterVersionMonitor versionMonitor;
@@ -95,6 +99,19 @@ final class ClusterServices implements AutoCloseable {
             replica::clusterState,
             replica.peers().connections(),
             consensus.requestTimeout());
+    this.replacementPromoter =
+        new ReplacementPromoter(
+            replica.raft(),
+            replica::clusterState,
+            replica.peers().connections(),
+            replica.proposals(),
+            learner ->
+                health
+                    .actions()
+                    .record(
+                        AutomaticActions.Kind.MEMBER_PROMOTE,
+                        "promoted member %s, which has replaced a voter"
+                            .formatted(new MemberId(learner.getId()))));
     this.peerHashFetcher =
         new PeerHashFetcher(hasher, broadcaster, consensus.requestTimeout(), nanoClock);
     this.corruptionChecker =
@@ -187,6 +204,7 @@ final class ClusterServices implements AutoCloseable {
     lessor.tick(nowNanos);
     corruptionChecker.tick(nowNanos);
     versionMonitor.tick(nowNanos);
+    replacementPromoter.tick(nowNanos);
     healthReporter.tick(nowNanos);
     diskSpace.tick(nowNanos);
     monitor.tick(nowNanos);

@@ -229,7 +229,9 @@ final class Member implements AutoCloseable {
 
   private void serve() throws StartupException {
     apiServer.serve(watches, auditLog);
-    if (config.identity().discovery() instanceof Discovery.Join join && replica.isLearner()) {
+    if (config.identity().discovery() instanceof Discovery.Join join
+        && replica.isLearner()
+        && !replica.clusterState().isReplacement(replica.self())) {
       lifecycle.add(Bootstrapper.startPromotion(replica.self(), join, replica::isLearner));
     }
   }

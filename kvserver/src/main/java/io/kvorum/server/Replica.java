@@ -25,6 +25,7 @@ import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.membership.ChangeRouter;
 import io.kvorum.replica.membership.MemberChangeProposer;
 import io.kvorum.replica.membership.MemberRemovalHandler;
+import io.kvorum.replica.membership.ReplacementValidator;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalLimits;
@@ -79,6 +80,7 @@ final class Replica implements ServingState {
   private final MemberRemovalHandler removalHandler;
   private final Consumer<Set<MemberId>> knownPeersListener;
   private final PeerService peers;
+  private final ReplacementValidator replacementValidator;
   private final MemberChangeProposer memberChangeProposer;
   private final ChangeRouter changes;
   private final SnapshotCoordinator snapshots;
@@ -158,7 +160,10 @@ final class Replica implements ServingState {
                 new ShutdownHandler(),
                 metrics.peerMetrics(self()),
                 nanoClock));
-    this.memberChangeProposer = new MemberChangeProposer(raft);
+    this.replacementValidator =
+        new ReplacementValidator(
+            raft::status, applier::clusterState, peers.connections(), consensus.electionTimeout());
+    this.memberChangeProposer = new MemberChangeProposer(raft, replacementValidator::validate);
     this.changes =
         new ChangeRouter(
             raft::status,
@@ -365,6 +370,7 @@ final class Replica implements ServingState {
   void tick(long nowNanos) {
     proposalTracker.tick(nowNanos);
     reads.tick(nowNanos);
+    replacementValidator.tick(nowNanos);
     memberChangeProposer.tick();
     peers.rpc().tick(nowNanos);
     flushScheduler.tick(nowNanos);

@@ -1,5 +1,8 @@
 package io.kvorum.client.core;
 
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.JoinRequest;
+import io.kvorum.proto.admin.JoinResponse;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.MemberAddRequest;
 import io.kvorum.proto.etcd.MemberAddResponse;
@@ -47,6 +50,21 @@ public final class ClusterClient {
 
   private CompletableFuture<MemberAddResponse> add(MemberAddRequest request) {
     return callExecutor.write(ClusterGrpc.getMemberAddMethod(), request);
+  }
+
+  /// Adds the calling member as a learner. Unlike [#addLearner], this fails if an operator has
+  /// removed a member with one of these URLs. etcd does not support it.
+  public CompletableFuture<JoinResponse> join(List<String> peerUrls) {
+    return callExecutor.write(
+        AdminGrpc.getJoinMethod(), JoinRequest.newBuilder().addAllPeerUrls(peerUrls).build());
+  }
+
+  /// Removes a member that is down and adds a learner under its name, in one change. etcd does not
+  /// support it.
+  public CompletableFuture<JoinResponse> replace(long id, List<String> peerUrls) {
+    return callExecutor.write(
+        AdminGrpc.getJoinMethod(),
+        JoinRequest.newBuilder().setReplacedId(id).addAllPeerUrls(peerUrls).build());
   }
 
   public CompletableFuture<MemberRemoveResponse> remove(long id) {

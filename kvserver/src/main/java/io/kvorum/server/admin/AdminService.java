@@ -12,6 +12,8 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.JoinRequest;
+import io.kvorum.proto.admin.JoinResponse;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LeasesResponse;
 import io.kvorum.proto.admin.ListRequest;
@@ -29,6 +31,7 @@ import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.server.clients.ClientInspector;
+import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.doctor.Doctor;
 import io.kvorum.server.inspect.StoreInspector;
 
@@ -37,11 +40,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final StoreInspector store;
   private final ClientInspector clients;
   private final Doctor doctor;
+  private final ClusterService cluster;
 
-  public AdminService(StoreInspector store, ClientInspector clients, Doctor doctor) {
+  public AdminService(
+      StoreInspector store, ClientInspector clients, Doctor doctor, ClusterService cluster) {
     this.store = store;
     this.clients = clients;
     this.doctor = doctor;
+    this.cluster = cluster;
   }
 
   @Override
@@ -107,5 +113,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
     store.rollback(request, observer);
+  }
+
+  @Override
+  public void join(JoinRequest request, StreamObserver<JoinResponse> observer) {
+    cluster.join(request, observer);
   }
 }

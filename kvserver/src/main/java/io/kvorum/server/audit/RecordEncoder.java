@@ -9,6 +9,7 @@ import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DisconnectRequest;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.JoinRequest;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.ShowRequest;
@@ -161,6 +162,12 @@ final class RecordEncoder {
       case MemberUpdateRequest update -> {
         writeId("member", update.getID());
         writeText("peer_urls", String.join(",", update.getPeerURLsList()));
+      }
+      case JoinRequest join -> {
+        if (join.getReplacedId() != 0) {
+          writeId("member", join.getReplacedId());
+        }
+        writeText("peer_urls", String.join(",", join.getPeerUrlsList()));
       }
       case MemberRemoveRequest remove -> writeId("member", remove.getID());
       case MemberPromoteRequest promote -> writeId("member", promote.getID());

@@ -1,6 +1,8 @@
 package io.kvorum.server.cluster;
 
 import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.admin.JoinRequest;
+import io.kvorum.proto.admin.JoinResponse;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberAddRequest;
@@ -13,7 +15,9 @@ import io.kvorum.proto.etcd.MemberRemoveRequest;
 import io.kvorum.proto.etcd.MemberRemoveResponse;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
 import io.kvorum.proto.etcd.MemberUpdateResponse;
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.MembershipError;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAddresses;
@@ -38,16 +42,21 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final WriteExecutor writeExecutor;
   private final ReadIndexBarrier readBarrier;
   private final ResponseHeaders headers;
+  private final AutomaticActions actions;
   private final LongSupplier epochSeconds;
 
   /// @param epochSeconds supplies the current time, used to derive new member IDs
   public ClusterService(
-      ServiceContext context, ReconfigurationValidator validator, LongSupplier epochSeconds) {
+      ServiceContext context,
+      ReconfigurationValidator validator,
+      AutomaticActions actions,
+      LongSupplier epochSeconds) {
     this.clusterState = context.clusterState();
     this.validator = validator;
     this.writeExecutor = context.writes();
     this.readBarrier = context.reads();
     this.headers = context.headers();
+    this.actions = actions;
     this.epochSeconds = epochSeconds;
   }
 
@@ -78,6 +87,47 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .setMember(newMember)
                 .addAllMembers(members())
                 .build());
+  }
+
+  /// Serves the admin API's `Join` (spec/admin.md §8).
+  public void join(JoinRequest request, StreamObserver<JoinResponse> observer) {
+    Reply<JoinResponse> reply = Reply.to(observer);
+    List<String> peerUrls = request.getPeerUrlsList();
+    Optional<MembershipError> error = ReconfigurationValidator.validateUrls(peerUrls);
+    if (error.isPresent()) {
+      reply.fail(GrpcErrors.toStatus(error.get()));
+    } else if (request.getReplacedId() == 0) {
+      MemberChange.Builder change =
+          validator.newAddChange(peerUrls, true, epochSeconds.getAsLong()).toBuilder();
+      MemberChange.Added added = change.getAddedBuilder().setAutomatic(true).build();
+      propose(change.build(), reply, () -> joinResponse(added.getId(), added.getPeerUrlsList()));
+    } else {
+      replace(new MemberId(request.getReplacedId()), peerUrls, reply);
+    }
+  }
+
+  private void replace(MemberId old, List<String> peerUrls, Reply<JoinResponse> reply) {
+    MemberChange change =
+        ReconfigurationValidator.newReplaceChange(old, peerUrls, epochSeconds.getAsLong());
+    MemberChange.Replaced replaced = change.getReplaced();
+    propose(
+        change,
+        reply,
+        () -> {
+          actions.record(
+              AutomaticActions.Kind.MEMBER_REPLACE,
+              "replaced member %s, which had lost its data, with learner %s"
+                  .formatted(old, new MemberId(replaced.getNewId())));
+          return joinResponse(replaced.getNewId(), replaced.getPeerUrlsList());
+        });
+  }
+
+  private JoinResponse joinResponse(long id, List<String> peerUrls) {
+    return JoinResponse.newBuilder()
+        .setHeader(headers.withoutRevision())
+        .setMember(Member.newBuilder().setID(id).addAllPeerURLs(peerUrls).setIsLearner(true))
+        .addAllMembers(members())
+        .build();
   }
 
   @Override

@@ -82,6 +82,7 @@ final class GatewayPaths {
       case "kvorum.v1.Admin/Clients" -> List.of("/kvorum/v1/clients");
       case "kvorum.v1.Admin/Disconnect" -> List.of("/kvorum/v1/disconnect");
       case "kvorum.v1.Admin/Doctor" -> List.of("/kvorum/v1/doctor");
+      case "kvorum.v1.Admin/Join" -> List.of("/kvorum/v1/join");
       default -> List.of();
     };
   }

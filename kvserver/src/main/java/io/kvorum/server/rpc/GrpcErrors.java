@@ -207,6 +207,10 @@ public final class GrpcErrors {
           Status.UNKNOWN.withDescription(
               "etcdserver: re-configuration failed due to not enough started members");
       case UNHEALTHY -> Status.UNAVAILABLE.withDescription("etcdserver: unhealthy cluster");
+      case MEMBER_IS_UP -> failedPrecondition("kvorum: the member is running");
+      case REPLACEMENT_IN_PROGRESS ->
+          failedPrecondition("kvorum: another replacement is in progress");
+      case REMOVED_BY_OPERATOR -> failedPrecondition("kvorum: an operator has removed this member");
     };
   }
 

@@ -112,7 +112,7 @@ enum MethodAuthPolicy {
           ON_READ;
       case "kvorum.v1.Admin/Rollback" -> ON_READ; // its writes are authorized on apply
       case "kvorum.v1.Admin/Top", "kvorum.v1.Admin/Clients" -> ROOT;
-      case "kvorum.v1.Admin/Disconnect" -> ROOT_MUTATION;
+      case "kvorum.v1.Admin/Disconnect", "kvorum.v1.Admin/Join" -> ROOT_MUTATION;
       case "kvorum.v1.Admin/Doctor" -> ON_READ; // the request can carry a password
 
       case "grpc.health.v1.Health/Check",

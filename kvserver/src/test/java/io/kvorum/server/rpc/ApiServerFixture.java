@@ -26,6 +26,7 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.maintenance.KeyspaceHasher;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.membership.LeadershipTransferManager;
@@ -249,6 +250,7 @@ public final class ApiServerFixture implements AutoCloseable {
             context,
             new ReconfigurationValidator(
                 MEMBER, ReconfigurationChecks.OFF, 1, this::cluster, connections),
+            new AutomaticActions(() -> 0),
             () -> 1_700_000_000),
         maintenance,
         new AuthService(context, tokens, BCRYPT_COST));

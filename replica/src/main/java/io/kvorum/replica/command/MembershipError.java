@@ -19,5 +19,11 @@ public enum MembershipError {
   /// Too few of the voters in the new configuration have ever started.
   NOT_ENOUGH_STARTED,
   /// Too few voters have been connected recently.
-  UNHEALTHY
+  UNHEALTHY,
+  /// The member to replace is not known to be down.
+  MEMBER_IS_UP,
+  /// The learner that has replaced another voter has not been promoted yet.
+  REPLACEMENT_IN_PROGRESS,
+  /// A member has asked to be added with a peer URL of a member that an operator has removed.
+  REMOVED_BY_OPERATOR
 }

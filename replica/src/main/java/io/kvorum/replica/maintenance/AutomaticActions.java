@@ -21,6 +21,8 @@ public final class AutomaticActions {
     DISK_FULL_TRANSFER,
     DISK_FULL_REJECT,
     DISK_FULL_RESUME,
+    MEMBER_PROMOTE,
+    MEMBER_REPLACE,
     NOSPACE_DISARM,
     QUOTA_COMPACTION;
 

@@ -81,6 +81,11 @@ public final class ChangeRouter {
                   proposalTracker.onRejected(token, ProposalRejection.CONF_CHANGE_PENDING);
               case LEARNER_NOT_READY -> reject(token, MembershipError.LEARNER_NOT_READY);
               case INVALID -> reject(token, MembershipError.NOT_ENOUGH_STARTED);
+              case MEMBER_NOT_FOUND -> reject(token, MembershipError.MEMBER_NOT_FOUND);
+              case MEMBER_IS_UP -> reject(token, MembershipError.MEMBER_IS_UP);
+              case REPLACEMENT_IN_PROGRESS ->
+                  reject(token, MembershipError.REPLACEMENT_IN_PROGRESS);
+              case UNHEALTHY -> reject(token, MembershipError.UNHEALTHY);
             }
           }
 

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /// Proposes membership changes on the leader, the only member that knows every follower's
 /// replication progress and can therefore validate them fully.
@@ -33,12 +34,16 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Thread-safe.
 public final class MemberChangeProposer {
   private final LeaderOperations raft;
+  private final Function<MemberId, Optional<MembershipError>> replacementCheck;
   private final Map<Long, PendingChange> pending = new ConcurrentHashMap<>();
   private final AtomicLong lastToken = new AtomicLong(Long.MIN_VALUE);
   private final AtomicLong ticks = new AtomicLong();
 
-  public MemberChangeProposer(LeaderOperations raft) {
+  /// @param replacementCheck returns the reason not to replace a member, if any
+  public MemberChangeProposer(
+      LeaderOperations raft, Function<MemberId, Optional<MembershipError>> replacementCheck) {
     this.raft = raft;
+    this.replacementCheck = replacementCheck;
   }
 
   /// A change requested by a peer.
@@ -53,8 +58,10 @@ public final class MemberChangeProposer {
 
   /// Validates the change on the leader and returns the reason to reject it, if any.
   Optional<MembershipError> validate(ByteString command) {
-    return ReconfigurationValidator.validateOnLeader(
-        decodeChange(command), raft.status(), raft.matchIndexes());
+    MemberChange change = decodeChange(command);
+    return change.hasReplaced()
+        ? replacementCheck.apply(new MemberId(change.getReplaced().getOldId()))
+        : ReconfigurationValidator.validateOnLeader(change, raft.status(), raft.matchIndexes());
   }
 
   /// Proposes a locally requested change. If Raft rejects it, the rejection carries `token`.
@@ -77,8 +84,9 @@ public final class MemberChangeProposer {
       return;
     }
     PendingChange change = new PendingChange(ticks.get() + 2, replyExecutor, reply);
-    if (validate(command).isPresent()) {
-      change.respond(ChangeError.LEARNER_NOT_READY);
+    Optional<MembershipError> rejection = validate(command);
+    if (rejection.isPresent()) {
+      change.respond(toChangeError(rejection.get()));
       return;
     }
     long token = lastToken.incrementAndGet();
@@ -86,6 +94,24 @@ public final class MemberChangeProposer {
     if (!propose(token, command) && pending.remove(token) != null) {
       replyExecutor.execute(() -> reply.reject(RejectionReason.OVERLOADED));
     }
+  }
+
+  private static ChangeError toChangeError(MembershipError rejection) {
+    return switch (rejection) {
+      case LEARNER_NOT_READY -> ChangeError.LEARNER_NOT_READY;
+      case MEMBER_NOT_FOUND -> ChangeError.MEMBER_NOT_FOUND;
+      case MEMBER_IS_UP -> ChangeError.MEMBER_IS_UP;
+      case REPLACEMENT_IN_PROGRESS -> ChangeError.REPLACEMENT_IN_PROGRESS;
+      case UNHEALTHY -> ChangeError.UNHEALTHY;
+      case INVALID_URLS,
+          MEMBER_EXISTS,
+          PEER_URL_EXISTS,
+          TOO_MANY_LEARNERS,
+          NOT_A_LEARNER,
+          NOT_ENOUGH_STARTED,
+          REMOVED_BY_OPERATOR ->
+          ChangeError.INVALID;
+    };
   }
 
   /// Relays Raft's rejection to the peer that requested the change. Called on the `raft` thread.
@@ -123,7 +149,7 @@ public final class MemberChangeProposer {
   private static boolean isSupportedChange(ByteString command) {
     try {
       return switch (decodeChange(command).getChangeCase()) {
-        case ADDED, REMOVED, PROMOTED -> true;
+        case ADDED, REMOVED, PROMOTED, REPLACED -> true;
         case SOLE_MEMBER, CHANGE_NOT_SET -> false;
       };
     } catch (InvariantViolationException | IncompatibleVersionException e) {
@@ -135,23 +161,28 @@ public final class MemberChangeProposer {
     return CommandCodec.decode(command).getMemberChange();
   }
 
-  /// Converts a change to its Raft equivalent. Single-member changes do not need joint consensus
-  /// (raft-M4).
+  /// Converts a change to its Raft equivalent. Each affects at most one voter, so none needs joint
+  /// consensus (raft-M4).
   private static ConfigChange toConfigChange(MemberChange change) {
-    Step step =
+    List<Step> steps =
         switch (change.getChangeCase()) {
           case ADDED -> {
             MemberId member = new MemberId(change.getAdded().getId());
-            yield change.getAdded().getLearner()
-                ? new Step.AddLearner(member)
-                : new Step.AddVoter(member);
+            yield List.of(
+                change.getAdded().getLearner()
+                    ? new Step.AddLearner(member)
+                    : new Step.AddVoter(member));
           }
-          case REMOVED -> new Step.Remove(new MemberId(change.getRemoved()));
-          case PROMOTED -> new Step.AddVoter(new MemberId(change.getPromoted()));
+          case REMOVED -> List.of(new Step.Remove(new MemberId(change.getRemoved())));
+          case PROMOTED -> List.of(new Step.AddVoter(new MemberId(change.getPromoted())));
+          case REPLACED ->
+              List.of(
+                  new Step.Remove(new MemberId(change.getReplaced().getOldId())),
+                  new Step.AddLearner(new MemberId(change.getReplaced().getNewId())));
           case SOLE_MEMBER, CHANGE_NOT_SET ->
               throw new IllegalArgumentException(
                   "change cannot be proposed: " + change.getChangeCase());
         };
-    return new ConfigChange.Alter(List.of(step), Transition.AUTOMATIC);
+    return new ConfigChange.Alter(steps, Transition.AUTOMATIC);
   }
 }

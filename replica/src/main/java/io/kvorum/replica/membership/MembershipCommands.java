@@ -1,5 +1,6 @@
 package io.kvorum.replica.membership;
 
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
@@ -24,6 +25,13 @@ import java.util.Optional;
 ///
 /// Confined to the `apply` thread.
 public final class MembershipCommands {
+  /// A learner can be replaced every few seconds, so only this many are remembered. Forgetting one
+  /// is safe, because it has never voted.
+  static final int MAX_REPLACED_LEARNERS = 256;
+
+  /// How many peer URLs of removed members are remembered.
+  static final int MAX_BARRED_URLS = 256;
+
   private Membership membership;
   private Optional<io.kvorum.replica.proto.storage.ClusterVersion> version;
 
@@ -77,7 +85,7 @@ public final class MembershipCommands {
     return applied(applyContext);
   }
 
-  /// Adds, removes or promotes a member, or forces a single-member cluster. The change is
+  /// Adds, removes, replaces or promotes a member, or forces a single-member cluster. The change is
   /// revalidated because the membership may have changed since it was proposed. A rejected change
   /// has no effect.
   public ApplyResult execute(MemberChange change, ApplyContext applyContext) {
@@ -88,9 +96,9 @@ public final class MembershipCommands {
     store(
         switch (change.getChangeCase()) {
           case ADDED -> with(toMember(change.getAdded()));
-          case REMOVED -> withoutMember(change.getRemoved());
-          case PROMOTED ->
-              with(find(change.getPromoted()).orElseThrow().toBuilder().setLearner(false).build());
+          case REMOVED -> withoutMember(find(change.getRemoved()).orElseThrow());
+          case REPLACED -> with(change.getReplaced());
+          case PROMOTED -> with(toVoter(find(change.getPromoted()).orElseThrow()));
           case SOLE_MEMBER -> with(change.getSoleMember());
           case CHANGE_NOT_SET ->
               throw new IncompatibleVersionException(
@@ -133,6 +141,7 @@ public final class MembershipCommands {
     return switch (change.getChangeCase()) {
       case ADDED -> validate(change.getAdded());
       case REMOVED -> validateRemoval(change.getRemoved());
+      case REPLACED -> validate(change.getReplaced());
       case PROMOTED ->
           find(change.getPromoted())
               .map(
@@ -146,8 +155,11 @@ public final class MembershipCommands {
   }
 
   private Optional<MembershipError> validate(MemberChange.Added added) {
-    if (find(added.getId()).isPresent() || membership.getRemovedList().contains(added.getId())) {
+    if (isIdInUse(added.getId())) {
       return Optional.of(MembershipError.MEMBER_EXISTS);
+    }
+    if (added.getAutomatic() && isBarred(added.getPeerUrlsList())) {
+      return Optional.of(MembershipError.REMOVED_BY_OPERATOR);
     }
     if (isPeerUrlInUse(added.getPeerUrlsList(), added.getId())) {
       return Optional.of(MembershipError.PEER_URL_EXISTS);
@@ -155,6 +167,25 @@ public final class MembershipCommands {
     long learners = membership.getMembersList().stream().filter(Member::getLearner).count();
     return added.getLearner() && learners >= added.getMaxLearners()
         ? Optional.of(MembershipError.TOO_MANY_LEARNERS)
+        : Optional.empty();
+  }
+
+  /// The learner limit does not apply, because a standing learner must not keep a voter from being
+  /// replaced.
+  private Optional<MembershipError> validate(MemberChange.Replaced replaced) {
+    Optional<MembershipError> rejection =
+        ReplacementValidator.validateOnApply(membership, new MemberId(replaced.getOldId()));
+    if (rejection.isPresent()) {
+      return rejection;
+    }
+    if (isIdInUse(replaced.getNewId())) {
+      return Optional.of(MembershipError.MEMBER_EXISTS);
+    }
+    if (isBarred(replaced.getPeerUrlsList())) {
+      return Optional.of(MembershipError.REMOVED_BY_OPERATOR);
+    }
+    return isPeerUrlInUse(replaced.getPeerUrlsList(), replaced.getOldId())
+        ? Optional.of(MembershipError.PEER_URL_EXISTS)
         : Optional.empty();
   }
 
@@ -174,6 +205,16 @@ public final class MembershipCommands {
     return membership.getMembersList().stream().filter(member -> member.getId() == id).findFirst();
   }
 
+  private boolean isIdInUse(long id) {
+    return find(id).isPresent()
+        || membership.getRemovedList().contains(id)
+        || membership.getReplacedLearnersList().contains(id);
+  }
+
+  private boolean isBarred(List<String> peerUrls) {
+    return !Collections.disjoint(membership.getBarredPeerUrlsList(), peerUrls);
+  }
+
   private boolean isPeerUrlInUse(List<String> peerUrls, long excludedId) {
     return membership.getMembersList().stream()
         .filter(member -> member.getId() != excludedId)
@@ -188,28 +229,56 @@ public final class MembershipCommands {
         .build();
   }
 
-  private Membership with(Member updated) {
-    List<Member> members = new ArrayList<>(membership.getMembersList());
-    members.removeIf(member -> member.getId() == updated.getId());
-    members.add(updated);
-    return ClusterState.withMembers(membership, members);
+  private static Member toVoter(Member member) {
+    return member.toBuilder().setLearner(false).setReplacement(false).build();
   }
 
-  private Membership withoutMember(long id) {
-    List<Long> removed = new ArrayList<>(membership.getRemovedList());
-    removed.add(id);
-    removed.sort(Long::compareUnsigned);
-    List<Member> members = new ArrayList<>(membership.getMembersList());
-    members.removeIf(member -> member.getId() == id);
-    return ClusterState.withMembers(membership, members).toBuilder()
-        .clearRemoved()
-        .addAllRemoved(removed)
+  private Membership with(Member updated) {
+    return with(membership, updated);
+  }
+
+  /// Adds or updates a member. Its peer URLs are no longer barred.
+  private static Membership with(Membership base, Member updated) {
+    List<Member> members = new ArrayList<>(base.getMembersList());
+    members.removeIf(member -> member.getId() == updated.getId());
+    members.add(updated);
+    List<String> barred = new ArrayList<>(base.getBarredPeerUrlsList());
+    barred.removeAll(updated.getPeerUrlsList());
+    return ClusterState.withMembers(base, members).toBuilder()
+        .clearBarredPeerUrls()
+        .addAllBarredPeerUrls(barred)
         .build();
+  }
+
+  /// Only a voter's successor is promoted automatically. A plain learner's stays a learner.
+  private Membership with(MemberChange.Replaced request) {
+    Member old = find(request.getOldId()).orElseThrow();
+    Membership.Builder remaining = otherMembers(old);
+    if (old.getLearner()) {
+      remaining
+          .clearReplacedLearners()
+          .addAllReplacedLearners(
+              appendBounded(
+                  membership.getReplacedLearnersList(),
+                  List.of(old.getId()),
+                  MAX_REPLACED_LEARNERS));
+    } else {
+      markRemoved(remaining, old);
+    }
+    return with(
+        remaining.build(),
+        Member.newBuilder()
+            .setId(request.getNewId())
+            .setName(old.getName())
+            .addAllPeerUrls(request.getPeerUrlsList())
+            .setLearner(true)
+            .setReplacement(!old.getLearner() || old.getReplacement())
+            .build());
   }
 
   /// Returns a membership with the given member as the sole voter and all others marked as removed.
   /// If the member itself had been removed, it is reinstated, because its log is now the cluster's
-  /// log.
+  /// log. The others' URLs are not barred, since the cluster is expected to grow again.
   private Membership with(MemberChange.SoleMember request) {
     Member soleMember =
         find(request.getId())
@@ -218,18 +287,50 @@ public final class MembershipCommands {
                     Member.newBuilder()
                         .setId(request.getId())
                         .addAllPeerUrls(request.getPeerUrlsList())
-                        .build())
-            .toBuilder()
-            .setLearner(false)
-            .build();
+                        .build());
     List<Long> removed = new ArrayList<>(membership.getRemovedList());
+    removed.addAll(membership.getReplacedLearnersList());
     membership.getMembersList().forEach(member -> removed.add(member.getId()));
     removed.removeIf(id -> id == soleMember.getId());
     removed.sort(Long::compareUnsigned);
-    return ClusterState.withMembers(membership, List.of(soleMember)).toBuilder()
-        .clearRemoved()
-        .addAllRemoved(removed)
+    return with(
+        membership.toBuilder()
+            .clearMembers()
+            .clearReplacedLearners()
+            .clearRemoved()
+            .addAllRemoved(removed)
+            .build(),
+        toVoter(soleMember));
+  }
+
+  /// Removes a member for an operator, and bars it from adding itself again.
+  private Membership withoutMember(Member member) {
+    Membership.Builder remaining = otherMembers(member);
+    markRemoved(remaining, member);
+    return remaining
+        .clearBarredPeerUrls()
+        .addAllBarredPeerUrls(
+            appendBounded(
+                membership.getBarredPeerUrlsList(), member.getPeerUrlsList(), MAX_BARRED_URLS))
         .build();
+  }
+
+  private Membership.Builder otherMembers(Member member) {
+    return membership.toBuilder().removeMembers(membership.getMembersList().indexOf(member));
+  }
+
+  private static void markRemoved(Membership.Builder updated, Member member) {
+    List<Long> removed = new ArrayList<>(updated.getRemovedList());
+    removed.add(member.getId());
+    removed.sort(Long::compareUnsigned);
+    updated.clearRemoved().addAllRemoved(removed);
+  }
+
+  /// Returns the last `limit` elements of the two lists combined.
+  private static <T> List<T> appendBounded(List<T> earlier, List<T> added, int limit) {
+    List<T> all = new ArrayList<>(earlier);
+    all.addAll(added);
+    return all.subList(Math.max(0, all.size() - limit), all.size());
   }
 
   private void store(Membership updated, ApplyContext applyContext) {

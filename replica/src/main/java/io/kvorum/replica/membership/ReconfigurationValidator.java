@@ -69,6 +69,19 @@ public final class ReconfigurationValidator {
         .build();
   }
 
+  /// Builds the change that replaces a member with a learner.
+  public static MemberChange newReplaceChange(
+      MemberId old, List<String> peerUrls, long unixSeconds) {
+    List<String> sorted = peerUrls.stream().sorted().distinct().toList();
+    return MemberChange.newBuilder()
+        .setReplaced(
+            MemberChange.Replaced.newBuilder()
+                .setOldId(old.value())
+                .setNewId(MemberIds.computeMemberId(sorted, old + "@" + unixSeconds).value())
+                .addAllPeerUrls(sorted))
+        .build();
+  }
+
   private int countInactiveLearners() {
     return (int)
         cluster.get().membership().getMembersList().stream()
@@ -86,6 +99,7 @@ public final class ReconfigurationValidator {
       case ADDED -> validateAdd(change.getAdded());
       case REMOVED -> validateRemove(change.getRemoved());
       case PROMOTED -> validatePromote(change.getPromoted());
+      case REPLACED -> Optional.empty(); // the leader decides
       case SOLE_MEMBER, CHANGE_NOT_SET -> Optional.empty(); // never produced by a client request
     };
   }

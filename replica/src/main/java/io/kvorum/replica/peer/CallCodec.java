@@ -81,18 +81,9 @@ final class CallCodec {
               .build();
       case PeerResponse.TimeToLive(TimeToLiveResult.NotFound()) ->
           proto.setTimeToLive(PeerTimeToLiveResponse.getDefaultInstance()).build();
-      case PeerResponse.Change(var changeError) ->
+      case PeerResponse.Change(var error) ->
           proto
-              .setChange(
-                  PeerChangeResponse.newBuilder()
-                      .setError(
-                          switch (changeError) {
-                            case NONE -> PeerChangeResponse.ErrorCode.NONE;
-                            case RETRYABLE -> PeerChangeResponse.ErrorCode.RETRYABLE;
-                            case LEARNER_NOT_READY ->
-                                PeerChangeResponse.ErrorCode.LEARNER_NOT_READY;
-                            case INVALID -> PeerChangeResponse.ErrorCode.INVALID;
-                          }))
+              .setChange(PeerChangeResponse.newBuilder().setError(encodeChangeError(error)))
               .build();
       case PeerResponse.Admin(var payload) ->
           proto.setAdmin(PeerAdminResponse.newBuilder().setPayload(payload)).build();
@@ -120,12 +111,30 @@ final class CallCodec {
     };
   }
 
+  private static PeerChangeResponse.ErrorCode encodeChangeError(ChangeError error) {
+    return switch (error) {
+      case NONE -> PeerChangeResponse.ErrorCode.NONE;
+      case RETRYABLE -> PeerChangeResponse.ErrorCode.RETRYABLE;
+      case LEARNER_NOT_READY -> PeerChangeResponse.ErrorCode.LEARNER_NOT_READY;
+      case INVALID -> PeerChangeResponse.ErrorCode.INVALID;
+      case MEMBER_NOT_FOUND -> PeerChangeResponse.ErrorCode.MEMBER_NOT_FOUND;
+      case MEMBER_IS_UP -> PeerChangeResponse.ErrorCode.MEMBER_IS_UP;
+      case REPLACEMENT_IN_PROGRESS -> PeerChangeResponse.ErrorCode.REPLACEMENT_IN_PROGRESS;
+      case UNHEALTHY -> PeerChangeResponse.ErrorCode.UNHEALTHY;
+    };
+  }
+
   private static Optional<PeerResponse> decodeChange(PeerChangeResponse proto) {
     return switch (proto.getError()) {
       case NONE -> Optional.of(new PeerResponse.Change(ChangeError.NONE));
       case RETRYABLE -> Optional.of(new PeerResponse.Change(ChangeError.RETRYABLE));
       case LEARNER_NOT_READY -> Optional.of(new PeerResponse.Change(ChangeError.LEARNER_NOT_READY));
       case INVALID -> Optional.of(new PeerResponse.Change(ChangeError.INVALID));
+      case MEMBER_NOT_FOUND -> Optional.of(new PeerResponse.Change(ChangeError.MEMBER_NOT_FOUND));
+      case MEMBER_IS_UP -> Optional.of(new PeerResponse.Change(ChangeError.MEMBER_IS_UP));
+      case REPLACEMENT_IN_PROGRESS ->
+          Optional.of(new PeerResponse.Change(ChangeError.REPLACEMENT_IN_PROGRESS));
+      case UNHEALTHY -> Optional.of(new PeerResponse.Change(ChangeError.UNHEALTHY));
       case UNRECOGNIZED -> Optional.empty();
     };
   }

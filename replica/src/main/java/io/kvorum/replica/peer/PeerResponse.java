@@ -59,7 +59,15 @@ public sealed interface PeerResponse {
       /// The learner is too far behind to be promoted.
       LEARNER_NOT_READY,
       /// The change would result in an invalid configuration.
-      INVALID
+      INVALID,
+      /// The member to replace does not exist.
+      MEMBER_NOT_FOUND,
+      /// The member to replace is not known to be down.
+      MEMBER_IS_UP,
+      /// An earlier replacement has not been promoted yet.
+      REPLACEMENT_IN_PROGRESS,
+      /// The leader is not connected to a quorum.
+      UNHEALTHY
     }
   }
 }

@@ -83,9 +83,20 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
         .anyMatch(candidate -> candidate.getId() == member.value() && candidate.getLearner());
   }
 
-  /// Returns whether the member has been removed. Its ID is never accepted again.
+  /// Returns whether the member is a learner that has replaced a voter.
+  public boolean isReplacement(MemberId member) {
+    return replacements(membership).contains(member);
+  }
+
+  /// Returns the learners that have replaced a voter and await their promotion.
+  public static List<MemberId> replacements(Membership membership) {
+    return ids(membership.getMembersList().stream().filter(Member::getReplacement).toList(), true);
+  }
+
+  /// Returns whether the member has been removed or replaced. Its ID is not accepted again.
   public boolean isRemoved(MemberId member) {
-    return membership.getRemovedList().contains(member.value());
+    return membership.getRemovedList().contains(member.value())
+        || membership.getReplacedLearnersList().contains(member.value());
   }
 
   /// Writes the initial membership of a new cluster, which must be identical on all members.

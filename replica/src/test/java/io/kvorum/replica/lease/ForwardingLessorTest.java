@@ -20,6 +20,7 @@ import io.kvorum.replica.peer.RecordingLeaderOperations;
 import io.kvorum.replica.peer.StubHashSource;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,7 +71,8 @@ class ForwardingLessorTest {
           calls,
           new LocalPeerHandler(
               member,
-              new MemberChangeProposer(new RecordingLeaderOperations(status)),
+              new MemberChangeProposer(
+                  new RecordingLeaderOperations(status), _ -> Optional.empty()),
               new StubHashSource()::hash,
               StubHashSource.VERSION,
               _ -> new CompletableFuture<>()));

@@ -36,6 +36,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Clients send membership changes to member 1 while member 2 is the leader.
 class ChangeRouterTest {
@@ -50,6 +52,8 @@ class ChangeRouterTest {
   private final Node two = new Node(TWO);
   private final List<Object> outcomes = new ArrayList<>();
 
+  private Optional<MembershipError> replacementRejection = Optional.empty();
+
   private final class Node {
     final FakeRaftStatus status;
     final RecordingLeaderOperations raft;
@@ -60,7 +64,7 @@ class ChangeRouterTest {
     Node(MemberId self) {
       status = new FakeRaftStatus(self);
       raft = new RecordingLeaderOperations(status);
-      leader = new MemberChangeProposer(raft);
+      leader = new MemberChangeProposer(raft, _ -> replacementRejection);
       PeerRpc calls =
           new PeerRpc(
               self.value() << 32,
@@ -141,6 +145,37 @@ class ChangeRouterTest {
                         new ConfigChange.Alter(
                             List.of(new Step.Remove(new MemberId(LEARNER))),
                             Transition.AUTOMATIC)));
+  }
+
+  private static MemberChange.Builder replaceChange() {
+    return MemberChange.newBuilder()
+        .setReplaced(MemberChange.Replaced.newBuilder().setOldId(3).setNewId(LEARNER));
+  }
+
+  @Test
+  void replacement_allowedByLeader_isOneChange() {
+    change(one, replaceChange());
+
+    assertThat(two.raft.all).hasSize(1);
+    assertThat(two.raft.all.getFirst().change())
+        .isEqualTo(
+            new ConfigChange.Alter(
+                List.of(
+                    new Step.Remove(new MemberId(3)), new Step.AddLearner(new MemberId(LEARNER))),
+                Transition.AUTOMATIC));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MEMBER_NOT_FOUND", "MEMBER_IS_UP", "REPLACEMENT_IN_PROGRESS", "UNHEALTHY"})
+  void replacement_rejectedByLeader_reportsTheReasonOnBothMembers(MembershipError reason) {
+    replacementRejection = Optional.of(reason);
+
+    change(one, replaceChange());
+    change(two, replaceChange());
+    loop.runAll();
+
+    assertThat(outcomes).containsOnly(new ProposalFailure.ChangeRejected(reason)).hasSize(2);
+    assertThat(two.raft.all).isEmpty();
   }
 
   @Test

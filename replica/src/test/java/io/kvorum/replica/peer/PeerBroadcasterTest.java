@@ -62,7 +62,7 @@ class PeerBroadcasterTest {
         calls,
         new LocalPeerHandler(
             new ManualLocalLessor(),
-            new MemberChangeProposer(new RecordingLeaderOperations(status)),
+            new MemberChangeProposer(new RecordingLeaderOperations(status), _ -> Optional.empty()),
             hashSource::hash,
             StubHashSource.VERSION,
             request ->
