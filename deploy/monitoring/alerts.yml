@@ -29,6 +29,15 @@ groups:
           summary: '{{ $labels.job }} cannot tolerate the failure of another member.'
           description: 'Run "kvorum ctl doctor" to see which members are unavailable. Do not restart or upgrade another member until they are back.'
 
+      - alert: KvorumReplacementStuck
+        # The lowest value counts, because a member that is cut off misses the promotion.
+        expr: min without (instance, pod) (kvorum_cluster_pending_replacements) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} has replaced a member with a learner that has not become a voter.'
+          description: 'The cluster is one voter short, and cannot replace another. Run "kvorum ctl doctor", and check the log of the learner. If it will not return, remove it with "kvorum ctl member remove".'
+
       - alert: KvorumNoLeader
         expr: etcd_server_has_leader == 0
         for: 1m

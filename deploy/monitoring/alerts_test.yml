@@ -22,6 +22,10 @@ tests:
       - {series: 'kvorum_cluster_voters{job="one-cut-off", instance="n1"}', values: '5x90'}
       - {series: 'kvorum_cluster_failure_tolerance{job="pair", instance="n1"}', values: '0x90'}
       - {series: 'kvorum_cluster_voters{job="pair", instance="n1"}', values: '2x90'}
+      - {series: 'kvorum_cluster_pending_replacements{job="replacing", instance="n1"}', values: '1x90'}
+      - {series: 'kvorum_cluster_pending_replacements{job="restarting", instance="n1"}', values: '0x79 1x10'}
+      - {series: 'kvorum_cluster_pending_replacements{job="one-cut-off", instance="n1"}', values: '0x90'}
+      - {series: 'kvorum_cluster_pending_replacements{job="one-cut-off", instance="n2"}', values: '1x90'}
       - {series: 'etcd_server_has_leader{instance="leaderless"}', values: '0x90'}
       - {series: 'etcd_server_has_leader{instance="led"}', values: '1x90'}
       - {series: 'etcd_server_leader_changes_seen_total{job="restless", instance="n1"}', values: '0+0.3x90'}
@@ -130,6 +134,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="KvorumQuorumLost", job="half-of-etcd"}', value: 1}
           - {labels: '{alertname="KvorumNoFailureTolerance", job="degraded"}', value: 1}
+          - {labels: '{alertname="KvorumReplacementStuck", job="replacing"}', value: 1}
           - {labels: '{alertname="KvorumDisksFull", job="full"}', value: 1}
           - {labels: '{alertname="KvorumLeaderChanges", job="restless"}', value: 1}
           - {labels: '{alertname="KvorumDataDiffers", job="corrupt"}', value: 1}

@@ -11,6 +11,7 @@ import io.kvorum.proto.admin.Finding.Severity;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.peer.AdminFanOut.MemberResponse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +36,16 @@ final class MemberChecks {
           (member.getLearner() ? "Learner " : "Member ") + cluster.name(member.getId());
       String urls = String.join(", ", member.getPeerUrlsList());
       String removal = "`kvorum ctl member remove " + new MemberId(member.getId()) + "`";
-      if (member.getName().isEmpty()) {
+      if (member.getReplacement()) {
+        findings.add(
+            Severity.WARNING,
+            "%s has replaced a voting member, but does not respond to %s at %s."
+                .formatted(subject, cluster.observer(), urls),
+            "Check its process, its log, and the network. No other voting member can be replaced"
+                + " until it is promoted, or removed with "
+                + removal
+                + ".");
+      } else if (member.getName().isEmpty()) {
         findings.add(
             Severity.WARNING,
             "%s was added with %s, but has never started.".formatted(subject, urls),
@@ -47,6 +57,15 @@ final class MemberChecks {
             "Check its process, its log, and the network. If it has lost its data, remove it with "
                 + removal
                 + " and add a new member with `kvorum server --join URL`.");
+      }
+    }
+    for (MemberResponse<HealthReport> response : cluster.members()) {
+      Member member = response.member();
+      if (member.getReplacement() && !cluster.unreachable().contains(member)) {
+        findings.add(
+            Severity.INFO,
+            "Learner %s has replaced a voting member.".formatted(cluster.name(member.getId())),
+            "The leader promotes it once it has caught up and has been healthy for ten seconds.");
       }
     }
     findings.addOkIfEmpty("Every member responds.");

@@ -318,6 +318,10 @@ public final class ServerMetrics {
         "kvorum_cluster_feature_level",
         "Cluster feature level, or 0 if not yet set.",
         () -> sources.cluster().get().version().map(ClusterVersion::getFeatureLevel).orElse(0));
+    meters.gauge(
+        "kvorum_cluster_pending_replacements",
+        "Number of learners that have replaced a voting member and await their promotion.",
+        () -> ClusterState.replacements(sources.cluster().get().membership()).size());
     for (AutomaticActions.Kind kind : AutomaticActions.Kind.values()) {
       meters.functionCounter(
           "kvorum_automatic_actions_total",

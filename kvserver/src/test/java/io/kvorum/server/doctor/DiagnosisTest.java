@@ -192,6 +192,16 @@ class DiagnosisTest {
   }
 
   @Test
+  void replacement_diagnosed_isANoteUntilItStopsResponding() {
+    addLearner(4);
+    members.computeIfPresent(4, (_, member) -> member.setReplacement(true));
+
+    assertOnlyProblem(INFO, "members", "Learner n4 has replaced", "The leader promotes it");
+    stop(4);
+    assertOnlyProblem(WARNING, "members", "but does not respond", "No other voting member");
+  }
+
+  @Test
   void addedMemberNeverStarted_diagnosed_isNamedById() {
     addLearner(26);
     members.computeIfPresent(26, (_, member) -> member.clearName());

@@ -17,8 +17,8 @@ final class Probation {
 
   /// What the leader knows about the learner.
   ///
-  /// @param isAvailable whether it has started and is connected, with a working disk and no
-  ///   `CORRUPT` alarm
+  /// @param isAvailable whether it has started and is connected, its disk works, and no `CORRUPT`
+  ///   alarm is active
   /// @param commitIndex the leader's commit index
   record Observation(boolean isAvailable, long matchIndex, long commitIndex) {}
 

@@ -64,11 +64,12 @@ public final class ReplacementPromoter {
     if (candidate == null || !candidate.id().equals(id) || candidate.term() != status.term()) {
       candidate = new Candidate(id, status.term(), new Probation(status.commitIndex(), nowNanos));
     }
+    // While replicas differ, the learner is a copy of the leader that would outvote the others.
     boolean isAvailable =
         learner.get().getClientUrlsCount() > 0
             && connections.uptime(id).isPresent()
             && !raft.isDiskStalled(id)
-            && !state.alarms().isActive(id, AlarmType.CORRUPT);
+            && !state.alarms().isActive(AlarmType.CORRUPT);
     var observation =
         new Probation.Observation(
             isAvailable, raft.matchIndexes().getOrDefault(id, 0L), status.commitIndex());
