@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,12 +41,12 @@ final class LogRecovery {
       HardState hardState,
       Optional<SnapshotMetadata> snapshot) {}
 
-  Result run(LongSupplier appliedIndexSupplier) throws IOException {
+  Result run(ToLongFunction<LogContents> appliedIndex) throws IOException {
     deleteStaleFiles();
     List<SegmentHeader> headers = readHeaders();
     LogScan scan = LogScan.scanAll(files, headers);
     dropEntryAfterUnknownTerm(scan.contents());
-    long storeAppliedIndex = appliedIndexSupplier.getAsLong();
+    long storeAppliedIndex = appliedIndex.applyAsLong(scan.contents());
     HardState hardState = validate(scan.contents(), storeAppliedIndex);
     if (needsRewrite(scan)) {
       logRewrite(scan);

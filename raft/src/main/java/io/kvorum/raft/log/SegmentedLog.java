@@ -16,6 +16,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +93,15 @@ public final class SegmentedLog implements LogStore {
   /// @throws UnusableLogException if the log cannot be used; its segments are left unchanged
   public static OpenedLog open(
       LogFiles files, LogIdentity identity, LogOptions options, LongSupplier storeAppliedIndex)
+      throws IOException {
+    return recover(files, identity, options, contents -> storeAppliedIndex.getAsLong());
+  }
+
+  static OpenedLog recover(
+      LogFiles files,
+      LogIdentity identity,
+      LogOptions options,
+      ToLongFunction<LogContents> storeAppliedIndex)
       throws IOException {
     DirectoryLock lock = files.lock(LogFileNames.LOCK);
     try {

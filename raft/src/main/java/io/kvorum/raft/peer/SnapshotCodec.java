@@ -15,6 +15,7 @@ import io.kvorum.raft.proto.SnapshotResume;
 import io.kvorum.raft.snapshot.SnapshotFile;
 import io.kvorum.raft.snapshot.SnapshotId;
 import io.kvorum.raft.snapshot.SnapshotMessage;
+import io.kvorum.raft.snapshot.SnapshotMessage.Kind;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result.Outcome;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -80,6 +81,7 @@ final class SnapshotCodec {
     SnapshotBegin.Builder proto =
         SnapshotBegin.newBuilder()
             .setFormatVersion(FORMAT_VERSION)
+            .setRepair(begin.kind() == Kind.REPAIR)
             .setOffer(WireCodec.encode(begin.offer()))
             .setBootEpoch(begin.id().bootEpoch())
             .setNumber(begin.id().number());
@@ -142,7 +144,10 @@ final class SnapshotCodec {
       throw new IOException("snapshot has duplicate file names");
     }
     return new SnapshotMessage.Begin(
-        offer, new SnapshotId(offer.from(), proto.getBootEpoch(), proto.getNumber()), files);
+        proto.getRepair() ? Kind.REPAIR : Kind.CATCH_UP,
+        offer,
+        new SnapshotId(offer.from(), proto.getBootEpoch(), proto.getNumber()),
+        files);
   }
 
   private static Envelope decodeOffer(SnapshotBegin proto) throws IOException {

@@ -87,6 +87,10 @@ final class OutgoingSnapshot {
     return reservedUntilNanos.containsKey(peer);
   }
 
+  boolean isBeingSentTo(MemberId peer) {
+    return receivers.contains(peer);
+  }
+
   void startTransfer(MemberId peer) {
     reservedUntilNanos.remove(peer);
     Invariant.check(receivers.add(peer), "snapshot %s is already being sent to %s", id, peer);

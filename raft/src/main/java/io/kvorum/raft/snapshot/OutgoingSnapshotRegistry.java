@@ -63,10 +63,16 @@ public final class OutgoingSnapshotRegistry {
     return selected;
   }
 
-  /// Returns the checkpoint reserved for `peer`, if it still exists.
+  MemberId self() {
+    return self;
+  }
+
+  /// Returns the checkpoint reserved for `peer`, if it still exists and is not already being sent
+  /// there for a repair.
   Optional<OutgoingSnapshot> findReserved(MemberId peer, SnapshotMetadata metadata) {
     return snapshots.stream()
         .filter(snapshot -> snapshot.metadata().equals(metadata) && snapshot.isReservedFor(peer))
+        .filter(snapshot -> !snapshot.isBeingSentTo(peer))
         .findFirst();
   }
 

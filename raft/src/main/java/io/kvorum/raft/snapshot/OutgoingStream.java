@@ -38,8 +38,8 @@ final class OutgoingStream {
   /// notified.
   ///
   /// @throws IOException if the snapshot could not be delivered
-  void run(Envelope offer) throws IOException {
-    connection.send(new Begin(offer, snapshot.id(), snapshot.files()));
+  void run(SnapshotMessage.Kind kind, Envelope offer) throws IOException {
+    connection.send(new Begin(kind, offer, snapshot.id(), snapshot.files()));
     Set<Integer> completedFiles =
         switch (connection.receive()) {
           case Resume(var files) -> new HashSet<>(files); // never iterated

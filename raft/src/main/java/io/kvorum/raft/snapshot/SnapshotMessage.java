@@ -20,10 +20,20 @@ import java.util.zip.CRC32C;
 /// The receiver can send `Result` at any time and sends nothing after it. Files are identified by
 /// their index in `Begin`.
 public sealed interface SnapshotMessage {
+  /// Why a snapshot is sent. A receiver accepts only one kind.
+  enum Kind {
+    /// The leader's core has offered it to a lagging follower.
+    CATCH_UP,
+    /// Any member has verified it for one whose state is damaged (raft-S11). The offer must never
+    /// reach a core, which would take the sender for the leader.
+    REPAIR
+  }
+
   /// Starts a snapshot transfer.
   ///
   /// @param offer the `SnapshotOffer` to deliver to the receiver's core once the transfer completes
-  record Begin(Envelope offer, SnapshotId id, List<SnapshotFile> files) implements SnapshotMessage {
+  record Begin(Kind kind, Envelope offer, SnapshotId id, List<SnapshotFile> files)
+      implements SnapshotMessage {
     /// An upper bound well above the file count of any real snapshot.
     public static final int MAX_FILES = 1 << 16;
 

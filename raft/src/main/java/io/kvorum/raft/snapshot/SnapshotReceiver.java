@@ -11,6 +11,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.snapshot.SnapshotMessage.Begin;
 import io.kvorum.raft.snapshot.SnapshotMessage.Chunk;
 import io.kvorum.raft.snapshot.SnapshotMessage.FileEnd;
+import io.kvorum.raft.snapshot.SnapshotMessage.Kind;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result.Outcome;
 import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
@@ -36,8 +37,9 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
 
   private final MemberId self;
+  private final Kind kind;
   private final SnapshotDirectory directory;
-  private final SnapshotStore store;
+  private final SnapshotTarget store;
   private final Predicate<Envelope> core;
   private final SnapshotTransferListener listener;
   private final LongSupplier nanoClock;
@@ -58,16 +60,19 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   /// The one connection that is currently allowed to receive.
   private record Session(long term, SnapshotConnection connection) {}
 
+  /// @param kind the only kind of snapshot to accept
   /// @param core receives an offer once its files are complete and durable; returns false if
   ///   overloaded
   public SnapshotReceiver(
       MemberId self,
+      Kind kind,
       SnapshotDirectory directory,
-      SnapshotStore store,
+      SnapshotTarget store,
       Predicate<Envelope> core,
       SnapshotTransferListener listener,
       LongSupplier nanoClock) {
     this.self = self;
+    this.kind = kind;
     this.directory = directory;
     this.store = store;
     this.core = core;
@@ -108,6 +113,10 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     Envelope offer = begin.offer();
     if (!offer.from().equals(peer) || !offer.to().equals(self)) {
       return Optional.of("the offer has the wrong sender or receiver");
+    }
+    if (begin.kind() != kind) {
+      return Optional.of(
+          "this member " + (kind == Kind.REPAIR ? "is" : "is not") + " being repaired");
     }
     return begin.metadata().configuration().members().contains(self)
         ? Optional.empty()

@@ -7,11 +7,14 @@ import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.snapshot.SnapshotMessage.Kind;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -59,6 +62,16 @@ public final class SnapshotSender implements AutoCloseable {
     void snapshotSent(MemberId peer, long index, Delivery delivery);
   }
 
+  /// Vouches for the checkpoint with which another member will be repaired.
+  @FunctionalInterface
+  public interface Verifier {
+    /// Blocks until the checkpoint in `directory` is known to be correct (raft-S11).
+    ///
+    /// @return this member's current term
+    /// @throws IOException if the checkpoint must not be sent
+    long verify(Path directory) throws IOException;
+  }
+
   /// @param snapshots the checkpoint registry; the sender takes ownership of it
   public SnapshotSender(
       OutgoingSnapshotRegistry snapshots,
@@ -93,6 +106,51 @@ public final class SnapshotSender implements AutoCloseable {
     submit(() -> startStream(offer), () -> report(offer, Delivery.FAILED));
   }
 
+  /// Sends a verified snapshot at or after `minIndex` to a member whose state is damaged. The core
+  /// is not involved, so any member can do this. Never blocks.
+  ///
+  /// @return completes once the snapshot has been delivered, or fails with the reason
+  public CompletableFuture<Void> sendForRepair(MemberId peer, long minIndex, Verifier verifier) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    submit(
+        () -> startRepair(new SnapshotRequest(peer, 0, minIndex), verifier, result),
+        () -> result.completeExceptionally(new IOException("this member is shutting down")));
+    return result;
+  }
+
+  private void startRepair(
+      SnapshotRequest request, Verifier verifier, CompletableFuture<Void> result) {
+    MemberId peer = request.peer();
+    Optional<OutgoingSnapshot> snapshot =
+        snapshots.reserve(request).filter(reserved -> !reserved.isBeingSentTo(peer));
+    if (snapshot.isEmpty()) {
+      result.completeExceptionally(new IOException("no suitable snapshot is available"));
+      return;
+    }
+    snapshot.get().startTransfer(peer);
+    try {
+      streams.execute(() -> streamRepair(snapshot.get(), peer, verifier, result));
+    } catch (RejectedExecutionException e) {
+      result.completeExceptionally(e);
+    }
+  }
+
+  private void streamRepair(
+      OutgoingSnapshot snapshot, MemberId peer, Verifier verifier, CompletableFuture<Void> result) {
+    try {
+      long term = verifier.verify(snapshot.directory());
+      stream(
+          snapshot,
+          Kind.REPAIR,
+          new Envelope(snapshots.self(), peer, term, new SnapshotOffer(snapshot.metadata())));
+      submit(() -> release(snapshot, peer, Delivery.DELIVERED), () -> {});
+      result.complete(null);
+    } catch (IOException | RuntimeException e) {
+      submit(() -> release(snapshot, peer, Delivery.FAILED), () -> {});
+      result.completeExceptionally(e);
+    }
+  }
+
   private void submit(Runnable task, Runnable onRejected) {
     try {
       executor.execute(task);
@@ -125,25 +183,37 @@ public final class SnapshotSender implements AutoCloseable {
     }
     snapshot.get().startTransfer(offer.to());
     try {
-      streams.execute(() -> stream(snapshot.get(), offer));
+      streams.execute(() -> streamOffer(snapshot.get(), offer));
     } catch (RejectedExecutionException e) {
       onStreamFinished(snapshot.get(), offer, Delivery.FAILED);
     }
   }
 
-  private void stream(OutgoingSnapshot snapshot, Envelope offer) {
+  private void streamOffer(OutgoingSnapshot snapshot, Envelope offer) {
+    Delivery delivery = Delivery.FAILED;
+    try {
+      stream(snapshot, Kind.CATCH_UP, offer);
+      delivery = Delivery.DELIVERED;
+    } catch (IOException | RuntimeException ignored) {
+      // It has been logged, and the core retries.
+    } finally {
+      onStreamFinished(snapshot, offer, delivery);
+    }
+  }
+
+  private void stream(OutgoingSnapshot snapshot, Kind kind, Envelope offer) throws IOException {
     long startNanos = nanoClock.getAsLong();
     Delivery delivery = Delivery.FAILED;
     listener.onSendStarted(offer.to());
     try {
-      send(snapshot, offer);
+      send(snapshot, kind, offer);
       delivery = Delivery.DELIVERED;
       log(LOG.atInfo(), snapshot, offer).log("sent snapshot");
     } catch (IOException | RuntimeException e) {
       log(LOG.atWarn(), snapshot, offer).addKeyValue("reason", e).log("failed to send snapshot");
+      throw e;
     } finally {
       listener.onSendFinished(offer.to(), delivery, nanoClock.getAsLong() - startNanos);
-      onStreamFinished(snapshot, offer, delivery);
     }
   }
 
@@ -152,7 +222,7 @@ public final class SnapshotSender implements AutoCloseable {
     return event.addKeyValue("peer", offer.to()).addKeyValue("entry", snapshot.metadata().id());
   }
 
-  private void send(OutgoingSnapshot snapshot, Envelope offer) throws IOException {
+  private void send(OutgoingSnapshot snapshot, Kind kind, Envelope offer) throws IOException {
     log(LOG.atInfo(), snapshot, offer).log("sending snapshot");
     try (SnapshotConnection connection = connector.open(offer.to())) {
       OutgoingStream stream =
@@ -162,7 +232,7 @@ public final class SnapshotSender implements AutoCloseable {
         if (isClosed) {
           throw new IOException("this member is shutting down");
         }
-        stream.run(offer);
+        stream.run(kind, offer);
       } catch (IOException e) {
         if (stream.mayBeCorrupt() && !isClosed) {
           snapshots.verify(snapshot); // otherwise a corrupt file would be resent forever
@@ -179,19 +249,23 @@ public final class SnapshotSender implements AutoCloseable {
   private void onStreamFinished(OutgoingSnapshot snapshot, Envelope offer, Delivery delivery) {
     submit(
         () -> {
-          long nowNanos = nanoClock.getAsLong();
-          snapshot.finishTransfer(offer.to());
-          switch (delivery) {
-            case DELIVERED -> lastFailureNanos.remove(offer.to());
-            case FAILED -> {
-              lastFailureNanos.put(offer.to(), nowNanos);
-              snapshot.reserveFor(offer.to(), nowNanos + limits.resumeTimeout().toNanos());
-            }
-          }
+          release(snapshot, offer.to(), delivery);
           report(offer, delivery);
           snapshots.sweep();
         },
         () -> report(offer, delivery));
+  }
+
+  private void release(OutgoingSnapshot snapshot, MemberId peer, Delivery delivery) {
+    long nowNanos = nanoClock.getAsLong();
+    snapshot.finishTransfer(peer);
+    switch (delivery) {
+      case DELIVERED -> lastFailureNanos.remove(peer);
+      case FAILED -> {
+        lastFailureNanos.put(peer, nowNanos);
+        snapshot.reserveFor(peer, nowNanos + limits.resumeTimeout().toNanos());
+      }
+    }
   }
 
   private void report(Envelope offer, Delivery delivery) {

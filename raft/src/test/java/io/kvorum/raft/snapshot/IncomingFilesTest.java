@@ -27,6 +27,7 @@ class IncomingFilesTest {
   private static final byte[] CONTENT = bytes(1500);
   private static final Begin BEGIN =
       new Begin(
+          SnapshotMessage.Kind.CATCH_UP,
           offerOf(markerOf(9)),
           new SnapshotId(SnapshotFixture.SENDER, 1, 1),
           List.of(new SnapshotFile("a", 1500), new SnapshotFile("b", 1500)));

@@ -68,6 +68,7 @@ public final class SnapshotFixture implements AutoCloseable {
     receiver =
         new SnapshotReceiver(
             RECEIVER,
+            SnapshotMessage.Kind.CATCH_UP,
             receiverDirectory,
             receiverState,
             offer -> !isCoreBusy && offered.add(offer),

@@ -269,7 +269,9 @@ class SnapshotStreamTest {
 
   private void assertRejected(Envelope offer) throws IOException {
     try (SnapshotConnection connection = network.connect(fixture.receiver)) {
-      connection.send(new Begin(offer, new SnapshotId(offer.from(), 1, 1), List.of()));
+      connection.send(
+          new Begin(
+              SnapshotMessage.Kind.CATCH_UP, offer, new SnapshotId(offer.from(), 1, 1), List.of()));
 
       assertThat(connection.receive())
           .isInstanceOfSatisfying(
@@ -296,6 +298,7 @@ class SnapshotStreamTest {
 
   private static Begin beginOf(long term) {
     return new Begin(
+        SnapshotMessage.Kind.CATCH_UP,
         new Envelope(
             SnapshotFixture.SENDER, SnapshotFixture.RECEIVER, term, new SnapshotOffer(markerOf(9))),
         new SnapshotId(SnapshotFixture.SENDER, term, 1),

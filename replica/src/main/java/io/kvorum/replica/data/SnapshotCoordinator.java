@@ -7,6 +7,7 @@ import io.kvorum.raft.snapshot.OutgoingSnapshotRegistry;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.kvorum.raft.snapshot.SnapshotLimits;
+import io.kvorum.raft.snapshot.SnapshotMessage;
 import io.kvorum.raft.snapshot.SnapshotReceiver;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
@@ -53,6 +54,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
     this.receiver =
         new SnapshotReceiver(
             storage.self(),
+            SnapshotMessage.Kind.CATCH_UP,
             snapshots.snapshotDirectory(),
             snapshots,
             raft::receive,
