@@ -46,6 +46,7 @@ final class ClusterServices implements AutoCloseable {
   private final DiskSpaceMonitor diskSpace;
   private final HealthReporter healthReporter;
   private final ClusterMonitor monitor;
+  private final IntegrityChecks integrity;
 
   ClusterServices(
       MemberConfig config,
@@ -138,6 +139,9 @@ final class ClusterServices implements AutoCloseable {
             config.storage().reservesDiskSpace() ? store::flushAsync : () -> {},
             background,
             nanoClock.getAsLong());
+    this.integrity =
+        lifecycle.add(
+            new IntegrityChecks(config, replica, fanOut, diskSpace, nanoClock, lifecycle));
     this.healthReporter =
         new HealthReporter(
             config,
@@ -172,6 +176,10 @@ final class ClusterServices implements AutoCloseable {
     return diskSpace;
   }
 
+  IntegrityChecks integrity() {
+    return integrity;
+  }
+
   ClusterMonitor monitor() {
     return monitor;
   }
@@ -203,6 +211,7 @@ final class ClusterServices implements AutoCloseable {
   void tick(long nowNanos) {
     lessor.tick(nowNanos);
     corruptionChecker.tick(nowNanos);
+    integrity.tick(nowNanos);
     versionMonitor.tick(nowNanos);
     replacementPromoter.tick(nowNanos);
     healthReporter.tick(nowNanos);

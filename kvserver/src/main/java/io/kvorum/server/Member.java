@@ -117,6 +117,7 @@ final class Member implements AutoCloseable {
         new ClusterServices(
             config, replica, metrics.health(), threads.pools().background(), CLOCK, lifecycle);
     metrics.register(cluster.monitor(), cluster.diskSpace());
+    metrics.register(cluster.integrity().monitor(), cluster.integrity().scrubber());
     this.startupChecks = new StartupChecks(config, replica, cluster.peerHashFetcher(), lifecycle);
     this.apiServer = new ApiServer(config, replica, cluster, metrics, threads, hooks);
   }

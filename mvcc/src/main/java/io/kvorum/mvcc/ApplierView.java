@@ -16,13 +16,20 @@ final class ApplierView implements AutoCloseable {
   private final RecordCache cache;
   final StoreCounters counters;
   final KeyWriter keyWriter;
+  MetadataHash metadataHash;
 
   ApplierView(StateDb db, StoreOptions options, StateRecord state) {
     this.db = db;
     ValueTable.removeUncommittedMarkers(db, state.currentRevision());
     RecordHasher hasher = new RecordHasher();
     this.rows = new StateBatch(db, options.minRangeDeleteKeys());
-    this.blocks = new BlockCountTracker(rows, options.targetBlockKeys());
+    try {
+      this.blocks = new BlockCountTracker(rows, options.targetBlockKeys());
+      this.metadataHash = MetadataHash.of(rows);
+    } catch (RuntimeException e) {
+      rows.close(); // or closing the database would wait forever
+      throw e;
+    }
     this.cache = new RecordCache(options.recordCacheBytes());
     this.latestRecords = new LatestRecordLookup(rows, hasher, cache);
     this.counters = new StoreCounters(state);
@@ -33,6 +40,17 @@ final class ApplierView implements AutoCloseable {
     return new CurrentKeySpace(rows, blocks.current(), cache, Long.MAX_VALUE);
   }
 
+  /// Returns the state hash, including pending changes (mvcc-H5).
+  long stateHash() {
+    long hash = RecordHasher.combine(counters.liveHashSum, counters.currentRevision);
+    hash = RecordHasher.combine(hash, counters.compactedRevision);
+    hash = RecordHasher.combine(hash, counters.liveBytes);
+    hash =
+        RecordHasher.combine(
+            hash, counters.cumulativeHistoryBytes - counters.compactedHistoryBytes);
+    return RecordHasher.combine(hash, metadataHash.sum());
+  }
+
   /// Writes all pending changes and returns the number of bytes written.
   long write(StateRecord state) {
     blocks.flush();
@@ -41,7 +59,8 @@ final class ApplierView implements AutoCloseable {
 
   /// Pins the last written state for publication.
   PinnedState pin(StateRecord committedState, DecodedAuth auth) {
-    return new PinnedState(committedState, db.newSnapshotView(), blocks.publish(), cache, auth);
+    return new PinnedState(
+        committedState, db.newSnapshotView(), blocks.publish(), cache, auth, metadataHash.sum());
   }
 
   /// Discards all changes since the last write.
@@ -51,6 +70,7 @@ final class ApplierView implements AutoCloseable {
     blocks.revert();
     latestRecords.clear();
     counters.reset(committedState);
+    metadataHash = MetadataHash.of(rows);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.kvorum.mvcc;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
@@ -138,20 +140,24 @@ public final class ApplyBatch {
   /// Inserts or updates a lease.
   public void putLease(LeaseRecord lease) {
     checkOpen();
-    if (LeaseTable.get(view.rows, lease.id()) == null) {
+    LeaseTable.Row previous = LeaseTable.get(view.rows, lease.id());
+    if (previous == null) {
       view.counters.leaseCount++;
     }
-    LeaseTable.put(
-        view.rows,
+    LeaseTable.Row row =
         new LeaseTable.Row(
-            lease.id(), lease.ttlSeconds(), lease.remainingMillis(), lease.generation()));
+            lease.id(), lease.ttlSeconds(), lease.remainingMillis(), lease.generation());
+    view.metadataHash.replaceLease(previous, row);
+    LeaseTable.put(view.rows, row);
   }
 
   /// Removes a lease, if it exists. Its keys must already have been deleted.
   public void removeLease(long id) {
     checkOpen();
-    if (LeaseTable.get(view.rows, id) != null) {
+    LeaseTable.Row previous = LeaseTable.get(view.rows, id);
+    if (previous != null) {
       view.counters.leaseCount--;
+      view.metadataHash.replaceLease(previous, null);
       LeaseTable.remove(view.rows, id);
     }
   }
@@ -222,7 +228,9 @@ public final class ApplyBatch {
   /// store hash, so it must be identical on all members (mvcc-H4).
   public void putMeta(String name, ByteString value) {
     checkOpen();
-    MetaTable.put(view.rows, name, value.toByteArray());
+    byte[] bytes = value.toByteArray();
+    view.metadataHash.replaceMeta(name.getBytes(UTF_8), MetaTable.get(view.rows, name), bytes);
+    MetaTable.put(view.rows, name, bytes);
   }
 
   public Optional<ByteString> meta(String name) {
@@ -233,13 +241,18 @@ public final class ApplyBatch {
   /// Stores an auth record. The key layout is defined by the auth store.
   public void putAuth(ByteString key, ByteString value) {
     checkOpen();
-    AuthTable.put(view.rows, key.toByteArray(), value.toByteArray());
+    byte[] rowKey = key.toByteArray();
+    byte[] bytes = value.toByteArray();
+    view.metadataHash.replaceAuth(rowKey, AuthTable.get(view.rows, rowKey), bytes);
+    AuthTable.put(view.rows, rowKey, bytes);
     store.onAuthChanged(new DecodedAuth());
   }
 
   public void removeAuth(ByteString key) {
     checkOpen();
-    AuthTable.remove(view.rows, key.toByteArray());
+    byte[] rowKey = key.toByteArray();
+    view.metadataHash.replaceAuth(rowKey, AuthTable.get(view.rows, rowKey), null);
+    AuthTable.remove(view.rows, rowKey);
     store.onAuthChanged(new DecodedAuth());
   }
 

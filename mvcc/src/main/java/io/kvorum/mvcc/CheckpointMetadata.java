@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.CheckpointView;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StorageException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Optional;
@@ -28,7 +29,7 @@ public record CheckpointMetadata(
 
   /// Reads the metadata of the checkpoint in `directory` and checks that its SST files are
   /// complete, without modifying them. Throws [io.kvorum.mvcc.rocks.StoreOpenException] or
-  /// [io.kvorum.mvcc.rocks.StorageException] if a store could not be opened from them.
+  /// [StorageException] if a store could not be opened from them.
   ///
   /// @param tempDir a scratch directory for RocksDB
   public static CheckpointMetadata inspect(Path directory, Path tempDir) {
@@ -37,10 +38,15 @@ public record CheckpointMetadata(
     }
   }
 
-  /// Like [#inspect], but also reads all files and verifies their checksums.
+  /// Like [#inspect], but also verifies the checksums of all files and the consistency of the rows
+  /// (mvcc-H6), so that a snapshot cannot spread damage to another member.
   public static CheckpointMetadata verify(Path directory, Path tempDir) {
     try (CheckpointView view = CheckpointView.open(directory, tempDir)) {
       view.verifyChecksums();
+      Optional<String> alteration = new CheckpointVerifier(view, () -> {}).findAlteration();
+      if (alteration.isPresent()) {
+        throw StorageException.corruption("%s in %s", alteration.get(), directory);
+      }
       return of(view);
     }
   }

@@ -161,6 +161,20 @@ public final class MvccStore implements AutoCloseable {
     return maintenance.durableIndex();
   }
 
+  /// Returns a hash of the replicated state, including the changes of an open batch (mvcc-H5). It
+  /// takes constant time, and is the same on all members that have applied the same entries. Call
+  /// it between commands, on the `apply` thread or before that has started.
+  public long stateHash() {
+    return view.stateHash();
+  }
+
+  /// Rereads the leases, auth records and replicated metadata, and returns whether they are what
+  /// the [#stateHash] accounts for.
+  public boolean hasIntactMetadata() {
+    return withPinnedState(
+        pinned -> MetadataHash.of(pinned.view().withoutCacheFill()).sum() == pinned.metadataHash());
+  }
+
   /// Opens a read transaction on the latest published state. The caller must close it.
   public ReadTxn read() {
     while (!closed) {

@@ -18,6 +18,7 @@ final class PinnedState {
   private final BlockCounts counts;
   private final RecordCache cache;
   private final DecodedAuth auth;
+  private final long metadataHash;
   private final AtomicInteger refCount = new AtomicInteger(1);
 
   PinnedState(
@@ -25,12 +26,14 @@ final class PinnedState {
       SnapshotView view,
       BlockCounts counts,
       RecordCache cache,
-      DecodedAuth auth) {
+      DecodedAuth auth,
+      long metadataHash) {
     this.state = state;
     this.view = view;
     this.counts = counts;
     this.cache = cache;
     this.auth = auth;
+    this.metadataHash = metadataHash;
   }
 
   /// Increments the reference count. Returns false if it has already dropped to zero, in which case
@@ -62,6 +65,11 @@ final class PinnedState {
 
   BlockCounts counts() {
     return counts;
+  }
+
+  /// Returns the sum of the [MetadataHash] as the applier computed it.
+  long metadataHash() {
+    return metadataHash;
   }
 
   /// Returns the database that holds this state.

@@ -34,6 +34,11 @@ final class RecordHasher {
     return mixed ^ (mixed >>> 31);
   }
 
+  /// Extends the hash of a sequence by one value.
+  static long combine(long hash, long value) {
+    return mix((hash ^ value) + GOLDEN_GAMMA);
+  }
+
   /// Hashes a key's record. Returns 0 for a tombstone or `null`, so that absent keys do not affect
   /// the sum.
   long hash(byte[] key, @Nullable StoredRecord record) {

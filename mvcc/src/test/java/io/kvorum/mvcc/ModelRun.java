@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.LogScript.Entry;
 import io.kvorum.mvcc.rocks.KeyUsage;
+import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -198,6 +199,7 @@ final class ModelRun implements AutoCloseable {
             .isEqualTo(new HashResult(model.hashKv(revision), compacted, revision));
         assertThat(txn.hashWithEvents(revision))
             .isEqualTo(new HashResult(model.hashWithEvents(revision), compacted, revision));
+        checkNotAltered();
       }
     }
     checkPins();
@@ -334,6 +336,7 @@ final class ModelRun implements AutoCloseable {
       reference.compactPhysically();
       assertThat(RowDump.deterministic(member.store()))
           .isEqualTo(RowDump.deterministic(reference.store()));
+      assertThat(member.store().stateHash()).isEqualTo(reference.store().stateHash());
     }
   }
 
@@ -353,6 +356,15 @@ final class ModelRun implements AutoCloseable {
         }
       }
       assertThat(state.liveHashSum()).isEqualTo(sum);
+    }
+    checkNotAltered();
+  }
+
+  /// Checks that the scrub would find nothing (mvcc-H6).
+  private void checkNotAltered() {
+    assertThat(member.store().hasIntactMetadata()).isTrue();
+    try (SnapshotView rows = member.store().database().newSnapshotView()) {
+      assertThat(new CheckpointVerifier(rows, () -> {}).findAlteration()).isEmpty();
     }
   }
 

@@ -15,6 +15,8 @@ import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.data.DiskSpace;
 import io.kvorum.replica.data.DiskSpaceMonitor;
+import io.kvorum.replica.integrity.DivergenceMonitor;
+import io.kvorum.replica.integrity.Scrubber;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.storage.ClusterVersion;
@@ -366,6 +368,22 @@ public final class ServerMetrics {
         () -> space.get().isNearlyFull() ? 1 : 0,
         "directory",
         directory);
+  }
+
+  /// Registers the metrics for divergence checks and the scrub.
+  public void register(DivergenceMonitor divergence, Scrubber scrubber) {
+    meters.gauge(
+        "kvorum_state_confirmed_index",
+        "Highest index at which a majority has confirmed this member's state hash.",
+        divergence::confirmedIndex);
+    meters.gauge(
+        "kvorum_scrub_interval_seconds",
+        "Scrub interval in seconds, or 0 if the scrub is disabled.",
+        () -> scrubber.interval().toMillis() / 1e3);
+    meters.gauge(
+        "kvorum_scrub_last_success_timestamp_seconds",
+        "Unix time of the latest scrub that found no damage, or else of the member's creation.",
+        () -> scrubber.lastSuccessMillis() / 1e3);
   }
 
   /// Registers the metrics for the shared client memory and connection budget.

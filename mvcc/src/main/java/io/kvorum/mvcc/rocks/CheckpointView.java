@@ -14,9 +14,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
 
 /// A read-only view of a checkpoint. Its files are never modified or dropped. Not thread-safe.
 public final class CheckpointView implements StateView, AutoCloseable {
@@ -90,10 +92,46 @@ public final class CheckpointView implements StateView, AutoCloseable {
     } catch (RocksDBException e) {
       throw StorageException.of("verify", e);
     }
-    // RocksDB verifies blobs only when it reads them, which an iterator does on every step.
+    verifyBlobs(() -> {});
+  }
+
+  /// Like [#verifyChecksums], but reads SST files with direct I/O where the file system supports
+  /// it, so that the page cache cannot hide damage.
+  ///
+  /// @param throttle called before each SST file and large value
+  public void verifyChecksumsOnDisk(Runnable throttle) {
+    try (Options direct = new Options().setUseDirectReads(true);
+        Options buffered = new Options()) {
+      for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
+        throttle.run();
+        String path = file.path() + file.fileName();
+        try {
+          verifySstFile(path, direct);
+        } catch (StorageException e) {
+          if (e.kind() == StorageException.Kind.CORRUPTION) {
+            throw e;
+          }
+          verifySstFile(path, buffered);
+        }
+      }
+    }
+    verifyBlobs(throttle);
+  }
+
+  private static void verifySstFile(String path, Options options) {
+    try (SstFileReader reader = new SstFileReader(options)) {
+      reader.open(path);
+      reader.verifyChecksum();
+    } catch (RocksDBException e) {
+      throw StorageException.of("verify", e);
+    }
+  }
+
+  /// RocksDB verifies blobs only when it reads them, which an iterator does on every step.
+  private void verifyBlobs(Runnable throttle) {
     try (RowCursor values = scan(ColumnFamily.VALUE, MIN_KEY, null)) {
-      while (values.isValid()) {
-        values.next();
+      for (; values.isValid(); values.next()) {
+        throttle.run();
       }
     }
   }

@@ -24,8 +24,9 @@ import org.slf4j.LoggerFactory;
 /// A Raft log stored as checksummed batches in segment files, with one write and one sync for all
 /// pending commands (raft-W1 to raft-W14). See decision 4 for the format.
 ///
-/// Confined to the `log` thread, except that [#read] is thread-safe. A crash during [#append]
-/// leaves a possibly empty prefix of the commands in the log; each command is atomic (raft-W4).
+/// Confined to the `log` thread, except that [#read] and [#verify] are thread-safe. A crash during
+/// [#append] leaves a possibly empty prefix of the commands in the log; each command is atomic
+/// (raft-W4).
 public final class SegmentedLog implements LogStore {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentedLog.class);
 
@@ -46,6 +47,7 @@ public final class SegmentedLog implements LogStore {
   private final LogContents contents;
   private final EntryIndex index;
   private ActiveSegment active;
+  private volatile LogVerifier.Extent extent;
 
   /// Whether the last frame in the log is a clean-shutdown frame.
   private boolean hasShutdownRecord;
@@ -69,7 +71,7 @@ public final class SegmentedLog implements LogStore {
     SegmentHeader last = scan.lastHeader();
     LogFile file = files.open(LogFileNames.segment(last.number()));
     this.active = ActiveSegment.resume(file, last, buffer, scan.end());
-    index.publish(contents.firstIndex(), contents.last().index());
+    publish();
   }
 
   /// Creates a log that starts after `initialSnapshot`, the configuration and empty state shared by
@@ -138,7 +140,7 @@ public final class SegmentedLog implements LogStore {
       }
       write(active);
       sync();
-      index.publish(contents.firstIndex(), contents.last().index());
+      publish();
       preallocator.preallocateAhead((double) active.end().offset() / active.header().capacity());
     } catch (IOException | RuntimeException e) {
       failureCause = e;
@@ -158,6 +160,14 @@ public final class SegmentedLog implements LogStore {
       }
       throw e;
     }
+  }
+
+  /// Reads all segments and verifies their checksums. Thread-safe.
+  ///
+  /// @param throttle called before each frame; it can wait, or throw to cancel
+  /// @throws UnusableLogException if the log is corrupt
+  public void verify(Runnable throttle) throws IOException {
+    new LogVerifier(files, () -> extent, throttle).run();
   }
 
   @Override
@@ -368,8 +378,16 @@ public final class SegmentedLog implements LogStore {
     long number = segments.removeFirst().number();
     contents.compactTo(newBase.index());
     index.dropSegmentsBelow(number + 1);
-    index.publish(contents.firstIndex(), contents.last().index());
+    publish();
     removals.submit(() -> preallocator.recycle(number));
+  }
+
+  /// Makes what has been written visible to other threads, and what has been dropped invisible.
+  private void publish() {
+    index.publish(contents.firstIndex(), contents.last().index());
+    extent =
+        new LogVerifier.Extent(
+            segments.getFirst().number(), active.header().number(), active.end().offset());
   }
 
   private void checkUsable() throws IOException {

@@ -17,6 +17,7 @@ import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.StateHashes;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -117,6 +118,12 @@ public final class Applier implements AutoCloseable {
   /// Returns the alarms, membership and cluster version as of the last applied batch. Thread-safe.
   public ClusterState clusterState() {
     return batchApplier.clusterState();
+  }
+
+  /// Returns the hashes of the applied states. Installing a snapshot replaces the instance, because
+  /// they say nothing about the new database. Thread-safe.
+  public StateHashes stateHashes() {
+    return batchApplier.stateHashes();
   }
 
   /// Applies the queued entries, fails pending lease requests, and stops the thread. Close the Raft

@@ -24,6 +24,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.StateHashes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +54,7 @@ public final class BatchApplier {
   private final List<ConfigChange> configChanges = new ArrayList<>(); // in the open batch
   private StateMachine stateMachine;
   private volatile ClusterState publishedState;
+  private volatile StateHashes stateHashes;
   private EntryId lastApplied;
   private boolean isBatchOpen;
 
@@ -74,6 +76,7 @@ public final class BatchApplier {
     this.publishedState = stateMachine.clusterState();
     this.lastApplied = new EntryId(store.appliedTerm(), store.appliedIndex());
     this.appliedIndex = new AppliedIndex(lastApplied.index());
+    this.stateHashes = new StateHashes(lastApplied.index(), store.stateHash());
   }
 
   private record Completion(ProposalId id, ApplyResult result) {}
@@ -98,6 +101,11 @@ public final class BatchApplier {
   /// Returns the state as of the last batch. Thread-safe.
   public ClusterState clusterState() {
     return publishedState;
+  }
+
+  /// Returns the hashes of the applied states. [#install] replaces the instance. Thread-safe.
+  StateHashes stateHashes() {
+    return stateHashes;
   }
 
   /// Applies entries, skipping any that have already been applied and are being redelivered after a
@@ -169,6 +177,7 @@ public final class BatchApplier {
     tokens.invalidateAll(); // the skipped entries may have invalidated any of them
     stateMachine = new StateMachine(store, tokens);
     lastApplied = snapshot.id();
+    stateHashes = new StateHashes(lastApplied.index(), store.stateHash());
     publish(List::of, List.of());
     proposalTracker.onSnapshotInstalled();
   }
@@ -218,6 +227,7 @@ public final class BatchApplier {
       configChanges.add(new ConfigChange(entry.index(), effectiveConfig));
     }
     lastApplied = entry.id();
+    stateHashes.record(entry.index(), store.stateHash());
   }
 
   private void commit(ApplyBatch batch, LongSupplier clock) {

@@ -12,6 +12,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -44,6 +45,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private static final String WAL = "wal";
   private static final String DATABASE = "db";
+  private static final String LAST_SCRUB = "last-scrub";
   private static final Pattern SNAPSHOT_DATABASE_NAME = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
 
   private final Path memberDirectory;
@@ -382,6 +384,23 @@ public final class DataDirectory implements AutoCloseable {
   /// The directory that contains the known-peers file.
   Path knownPeersDirectory() {
     return memberDirectory;
+  }
+
+  /// Returns the Unix time given to [#recordScrub], or else that at which the directory was
+  /// initialized.
+  public long lastScrubMillis() {
+    long recorded = memberDirectory.resolve(LAST_SCRUB).toFile().lastModified();
+    return recorded != 0
+        ? recorded
+        : memberDirectory.resolve(StoreIdentity.FILE_NAME).toFile().lastModified();
+  }
+
+  /// Stores the time of a scrub as the modification time of an empty file. It is not synced,
+  /// because losing it only makes the next scrub come early.
+  public void recordScrub(long unixMillis) throws IOException {
+    Path file = memberDirectory.resolve(LAST_SCRUB);
+    PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
+    Files.setLastModifiedTime(file, FileTime.fromMillis(unixMillis));
   }
 
   public Path tempDirectory() {

@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
 /// Raises the CORRUPT alarm for a member whose data has diverged. The alarm is replicated, and all
 /// members reject writes until an operator disarms it. Thread-safe.
 public final class CorruptAlarm {
+  /// Stands in for the member if the members disagree and none has a majority.
+  public static final MemberId ALL_MEMBERS = new MemberId(0);
+
   private static final Logger log = LoggerFactory.getLogger(CorruptAlarm.class);
 
   private final Supplier<ClusterState> cluster;
@@ -27,10 +30,14 @@ public final class CorruptAlarm {
     this.proposalTracker = proposalTracker;
   }
 
+  public boolean isActive(MemberId member) {
+    return cluster.get().alarms().isActive(member, AlarmType.CORRUPT);
+  }
+
   /// Proposes the alarm unless it is already active. A failed proposal is not retried, because the
   /// next check raises the alarm again.
-  void raise(MemberId member) {
-    if (cluster.get().alarms().isActive(member, AlarmType.CORRUPT)) {
+  public void raise(MemberId member) {
+    if (isActive(member)) {
       return;
     }
     proposalTracker.submit(

@@ -33,7 +33,6 @@ import org.slf4j.LoggerFactory;
 /// [#tick] must be called from a single thread.
 public final class CorruptionChecker {
   private static final Logger log = LoggerFactory.getLogger(CorruptionChecker.class);
-  private static final MemberId ALL_MEMBERS = new MemberId(0);
 
   private final KeyspaceHasher hasher;
   private final PeerHashFetcher peers;
@@ -147,7 +146,7 @@ public final class CorruptionChecker {
           case CompactHashCheck.Result.Consistent consistent -> List.of();
           case CompactHashCheck.Result.Inconclusive inconclusive -> List.of();
           case CompactHashCheck.Result.MinorityMismatch(var members) -> members;
-          case CompactHashCheck.Result.NoMajority noMajority -> List.of(ALL_MEMBERS);
+          case CompactHashCheck.Result.NoMajority noMajority -> List.of(CorruptAlarm.ALL_MEMBERS);
         };
     if (!corruptMembers.isEmpty()) {
       log.atError()
