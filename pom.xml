@@ -693,12 +693,22 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <kvorum.exhaustive>true</kvorum.exhaustive>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <!-- A -D option on the command line overrides any of these. -->
               <systemPropertyVariables>
                 <junit.jupiter.execution.timeout.default>12h</junit.jupiter.execution.timeout.default>
                 <kvorum.seed>${maven.build.timestamp}</kvorum.seed>
+                <kvorum.exhaustive>true</kvorum.exhaustive>
                 <kvorum.changes>20000</kvorum.changes>
                 <kvorum.requests>10000</kvorum.requests>
                 <kvorum.kills>20</kvorum.kills>

@@ -403,7 +403,8 @@ class BackupRestoreIT {
   void corruptFile_restored_isRejectedAndLeavesNothing() throws Exception {
     byte[] intact = new RandomHistory(4, 1000).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 33));
-    for (int i = 0; i < 1000; i++) {
+    int corruptions = Boolean.getBoolean("kvorum.exhaustive") ? 1000 : 200;
+    for (int i = 0; i < corruptions; i++) {
       Files.write(file, FileCorruptor.corrupt(intact, random));
 
       assertThatThrownBy(this::restore)

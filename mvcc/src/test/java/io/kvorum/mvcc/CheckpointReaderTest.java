@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the backup data read from a checkpoint with the naive model.
 class CheckpointReaderTest {
-  private static final int SEEDS = 12;
+  private static final int SEEDS = Boolean.getBoolean("kvorum.exhaustive") ? 12 : 3;
   private static final int CHECKPOINTS = 8;
 
   @TempDir private Path directory;

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs the current etcdctl and its drop-in replacement `kvorum ctl` against Kvorum and etcd. All
-/// four combinations must give the same results.
+/// four combinations must give the same results. Only the soak tier runs the last one.
 @ParameterizedClass
 @MethodSource("combinations")
 @SuppressWarnings("NullAway.Init") // `start` sets the fields
@@ -40,10 +40,13 @@ class EtcdctlIT {
   EtcdctlIT(ServerKind kind, CliClient cliClient) {}
 
   static Stream<Arguments> combinations() {
-    return Stream.of(ServerKind.values())
-        .flatMap(
-            server ->
-                Stream.of(CliClient.values()).map(cliClient -> Arguments.of(server, cliClient)));
+    Stream<Arguments> all =
+        Stream.of(
+            Arguments.of(ServerKind.KVORUM, CliClient.ETCDCTL),
+            Arguments.of(ServerKind.KVORUM, CliClient.KVORUM_CTL),
+            Arguments.of(ServerKind.ETCD, CliClient.ETCDCTL),
+            Arguments.of(ServerKind.ETCD, CliClient.KVORUM_CTL));
+    return Boolean.getBoolean("kvorum.exhaustive") ? all : all.limit(3);
   }
 
   @BeforeParameterizedClassInvocation

@@ -59,10 +59,11 @@ class DifferentialIT {
 
   /// Fixed seeds, so the same scripts run after every code change.
   @ParameterizedTest
-  @CsvSource({"2, BY_CLIENT, 8000", "3, BY_SERVER, 4000"})
+  @CsvSource({"2, BY_CLIENT, 3000, 8000", "3, BY_SERVER, 1500, 4000"})
   @Tag("slow")
-  void fixedSeed_fullScript_matchesEtcd(long seed, IdAssignment leaseIds, int requests)
+  void fixedSeed_fullScript_matchesEtcd(long seed, IdAssignment leaseIds, int sample, int all)
       throws Exception {
+    int requests = Boolean.getBoolean("kvorum.exhaustive") ? all : sample;
     try (ServerPair servers = ServerPair.start()) {
       DifferentialRun run = new DifferentialRun(seed, leaseIds, servers);
 
@@ -82,7 +83,7 @@ class DifferentialIT {
     try (ServerPair servers = ServerPair.start()) {
       DifferentialRun run = new DifferentialRun(Seeds.current(), IdAssignment.BY_CLIENT, servers);
 
-      int requests = Integer.getInteger("kvorum.requests", 2_500);
+      int requests = Integer.getInteger("kvorum.requests", 1_000);
       OutcomeCounts _ = run.run(requests);
 
       assertCompared(run, requests);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.seed` reproduces a run.
 class SnapshotFilesIT {
   private static final int CHANGES = Integer.getInteger("kvorum.changes", 2_000);
-  private static final int REQUESTS = Integer.getInteger("kvorum.requests", 1_000);
+  private static final int REQUESTS = Integer.getInteger("kvorum.requests", 300);
   private static final Pattern BLOB = Pattern.compile("\"blob\":\"([^\"]*)\"");
 
   @TempDir private Path directory;

@@ -96,13 +96,14 @@ class SnapshotSocketIT {
 
   @Test
   @Tag("slow")
-  void connectionDropped_atEachByte_resumesUntilSnapshotIsComplete() throws Exception {
+  void connectionDropped_atAnyByte_resumesUntilSnapshotIsComplete() throws Exception {
     proxy.disconnectAfter(Long.MAX_VALUE);
     assertThat(snapshotFixture.deliver()).isEqualTo(Delivery.DELIVERED);
     snapshotFixture.assertDelivered();
     long totalBytes = proxy.forwardedBytes();
+    int stride = Boolean.getBoolean("kvorum.exhaustive") ? 1 : 5;
 
-    for (long cut = 0; cut < totalBytes; cut++) {
+    for (long cut = 0; cut < totalBytes; cut += stride) {
       snapshotFixture.senderState.advanceTo(10 + cut, STATE);
       proxy.disconnectAfter(cut);
       assertThat(snapshotFixture.deliver())
