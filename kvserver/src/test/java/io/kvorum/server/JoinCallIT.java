@@ -86,7 +86,8 @@ class JoinCallIT {
         .anyMatch(message -> message.contains("replaced member " + Long.toHexString(oldId)));
 
     cluster.remove(successor.getID()).join();
-    eventually(() -> assertFails(cluster.join(urls), "kvorum: an operator has removed this member"));
+    eventually(
+        () -> assertFails(cluster.join(urls), "kvorum: an operator has removed this member"));
     await()
         .until(
             () -> Files.readString(directory.resolve("n1.log")),

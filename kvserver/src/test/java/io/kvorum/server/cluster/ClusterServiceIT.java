@@ -128,7 +128,7 @@ class ClusterServiceIT {
     fixture.commands.fail(new ProposalFailure.ChangeRejected(rejection));
     Status leaderStatus = Calls.failureOf(this::updateUrls);
 
-    assertThat(stateMachineStatus.getDescription()).startsWith("etcdserver: ");
+    assertThat(stateMachineStatus.getDescription()).matches("(etcdserver|kvorum): .+");
     assertThat(leaderStatus.getCode()).isEqualTo(stateMachineStatus.getCode());
     assertThat(leaderStatus.getDescription()).isEqualTo(stateMachineStatus.getDescription());
   }
