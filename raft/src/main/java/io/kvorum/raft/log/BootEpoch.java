@@ -35,7 +35,8 @@ final class BootEpoch {
     return next;
   }
 
-  private long read() throws IOException {
+  /// Returns the latest epoch, or 0 if the log has never been opened.
+  long read() throws IOException {
     if (!files.list().contains(LogFileNames.EPOCH)) {
       throw UnusableLogException.corrupt(LogFileNames.EPOCH, "the file is missing");
     }

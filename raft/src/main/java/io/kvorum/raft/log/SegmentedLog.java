@@ -87,6 +87,20 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
+  /// Locks a log directory without opening the log.
+  ///
+  /// @throws UnusableLogException if the log is in use
+  public static DirectoryLock lock(LogFiles files) throws IOException {
+    return files.lock(LogFileNames.LOCK);
+  }
+
+  /// Returns the boot epoch in which the log was last opened, without advancing it.
+  ///
+  /// @throws UnusableLogException if the epoch is missing, corrupt, or that of another log
+  public static long readBootEpoch(LogFiles files, LogIdentity identity) throws IOException {
+    return new BootEpoch(files, identity.logId()).read();
+  }
+
   /// Recovers an existing log and locks it until [#close]. On return, both its contents and the new
   /// boot epoch are durable (raft-RC7).
   ///

@@ -1,8 +1,8 @@
 package io.kvorum.raft.peer;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.KnownPeers.KnownPeer;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.function.Predicate;
 
 /// Validates the identity presented in a peer's handshake (raft-M11, raft-M12). Has no side
@@ -57,11 +57,6 @@ final class HandshakeValidator {
     }
     return HandshakeResult.ACCEPTED;
   }
-
-  /// The permanent record kept for each peer.
-  ///
-  /// @param bootEpoch the highest boot epoch seen
-  record KnownPeer(UUID storeUuid, long bootEpoch) {}
 
   /// The result of validating a handshake.
   enum HandshakeResult {

@@ -3,13 +3,13 @@ package io.kvorum.raft.peer;
 import io.kvorum.raft.log.LogFile;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.HandshakeValidator.KnownPeer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The file is replaced atomically: write a temporary file, fsync, rename, and fsync the directory.
 /// After a failed write the on-disk state is unknown, so all further updates fail and the member
-/// stops. Not thread-safe; used on the `peer-files` thread.
+/// stops. Used on the `peer-files` thread; only [#all] is thread-safe.
 public final class KnownPeers {
   /// Far more than any cluster has, even counting removed members. Bounds the state that a peer can
   /// create by forging member IDs.
@@ -40,8 +40,13 @@ public final class KnownPeers {
 
   private final LogFiles files;
   private final UUID localStoreUuid;
-  private final Map<MemberId, KnownPeer> members = new TreeMap<>();
+  private final Map<MemberId, KnownPeer> members = new ConcurrentSkipListMap<>();
   private @Nullable IOException failure;
+
+  /// The permanent record kept for each peer.
+  ///
+  /// @param bootEpoch the highest boot epoch seen
+  public record KnownPeer(UUID storeUuid, long bootEpoch) {}
 
   private KnownPeers(LogFiles files, UUID localStoreUuid) {
     this.files = files;
@@ -59,6 +64,11 @@ public final class KnownPeers {
       peers.read();
     }
     return peers;
+  }
+
+  /// Returns a read-only view of the records.
+  public Map<MemberId, KnownPeer> all() {
+    return Collections.unmodifiableMap(members);
   }
 
   Optional<KnownPeer> find(MemberId member) {
@@ -148,7 +158,7 @@ public final class KnownPeers {
   }
 
   private static UnusableKnownPeersException corruption(String detail) {
-    return new UnusableKnownPeersException(
+    return UnusableKnownPeersException.corrupt(
         "%s is corrupt: %s; remove this member and add it again".formatted(FILE, detail));
   }
 

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /// Responds to a single HTTP/1 GET with a JSON body and closes the connection. A 404 is returned
-/// for unknown paths. Every response includes the cluster ID. Netty's HTTP codec precedes this
+/// for unknown paths. Every response of a running member includes the cluster ID. Netty's HTTP codec precedes this
 /// handler and limits the size of the request line and headers.
 ///
 /// Confined to the connection's event loop.
@@ -35,13 +35,13 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
   /// Identifies the member, so that a clone can detect that the original is still running.
   private static final String MEMBER_ID_HEADER = "X-Kvorum-Member-ID";
 
-  private final PeerIdentity self;
+  private final Optional<PeerIdentity> self;
   private final Function<String, Optional<String>> endpoints;
   private final PendingConnection pendingConnection;
   private boolean hasResponded;
 
   PeerHttpHandler(
-      PeerIdentity self,
+      Optional<PeerIdentity> self,
       Function<String, Optional<String>> endpoints,
       PendingConnection pendingConnection) {
     this.self = self;
@@ -82,10 +82,12 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
     ByteBuf body =
         ByteBufUtil.encodeString(context.alloc(), CharBuffer.wrap(json), StandardCharsets.UTF_8);
     FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
+    self.ifPresent(identity -> response
+        .headers()
+        .set(CLUSTER_ID_HEADER, Long.toHexString(identity.clusterId()))
+        .set(MEMBER_ID_HEADER, identity.member().toString()));
     response
         .headers()
-        .set(CLUSTER_ID_HEADER, Long.toHexString(self.clusterId()))
-        .set(MEMBER_ID_HEADER, self.member().toString())
         .set(CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON)
         .setInt(CONTENT_LENGTH, body.readableBytes())
         .set(CONNECTION, HttpHeaderValues.CLOSE);

@@ -3,6 +3,7 @@ package io.kvorum.raft.peer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -28,11 +29,19 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
       "HTTP/1.0 400 Bad Request\r\n\r\nClient sent a TLS handshake to a port without TLS.\n"
           .getBytes(StandardCharsets.US_ASCII);
 
-  private final PeerServer server;
+  private final Handlers frames;
+  private final Handlers http;
   private final PendingConnection pendingConnection;
 
-  PeerProtocolDetector(PeerServer server, PendingConnection pendingConnection) {
-    this.server = server;
+  /// Adds the handlers of one protocol.
+  @FunctionalInterface
+  interface Handlers {
+    void addTo(ChannelPipeline pipeline, PendingConnection pendingConnection);
+  }
+
+  PeerProtocolDetector(Handlers frames, Handlers http, PendingConnection pendingConnection) {
+    this.frames = frames;
+    this.http = http;
     this.pendingConnection = pendingConnection;
   }
 
@@ -47,10 +56,10 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
     }
     int prefix = in.getInt(in.readerIndex());
     if (prefix == GET) {
-      server.addHttpHandlers(context.pipeline(), pendingConnection);
+      http.addTo(context.pipeline(), pendingConnection);
       context.pipeline().remove(this); // forwards the buffered bytes
     } else if (prefix > 0 && prefix <= FrameDecoder.MAX_HANDSHAKE_BYTES) {
-      server.addFrameHandlers(context.pipeline(), pendingConnection);
+      frames.addTo(context.pipeline(), pendingConnection);
       context.pipeline().remove(this);
     } else if (prefix >>> Short.SIZE == TLS_HANDSHAKE) {
       in.skipBytes(in.readableBytes());

@@ -160,19 +160,19 @@ public final class PeerServer implements AutoCloseable {
         new PendingConnection(pendingLimiter, links.sockets(), links.listener(), channel);
     channel
         .pipeline()
-        .addLast(pendingConnection, new PeerProtocolDetector(this, pendingConnection));
+        .addLast(pendingConnection, new PeerProtocolDetector(this::addFrameHandlers, this::addHttpHandlers, pendingConnection));
   }
 
-  void addFrameHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {
+  private void addFrameHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {
     FrameDecoder decoder = new FrameDecoder();
     pipeline.addLast(
         decoder, new InboundHandshakeHandler(this, pendingConnection, decoder, pipeline.channel()));
   }
 
-  void addHttpHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {
+  private void addHttpHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {
     pipeline.addLast(
         new HttpServerCodec(),
-        new PeerHttpHandler(links.self(), context.httpEndpoints(), pendingConnection));
+        new PeerHttpHandler(Optional.of(links.self()), context.httpEndpoints(), pendingConnection));
   }
 
   /// Whether the connection's certificate, if any, is valid for `peer`.

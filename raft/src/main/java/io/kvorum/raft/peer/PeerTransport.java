@@ -58,14 +58,22 @@ public final class PeerTransport implements AutoCloseable {
       ChannelHook hook,
       PeerListener listener,
       RandomGenerator random) {
+    EventLoopGroup group = startEventLoop();
+    PeerSockets sockets = new PeerSockets(group.next(), limits, tlsProvider, hook);
+    return new PeerTransport(group, new PeerLinks(self, sockets, listener, random));
+  }
+
+  static EventLoopGroup startEventLoop() {
     IoHandlerFactory handlers =
         Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     // Closing a group of event loops would start Netty's global non-daemon thread.
-    EventLoopGroup group =
-        new SingleThreadIoEventLoop(
+    return new SingleThreadIoEventLoop(
             null, Threads.factory("peer", FastThreadLocalThread::new), handlers);
-    PeerSockets sockets = new PeerSockets(group.next(), limits, tlsProvider, hook);
-    return new PeerTransport(group, new PeerLinks(self, sockets, listener, random));
+  }
+
+  /// Closes the loop's connections, and waits for its thread to finish.
+  static void stopEventLoop(EventLoopGroup group) {
+    group.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
   }
 
   /// The links for sending messages to peers.
@@ -95,9 +103,7 @@ public final class PeerTransport implements AutoCloseable {
     try (listener) {
       links.close();
     } finally {
-      group
-          .shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-          .awaitUninterruptibly();
+      stopEventLoop(group);
     }
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
-import io.kvorum.raft.peer.HandshakeValidator.KnownPeer;
+import io.kvorum.raft.peer.KnownPeers.KnownPeer;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;

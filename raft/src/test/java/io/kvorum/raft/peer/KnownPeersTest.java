@@ -7,7 +7,7 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.HandshakeValidator.KnownPeer;
+import io.kvorum.raft.peer.KnownPeers.KnownPeer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,0 +1,100 @@
+package io.kvorum.raft.peer;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.EventLoopGroup;
+import io.netty.handler.codec.http.HttpServerCodec;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Listens on the peer port of a member that is waiting to start (decision 58). It serves HTTP
+/// requests, but closes every other connection without a reply, so no peer can take it for a
+/// running member. Thread-safe.
+public final class StandbyServer implements AutoCloseable {
+  private final EventLoopGroup group = PeerTransport.startEventLoop();
+  private final PeerSockets sockets;
+  private final PendingConnection.Limiter pendingLimiter;
+  private final Function<String, Optional<String>> httpEndpoints;
+  private volatile Optional<PeerIdentity> lastDialer = Optional.empty();
+
+  private StandbyServer(
+      PeerTlsProvider tlsProvider, Function<String, Optional<String>> httpEndpoints) {
+    PeerLimits limits = PeerLimits.defaults(0); // it receives no messages
+    this.sockets = new PeerSockets(group.next(), limits, tlsProvider, PeerTransport.ChannelHook.NONE);
+    this.pendingLimiter = new PendingConnection.Limiter(limits.pendingHandshakes());
+    this.httpEndpoints = httpEndpoints;
+  }
+
+  /// Binds to all addresses.
+  ///
+  /// @param httpEndpoints as in [PeerServer.Context]
+  /// @throws IOException if any address cannot be bound, in which case none remains bound
+  public static StandbyServer bind(
+      List<PeerAddress> addresses,
+      PeerTlsProvider tlsProvider,
+      Function<String, Optional<String>> httpEndpoints)
+      throws IOException {
+    StandbyServer server = new StandbyServer(tlsProvider, httpEndpoints);
+    for (PeerAddress address : addresses) {
+      ChannelFuture bound =
+          server.sockets.listen(address, server::initChannel).awaitUninterruptibly();
+      if (!bound.isSuccess()) {
+        server.close();
+        throw new IOException("cannot listen on " + address, bound.cause());
+      }
+    }
+    return server;
+  }
+
+  /// Returns the last member that tried to connect, whose cluster thus has a member at this
+  /// address.
+  public Optional<PeerIdentity> lastDialer() {
+    return lastDialer;
+  }
+
+  private void initChannel(Channel channel) {
+    PendingConnection connection =
+        new PendingConnection(pendingLimiter, sockets, new PeerListener() {}, channel);
+    channel
+        .pipeline()
+        .addLast(
+            connection,
+            new PeerProtocolDetector(this::addFrameHandlers, this::addHttpHandlers, connection));
+  }
+
+  private void addFrameHandlers(ChannelPipeline pipeline, PendingConnection connection) {
+    pipeline.addLast(
+        new FrameDecoder(),
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void channelRead(ChannelHandlerContext context, Object message) {
+            if (message instanceof byte[] frame) {
+              HandshakeCodec.decodeRequest(frame)
+                  .ifPresent(request -> lastDialer = Optional.of(request.sender()));
+            }
+            connection.rejectSilently("this member has not started");
+          }
+
+          @Override
+          public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            connection.reject(PeerSockets.describe(cause));
+          }
+        });
+  }
+
+  private void addHttpHandlers(ChannelPipeline pipeline, PendingConnection connection) {
+    pipeline.addLast(
+        new HttpServerCodec(), new PeerHttpHandler(Optional.empty(), httpEndpoints, connection));
+  }
+
+  /// Closes all connections, and returns once the addresses can be bound again.
+  @Override
+  public void close() {
+    PeerTransport.stopEventLoop(group);
+  }
+}
