@@ -43,6 +43,8 @@ public final class DataDirectory implements AutoCloseable {
   /// Present at the root of every ext4 file system. Always ignored.
   public static final String LOST_AND_FOUND = "lost+found";
 
+  static final String LOCK = "LOCK";
+
   private static final String WAL = "wal";
   private static final String DATABASE = "db";
   private static final String LAST_SCRUB = "last-scrub";
@@ -97,7 +99,7 @@ public final class DataDirectory implements AutoCloseable {
     Path wal = walDirectory.orElse(memberDirectory.resolve(WAL));
     try {
       prepare(dataDirectory, memberDirectory, syncMode);
-      FileChannel lockFile = lock(memberDirectory.resolve("LOCK"));
+      FileChannel lockFile = lock(memberDirectory.resolve(LOCK));
       try {
         return openLocked(memberDirectory, wal, lockFile, syncMode, bootstrapper);
       } catch (Throwable failure) {
@@ -121,6 +123,7 @@ public final class DataDirectory implements AutoCloseable {
       SyncMode syncMode,
       Bootstrapper bootstrapper)
       throws IOException, DataDirectoryException {
+    new StaleFiles(memberDirectory, wal).resume();
     Path file = memberDirectory.resolve(StoreIdentity.FILE_NAME);
     Optional<StoreIdentity> existing = StoreIdentity.read(file);
     DataDirectory directory;
@@ -146,6 +149,7 @@ public final class DataDirectory implements AutoCloseable {
       requireDirectories(wal, memberDirectory);
       requireLogAndDatabase(directory);
     }
+    LockedDirectory.clearMarks(memberDirectory);
     FileOperations.deleteTree(directory.tempDirectory());
     PrivateFiles.createDirectories(directory.tempDirectory());
     directory.createEtcdGuardFile(wal);
@@ -154,12 +158,12 @@ public final class DataDirectory implements AutoCloseable {
     return directory;
   }
 
-  /// Deletes a directory's contents, except [#LOST_AND_FOUND]. The directory itself could be a
+  /// Deletes a directory's contents, except those that it [ignores][#isIgnored]. The directory itself could be a
   /// mount point or a symbolic link.
   static void clear(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       try (Stream<Path> entries = Files.list(directory)) {
-        for (Path entry : entries.filter(path -> !path.endsWith(LOST_AND_FOUND)).toList()) {
+        for (Path entry : entries.filter(path -> !isIgnored(path)).toList()) {
           FileOperations.deleteTree(entry);
         }
       }
@@ -209,10 +213,13 @@ public final class DataDirectory implements AutoCloseable {
     }
     for (Path requiredPath : List.of(wal, database(memberDirectory))) {
       if (hasEntries(requiredPath)) {
-        throw new DataDirectoryException(
+        String message =
             "data directory has "
                 + requiredPath
-                + " but no identity file; it is corrupt or belongs to another application");
+                + " but no identity file; it is corrupt or belongs to another application";
+        throw Files.exists(wal.resolve(ETCD_GUARD_FILE))
+            ? DataDirectoryException.stale(message)
+            : new DataDirectoryException(message);
       }
     }
   }
@@ -221,11 +228,14 @@ public final class DataDirectory implements AutoCloseable {
       throws IOException, DataDirectoryException {
     for (Path requiredPath : List.of(directory.wal(), directory.database())) {
       if (!hasEntries(requiredPath)) {
-        throw new DataDirectoryException(
+        String message =
             "data directory is incomplete: "
                 + requiredPath
                 + " is missing or empty; a member that has lost its log or state must be removed from"
-                + " the cluster and re-added");
+                + " the cluster and re-added";
+        throw requiredPath.equals(directory.wal())
+            ? DataDirectoryException.stale(message)
+            : new DataDirectoryException(message);
       }
     }
   }
@@ -418,7 +428,11 @@ public final class DataDirectory implements AutoCloseable {
     }
     try (Stream<Path> entries = Files.list(directory)) {
       return entries.anyMatch(
-          entry -> !entry.endsWith(ETCD_GUARD_FILE) && !entry.endsWith(LOST_AND_FOUND));
+          entry -> !entry.endsWith(ETCD_GUARD_FILE) && !isIgnored(entry));
     }
+  }
+
+  private static boolean isIgnored(Path entry) {
+    return entry.endsWith(LOST_AND_FOUND) || StaleFiles.isSetAside(entry);
   }
 }

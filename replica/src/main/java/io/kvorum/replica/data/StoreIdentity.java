@@ -30,8 +30,6 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   public static final String FILE_NAME = "identity";
   static final int FORMAT = 2;
 
-  private static final String CORRUPT_SUFFIX = " is corrupt; remove this member and add it again";
-
   private static final List<String> KEYS =
       List.of("format", "cluster-id", "member-id", "store-uuid", "state", "crc32c");
 
@@ -64,11 +62,11 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     if (!Files.exists(file)) {
       return Optional.empty();
     }
-    String content = Files.readString(file, StandardCharsets.UTF_8);
+    String content = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     checkFormat(file, content);
     List<String> values = parseValues(content);
     if (values.size() != KEYS.size() || !values.getLast().equals(computeChecksum(content))) {
-      throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
+      throw corrupt(file);
     }
     try {
       return Optional.of(
@@ -80,7 +78,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
                   ? State.BOOTSTRAPPING
                   : State.MEMBER));
     } catch (IllegalArgumentException e) {
-      throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX, e);
+      throw corrupt(file);
     }
   }
 
@@ -89,7 +87,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   private static void checkFormat(Path file, String content) throws DataDirectoryException {
     String firstLine = content.lines().findFirst().orElse("");
     if (!firstLine.startsWith("format=")) {
-      throw new DataDirectoryException("identity file " + file + CORRUPT_SUFFIX);
+      throw corrupt(file);
     }
     String format = firstLine.substring("format=".length());
     if (!format.equals(Integer.toString(FORMAT))) {
@@ -98,6 +96,11 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
       throw new DataDirectoryException(
           format.equals("1") ? mismatch + "; " + StoreOpenException.OLDER_FORMAT_REMEDY : mismatch);
     }
+  }
+
+  private static DataDirectoryException corrupt(Path file) {
+    return DataDirectoryException.stale(
+        "identity file " + file + " is corrupt; remove this member and add it again");
   }
 
   private static List<String> parseValues(String content) {

@@ -95,6 +95,11 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
 
   /// Returns whether the member has been removed or replaced. Its ID is not accepted again.
   public boolean isRemoved(MemberId member) {
+    return isRemoved(membership, member);
+  }
+
+  /// See [#isRemoved(MemberId)].
+  public static boolean isRemoved(Membership membership, MemberId member) {
     return membership.getRemovedList().contains(member.value())
         || membership.getReplacedLearnersList().contains(member.value());
   }

@@ -1,0 +1,112 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.peer.KnownPeers;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+
+/// An existing data directory that is locked but not open, while the member finds out whether it
+/// may use it (decision 58). Opening the log would advance the boot epoch, and with it destroy the
+/// evidence of a rollback.
+public final class LockedDirectory implements AutoCloseable {
+  private final Path memberDirectory;
+  private final Path wal;
+  private final FileChannel lockFile;
+
+  /// An empty file that keeps a suspicion alive across restarts, until the directory is set aside
+  /// or [opened][DataDirectory#open].
+  public enum Mark {
+    /// A peer has recorded another store or a later boot epoch for this member.
+    DISPUTED("disputed"),
+    /// The log lacks entries that this member has acknowledged.
+    ROLLED_BACK("rolled-back");
+
+    private final String fileName;
+
+    Mark(String fileName) {
+      this.fileName = fileName;
+    }
+  }
+
+  private LockedDirectory(Path memberDirectory, Path wal, FileChannel lockFile) {
+    this.memberDirectory = memberDirectory;
+    this.wal = wal;
+    this.lockFile = lockFile;
+  }
+
+  /// Locks the data directory, and finishes setting it aside if that was interrupted.
+  ///
+  /// @return empty if no member has ever used it
+  /// @throws DataDirectoryException if it is in use
+  public static Optional<LockedDirectory> lock(Path dataDirectory, Path wal)
+      throws IOException, DataDirectoryException {
+    Path memberDirectory = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
+    if (!Files.isDirectory(memberDirectory)) {
+      return Optional.empty();
+    }
+    FileChannel lockFile = DataDirectory.lock(memberDirectory.resolve(DataDirectory.LOCK));
+    try {
+      new StaleFiles(memberDirectory, wal).resume();
+    } catch (Throwable failure) {
+      lockFile.close();
+      throw failure;
+    }
+    return Optional.of(new LockedDirectory(memberDirectory, wal, lockFile));
+  }
+
+  /// Returns the identity, or empty if the directory has not been bootstrapped.
+  ///
+  /// @throws DataDirectoryException if the file is corrupt or has another format
+  public Optional<StoreIdentity> identity() throws IOException, DataDirectoryException {
+    return StoreIdentity.read(memberDirectory.resolve(StoreIdentity.FILE_NAME))
+        .filter(identity -> identity.state() == StoreIdentity.State.MEMBER);
+  }
+
+  /// Returns the boot epoch of the latest start.
+  public long bootEpoch(StoreIdentity identity) throws IOException {
+    return SegmentedLog.readBootEpoch(DirectoryFiles.openDirectory(wal), identity.toLogIdentity());
+  }
+
+  public KnownPeers knownPeers(StoreIdentity identity) throws IOException {
+    return KnownPeers.open(DirectoryFiles.openDirectory(memberDirectory), identity.storeUuid());
+  }
+
+  public boolean has(Mark mark) {
+    return Files.exists(memberDirectory.resolve(mark.fileName));
+  }
+
+  /// Durably adds a mark.
+  public void add(Mark mark) throws IOException {
+    Path file = memberDirectory.resolve(mark.fileName);
+    PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
+    FileOperations.syncDirectory(memberDirectory);
+  }
+
+  static void clearMarks(Path memberDirectory) throws IOException {
+    for (Mark mark : Mark.values()) {
+      if (Files.deleteIfExists(memberDirectory.resolve(mark.fileName))) {
+        FileOperations.syncDirectory(memberDirectory);
+      }
+    }
+  }
+
+  /// Durably moves the member's files out of the way, so that the directory counts as empty.
+  ///
+  /// @return the name of the subdirectory that now holds them, in both the member directory and the
+  ///   log directory
+  public String setAside() throws IOException {
+    return new StaleFiles(memberDirectory, wal).setAside();
+  }
+
+  @Override
+  public void close() throws IOException {
+    lockFile.close();
+  }
+}

@@ -1,0 +1,106 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.LogFiles.DirectoryLock;
+import io.kvorum.raft.log.SegmentedLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Sets a member's files aside, which leaves its data directory empty (decision 58).
+///
+/// The member directory and the log directory can be mount points, on different file systems, so
+/// each one's contents move to a subdirectory of its own, `stale-N`. That takes many renames. The
+/// subdirectory of the member directory is created first, as `stale-N.tmp`, and gets its final name
+/// last, so whoever finds the temporary name after a crash finishes the job.
+///
+/// The caller must hold the data directory's lock.
+final class StaleFiles {
+  private static final String PENDING_SUFFIX = ".tmp";
+  private static final Pattern NAME = Pattern.compile("stale-[0-9]+(\\.tmp)?");
+  private static final Set<String> LEFT_IN_PLACE =
+      Set.of(
+          DataDirectory.LOCK,
+          DataDirectory.ETCD_GUARD_FILE,
+          DataDirectory.LOST_AND_FOUND,
+          PeerUrlsFile.NAME);
+
+  private final Path memberDirectory;
+  private final Path wal;
+
+  StaleFiles(Path memberDirectory, Path wal) {
+    this.memberDirectory = memberDirectory;
+    this.wal = wal;
+  }
+
+  /// Returns whether `entry` holds files that were set aside.
+  static boolean isSetAside(Path entry) {
+    return NAME.matcher(String.valueOf(entry.getFileName())).matches();
+  }
+
+  /// Durably sets the files aside, and returns the name of the subdirectories that hold them.
+  String setAside() throws IOException {
+    String name =
+        Stream.iterate(1, number -> number + 1)
+            .map(number -> "stale-" + number)
+            .filter(
+                candidate ->
+                    !Files.exists(memberDirectory.resolve(candidate))
+                        && !Files.exists(wal.resolve(candidate)))
+            .findFirst()
+            .orElseThrow();
+    moveAll(name);
+    return name;
+  }
+
+  /// Finishes an interrupted [#setAside], if there was one.
+  void resume() throws IOException {
+    for (Path entry : list(memberDirectory)) {
+      String name = String.valueOf(entry.getFileName());
+      if (isSetAside(entry) && name.endsWith(PENDING_SUFFIX)) {
+        moveAll(name.substring(0, name.length() - PENDING_SUFFIX.length()));
+      }
+    }
+  }
+
+  private void moveAll(String name) throws IOException {
+    Path pending = memberDirectory.resolve(name + PENDING_SUFFIX);
+    DirectoryLock logLock = SegmentedLog.lock(DirectoryFiles.openDirectory(wal));
+    try (logLock) {
+      moveContents(memberDirectory, pending);
+      moveContents(wal, wal.resolve(name));
+    }
+    Files.move(pending, memberDirectory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    FileOperations.syncDirectory(memberDirectory);
+  }
+
+  private void moveContents(Path directory, Path target) throws IOException {
+    PrivateFiles.createDirectories(target);
+    FileOperations.syncDirectory(directory);
+    for (Path entry : list(directory)) {
+      String name = String.valueOf(entry.getFileName());
+      if (!LEFT_IN_PLACE.contains(name) && !isSetAside(entry) && !containsLog(entry)) {
+        Files.move(entry, target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+      }
+    }
+    FileOperations.syncDirectory(target);
+    FileOperations.syncDirectory(directory);
+  }
+
+  private boolean containsLog(Path entry) throws IOException {
+    return Files.isDirectory(entry) && wal.toRealPath().startsWith(entry.toRealPath());
+  }
+
+  private static List<Path> list(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.toList();
+    }
+  }
+}

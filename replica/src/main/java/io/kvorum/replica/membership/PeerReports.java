@@ -1,0 +1,49 @@
+package io.kvorum.replica.membership;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.replica.proto.peer.PeerReport;
+import java.util.Base64;
+import java.util.Optional;
+
+/// Builds, encodes and decodes the body of the `/report` peer endpoint. Like the other endpoints,
+/// it returns JSON: a single string that holds a [PeerReport] in Base64.
+public final class PeerReports {
+  public static final String PATH = "/report";
+
+  private PeerReports() {}
+
+  /// Starts the report of a member whose data directory is readable.
+  public static PeerReport.Builder newBuilder(long clusterId, MemberId self, KnownPeers known) {
+    PeerReport.Builder report =
+        PeerReport.newBuilder().setClusterId(clusterId).setMemberId(self.value());
+    known
+        .all()
+        .forEach(
+            (member, peer) ->
+                report.addKnownPeers(
+                    PeerReport.KnownPeer.newBuilder()
+                        .setMemberId(member.value())
+                        .setStoreUuid(peer.storeUuid().toString())
+                        .setBootEpoch(peer.bootEpoch())));
+    return report;
+  }
+
+  public static String encode(PeerReport report) {
+    return '"' + Base64.getEncoder().encodeToString(report.toByteArray()) + '"';
+  }
+
+  /// Returns empty if the body is malformed.
+  public static Optional<PeerReport> decode(String body) {
+    if (body.length() < 2 || !body.startsWith("\"") || !body.endsWith("\"")) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          PeerReport.parseFrom(Base64.getDecoder().decode(body.substring(1, body.length() - 1))));
+    } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+      return Optional.empty();
+    }
+  }
+}
