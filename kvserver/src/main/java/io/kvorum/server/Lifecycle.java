@@ -23,6 +23,7 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   private final AtomicBoolean failed = new AtomicBoolean();
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
   private volatile Runnable haltAction = () -> {};
+  private volatile Consumer<Runnable> removalFilter = Runnable::run;
 
   /// @param failureHandler called once, on any thread, with the fatal error
   /// @param removalHandler called once when the member has been removed from the cluster and can
@@ -45,6 +46,12 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
   /// It must not block.
   void setHaltAction(Runnable action) {
     haltAction = action;
+  }
+
+  /// Sets who decides whether a removal is permanent. It receives the removal handler, and must not
+  /// block.
+  void setRemovalFilter(Consumer<Runnable> filter) {
+    removalFilter = filter;
   }
 
   /// Stops the member after a fatal error. Only the first failure is reported; later ones are side
@@ -94,7 +101,7 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
 
   /// Reports that this member has been permanently removed from the cluster.
   void notifyRemoved() {
-    removalHandler.run();
+    removalFilter.accept(removalHandler);
   }
 
   /// Closes all components in reverse order of registration. Idempotent.

@@ -12,6 +12,7 @@ import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.metrics.ServerMetrics;
+import io.kvorum.server.replacement.AutoReplace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -42,6 +43,7 @@ final class Member implements AutoCloseable {
   private final MemberConfig config;
   private final Lifecycle lifecycle;
   private final ServerMetrics metrics;
+  private final Optional<AutoReplace> autoReplace;
   private final MemberStorage storage;
   private final Optional<AuditLog> auditLog;
   private final MemberThreads threads;
@@ -100,6 +102,7 @@ final class Member implements AutoCloseable {
     this.config = config;
     this.lifecycle = lifecycle;
     this.metrics = new ServerMetrics(config.observability(), actions, CLOCK);
+    this.autoReplace = AutoReplace.of(config, actions, CLOCK);
     this.storage = lifecycle.add(openStorage());
     lifecycle.add(this::skipFlushIfFailed);
     storage.store().addFailureListener(lifecycle::fail);
@@ -126,7 +129,9 @@ final class Member implements AutoCloseable {
     StartupProgressLogger wait =
         StartupProgressLogger.begin("the data directory to be opened or bootstrapped");
     try (wait) {
-      return Bootstrapper.open(config, logOptions());
+      return autoReplace.isPresent()
+          ? autoReplace.get().open(logOptions())
+          : Bootstrapper.open(config, logOptions());
     } catch (DataDirectoryException e) {
       throw new StartupException(e);
     }
@@ -167,8 +172,17 @@ final class Member implements AutoCloseable {
     try (wait) {
       replica.awaitCommitted();
     }
+    autoReplace.ifPresent(this::watchForStaleness);
     replica.open(cluster.peerHandler());
     threads.scheduleAtFixedRate(TICK_INTERVAL_MILLIS, this::tick);
+  }
+
+  private void watchForStaleness(AutoReplace replacement) {
+    var monitor =
+        lifecycle.add(
+            replacement.watch(
+                storage, replica::clusterState, replica.peers()::rejections, lifecycle::fail));
+    lifecycle.setRemovalFilter(monitor::onRemoved);
   }
 
   /// The first step of shutdown: transfers leadership to another member. A failed or crashing

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.invariant.Threads;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.replacement.AutoReplace;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -70,7 +71,11 @@ final class Supervisor {
     this.hooks = hooks;
     this.failureListener = failureListener;
     this.removalListener = removalListener;
-    this.recoveries = List.of();
+    this.recoveries =
+        AutoReplace.of(config, actions, Member.CLOCK)
+            .<Recovery>map(ReplacementRecovery::new)
+            .stream()
+            .toList();
     Run first = startMember();
     this.member = first.member();
     watch(first);

@@ -1,6 +1,8 @@
 package io.kvorum.server.bootstrap;
 
 import io.kvorum.backup.EtcdImporter;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
@@ -37,22 +39,70 @@ public final class Bootstrapper {
   ///   cluster
   public static MemberStorage open(MemberConfig config, LogOptions logOptions)
       throws DataDirectoryException {
+    return open(config, logOptions, () -> bootstrap(config, version(config)));
+  }
+
+  /// Like [#open(MemberConfig, LogOptions)], but `bootstrapper` decides what a new directory
+  /// becomes.
+  public static MemberStorage open(
+      MemberConfig config, LogOptions logOptions, DataDirectory.Bootstrapper bootstrapper)
+      throws DataDirectoryException {
     MemberConfig.Identity identity = config.identity();
-    ApiVersion version = ApiVersion.parse(config.reportedVersion()).orElseThrow();
     Path defaultWal = identity.dataDirectory().resolve("member").resolve("wal");
     Optional<Path> wal =
         Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
     EtcdImporter.convertIfPresent(identity.dataDirectory(), wal, logOptions);
     return MemberStorage.open(
-        DataDirectory.open(
-            identity.dataDirectory(), wal, logOptions.syncMode(), () -> bootstrap(config, version)),
+        DataDirectory.open(identity.dataDirectory(), wal, logOptions.syncMode(), bootstrapper),
         new MemberStorage.Options(
-            version,
+            version(config),
             config.storage().engineMemoryBytes(),
             logOptions,
             identity.mode() == MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER
                 ? Optional.of(MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()))
                 : Optional.empty()));
+  }
+
+  private static ApiVersion version(MemberConfig config) {
+    return ApiVersion.parse(config.reportedVersion()).orElseThrow();
+  }
+
+  /// Returns the identity with its initial members discovered and verified. A member that joins has
+  /// none.
+  public static MemberConfig.Identity discover(MemberConfig.Identity identity)
+      throws DataDirectoryException {
+    if (identity.discovery() instanceof Discovery.Join) {
+      return identity;
+    }
+    MemberConfig.Identity resolved = resolveDns(identity);
+    return switch (resolved.cluster().state()) {
+      case NEW -> resolveDiscovery(resolved);
+      case EXISTING -> resolved;
+    };
+  }
+
+  /// Returns a new client for a running cluster.
+  public static RpcClient connect(Discovery.ClientConfig cluster) throws DataDirectoryException {
+    try {
+      return DiscoveryClientFactory.create(cluster);
+    } catch (DiscoveryException e) {
+      throw new DataDirectoryException(e);
+    }
+  }
+
+  /// Throws if `failure` means that the cluster will never let this member join.
+  public static void checkRetryable(RpcException failure) throws DataDirectoryException {
+    try {
+      ClusterJoiner.checkRetryable(failure);
+    } catch (DiscoveryException e) {
+      throw new DataDirectoryException(e);
+    }
+  }
+
+  /// Throws if this member is too old for the cluster of `members`.
+  public static void checkCompatible(MemberConfig config, List<Member> members)
+      throws DataDirectoryException {
+    checkCompatible(RemoteClusterClient.of(members, config.tls().peers()), version(config));
   }
 
   /// Returns whether [#open] failed because the member could not discover or join its cluster.
@@ -91,9 +141,9 @@ public final class Bootstrapper {
     if (config.identity().discovery() instanceof Discovery.Join join) {
       return joinCluster(config.identity(), join, version, tls);
     }
-    MemberConfig.Identity resolved = resolveDns(config.identity());
+    MemberConfig.Identity resolved = discover(config.identity());
     return switch (resolved.cluster().state()) {
-      case NEW -> forNewCluster(resolveDiscovery(resolved), tls);
+      case NEW -> forNewCluster(resolved, tls);
       case EXISTING -> forExistingCluster(resolved, version, tls);
     };
   }

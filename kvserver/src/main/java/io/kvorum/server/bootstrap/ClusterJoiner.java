@@ -71,9 +71,7 @@ final class ClusterJoiner {
         if (!(e.getCause() instanceof RpcException failure)) {
           throw e;
         }
-        if (isPermanent(failure)) {
-          throw new DiscoveryException("cannot join the cluster: " + describe(failure), failure);
-        }
+        checkRetryable(failure);
         String reason = String.valueOf(failure.getMessage());
         if (!reason.equals(lastReason)) {
           log.atWarn().addKeyValue("reason", reason).log("waiting to join the cluster");
@@ -116,6 +114,12 @@ final class ClusterJoiner {
         .addAllClientUrls(member.getClientURLsList())
         .setLearner(member.getIsLearner())
         .build();
+  }
+
+  static void checkRetryable(RpcException failure) throws DiscoveryException {
+    if (isPermanent(failure)) {
+      throw new DiscoveryException("cannot join the cluster: " + describe(failure), failure);
+    }
   }
 
   private static String describe(RpcException failure) {

@@ -99,6 +99,12 @@ public record MemberConfig(
       public ClientConfig {
         endpoints = List.copyOf(endpoints);
       }
+
+      /// Returns a copy that connects to `others`.
+      public ClientConfig withEndpoints(List<String> others) {
+        return new ClientConfig(
+            others, requestTimeout, caFile, clientCertificate, insecureSkipVerify, credentials);
+      }
     }
 
     /// Credentials for a running cluster.

@@ -5,6 +5,7 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftMessageSender;
 import io.kvorum.raft.node.RaftNode;
+import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerAddress.Security;
@@ -19,10 +20,12 @@ import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.peer.PeerRpc;
+import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
@@ -51,6 +54,7 @@ import java.util.function.Supplier;
 public final class PeerService implements RaftMessageSender, AutoCloseable {
   private static final int BOOT_EPOCH_SHIFT = 32;
 
+  private final long clusterId;
   private final RaftNode raft;
   private final ShutdownListener shutdownListener;
   private final PeerListener metrics;
@@ -82,6 +86,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       ShutdownListener shutdownListener,
       PeerListener metrics,
       LongSupplier nanoClock) {
+    this.clusterId = self.clusterId();
     this.raft = raft;
     this.shutdownListener = shutdownListener;
     this.metrics = metrics;
@@ -164,6 +169,23 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       PeerHandler handler,
       SnapshotConnectionHandler snapshots)
       throws IOException {
+    transport.listen(
+        prepareAddresses(config),
+        new PeerServer.Context(
+                knownPeers,
+                member -> cluster.get().isRemoved(member),
+                this::onMessageReceived,
+                (from, message) -> rpc.onMessage(from, message, handler),
+                path -> serveHttp(path, config, knownPeers, cluster.get()))
+            .withSnapshots(snapshots)
+            .withVoters(
+                () ->
+                    ClusterState.toConfiguration(cluster.get().membership().getMembersList())
+                        .voters()));
+  }
+
+  /// Returns the addresses of the peer port, ready to be bound.
+  public static List<PeerAddress> prepareAddresses(MemberConfig config) throws IOException {
     List<PeerAddress> addresses = new ArrayList<>();
     for (ListenUrl url : config.listeners().peerUrls()) {
       if (url.scheme().isUnixSocket()) {
@@ -176,19 +198,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
                   : new InetSocketAddress(url.host(), url.port()),
               url.scheme().usesTls() ? Security.TLS : Security.PLAINTEXT));
     }
-    transport.listen(
-        addresses,
-        new PeerServer.Context(
-                knownPeers,
-                member -> cluster.get().isRemoved(member),
-                this::onMessageReceived,
-                (from, message) -> rpc.onMessage(from, message, handler),
-                path -> serveHttp(path, config, cluster.get()))
-            .withSnapshots(snapshots)
-            .withVoters(
-                () ->
-                    ClusterState.toConfiguration(cluster.get().membership().getMembersList())
-                        .voters()));
+    return addresses;
   }
 
   private void onMessageReceived(Envelope envelope) {
@@ -197,13 +207,24 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     }
   }
 
-  private static Optional<String> serveHttp(
-      String path, MemberConfig config, ClusterState cluster) {
+  private Optional<String> serveHttp(
+      String path, MemberConfig config, KnownPeers knownPeers, ClusterState cluster) {
     return switch (path) {
       case "/members" -> Optional.of(MemberListJson.write(cluster.membership().getMembersList()));
       case "/version" -> Optional.of(VersionJson.forPeers(config.reportedVersion(), cluster));
+      case PeerReports.PATH -> Optional.of(PeerReports.encode(report(knownPeers, cluster)));
       default -> Optional.empty();
     };
+  }
+
+  private PeerReport report(KnownPeers knownPeers, ClusterState cluster) {
+    RaftStatus status = raft.status();
+    return PeerReports.newBuilder(clusterId, status.self(), knownPeers)
+        .setState(PeerReport.State.RUNNING)
+        .setLeaderId(status.leader().map(MemberId::value).orElse(0L))
+        .setAppliedIndex(status.appliedIndex())
+        .setMembership(cluster.membership())
+        .build();
   }
 
   @Override

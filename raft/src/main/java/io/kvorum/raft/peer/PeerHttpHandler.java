@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /// Responds to a single HTTP/1 GET with a JSON body and closes the connection. A 404 is returned
-/// for unknown paths. Every response of a running member includes the cluster ID. Netty's HTTP codec precedes this
-/// handler and limits the size of the request line and headers.
+/// for unknown paths. Every response of a running member includes the cluster ID. Netty's HTTP
+/// codec precedes this handler and limits the size of the request line and headers.
 ///
 /// Confined to the connection's event loop.
 final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
@@ -82,10 +82,12 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
     ByteBuf body =
         ByteBufUtil.encodeString(context.alloc(), CharBuffer.wrap(json), StandardCharsets.UTF_8);
     FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
-    self.ifPresent(identity -> response
-        .headers()
-        .set(CLUSTER_ID_HEADER, Long.toHexString(identity.clusterId()))
-        .set(MEMBER_ID_HEADER, identity.member().toString()));
+    self.ifPresent(
+        identity ->
+            response
+                .headers()
+                .set(CLUSTER_ID_HEADER, Long.toHexString(identity.clusterId()))
+                .set(MEMBER_ID_HEADER, identity.member().toString()));
     response
         .headers()
         .set(CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON)

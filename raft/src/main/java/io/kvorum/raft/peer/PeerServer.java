@@ -160,7 +160,10 @@ public final class PeerServer implements AutoCloseable {
         new PendingConnection(pendingLimiter, links.sockets(), links.listener(), channel);
     channel
         .pipeline()
-        .addLast(pendingConnection, new PeerProtocolDetector(this::addFrameHandlers, this::addHttpHandlers, pendingConnection));
+        .addLast(
+            pendingConnection,
+            new PeerProtocolDetector(
+                this::addFrameHandlers, this::addHttpHandlers, pendingConnection));
   }
 
   private void addFrameHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {

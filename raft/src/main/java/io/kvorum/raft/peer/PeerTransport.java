@@ -68,7 +68,7 @@ public final class PeerTransport implements AutoCloseable {
         Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     // Closing a group of event loops would start Netty's global non-daemon thread.
     return new SingleThreadIoEventLoop(
-            null, Threads.factory("peer", FastThreadLocalThread::new), handlers);
+        null, Threads.factory("peer", FastThreadLocalThread::new), handlers);
   }
 
   /// Closes the loop's connections, and waits for its thread to finish.

@@ -25,7 +25,8 @@ public final class StandbyServer implements AutoCloseable {
   private StandbyServer(
       PeerTlsProvider tlsProvider, Function<String, Optional<String>> httpEndpoints) {
     PeerLimits limits = PeerLimits.defaults(0); // it receives no messages
-    this.sockets = new PeerSockets(group.next(), limits, tlsProvider, PeerTransport.ChannelHook.NONE);
+    this.sockets =
+        new PeerSockets(group.next(), limits, tlsProvider, PeerTransport.ChannelHook.NONE);
     this.pendingLimiter = new PendingConnection.Limiter(limits.pendingHandshakes());
     this.httpEndpoints = httpEndpoints;
   }

@@ -158,8 +158,8 @@ public final class DataDirectory implements AutoCloseable {
     return directory;
   }
 
-  /// Deletes a directory's contents, except those that it [ignores][#isIgnored]. The directory itself could be a
-  /// mount point or a symbolic link.
+  /// Deletes a directory's contents, except those that it [ignores][#isIgnored]. The directory
+  /// itself could be a mount point or a symbolic link.
   static void clear(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       try (Stream<Path> entries = Files.list(directory)) {
@@ -427,8 +427,7 @@ public final class DataDirectory implements AutoCloseable {
       return false;
     }
     try (Stream<Path> entries = Files.list(directory)) {
-      return entries.anyMatch(
-          entry -> !entry.endsWith(ETCD_GUARD_FILE) && !isIgnored(entry));
+      return entries.anyMatch(entry -> !entry.endsWith(ETCD_GUARD_FILE) && !isIgnored(entry));
     }
   }
 

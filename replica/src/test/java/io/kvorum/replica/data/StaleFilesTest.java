@@ -73,7 +73,8 @@ class StaleFilesTest {
   @Test
   void logInUse_setAside_movesNothing() throws IOException {
     try (var _ = SegmentedLog.lock(DirectoryFiles.openDirectory(wal))) {
-      assertThatThrownBy(new StaleFiles(member, wal)::setAside).hasMessageContaining("another process");
+      assertThatThrownBy(new StaleFiles(member, wal)::setAside)
+          .hasMessageContaining("another process");
     }
 
     new StaleFiles(member, wal).resume();

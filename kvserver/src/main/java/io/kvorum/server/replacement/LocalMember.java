@@ -1,0 +1,58 @@
+package io.kvorum.server.replacement;
+
+import io.kvorum.replica.data.StoreIdentity;
+import java.util.List;
+import java.util.Optional;
+
+/// What a starting member knows about itself.
+///
+/// @param peerUrls sorted
+record LocalMember(String name, List<String> peerUrls, Directory directory) {
+  LocalMember {
+    peerUrls = List.copyOf(peerUrls);
+  }
+
+  /// The state of the data directory.
+  sealed interface Directory {
+    /// Returns empty if the directory has no readable identity.
+    Optional<StoreIdentity> identity();
+  }
+
+  /// A directory without data.
+  record Empty(Origin origin) implements Directory {
+    @Override
+    public Optional<StoreIdentity> identity() {
+      return Optional.empty();
+    }
+  }
+
+  /// A directory in which the member itself has found nothing wrong.
+  ///
+  /// @param bootEpoch the latest epoch in which it was opened
+  record Usable(StoreIdentity store, long bootEpoch, Doubt doubt) implements Directory {
+    @Override
+    public Optional<StoreIdentity> identity() {
+      return Optional.of(store);
+    }
+  }
+
+  /// A directory that has lost part of what its member has promised to keep.
+  record Stale(Optional<StoreIdentity> identity) implements Directory {}
+
+  /// What speaks against opening a usable directory.
+  enum Doubt {
+    NONE,
+    /// There are other voters, which would know whether it was rolled back.
+    UNCHECKED,
+    /// A peer has rejected it since it was last opened.
+    DISPUTED
+  }
+
+  /// What the configuration allows a member with an empty directory to do if no cluster knows it.
+  enum Origin {
+    NEW_CLUSTER,
+    /// Nothing: an operator must add it.
+    EXISTING_CLUSTER,
+    JOIN
+  }
+}

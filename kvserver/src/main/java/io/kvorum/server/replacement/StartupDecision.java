@@ -1,0 +1,43 @@
+package io.kvorum.server.replacement;
+
+import io.kvorum.raft.membership.MemberId;
+import java.time.Duration;
+
+/// What a starting member does next.
+sealed interface StartupDecision {
+  /// A decision that ends the wait.
+  sealed interface Outcome extends StartupDecision {}
+
+  /// Opens the directory as it is.
+  record Open() implements Outcome {}
+
+  /// Records that a peer has rejected the directory, and decides again on that basis.
+  record Dispute() implements Outcome {}
+
+  /// Sets the directory aside, because the cluster no longer depends on it.
+  record SetAside() implements Outcome {}
+
+  /// Initializes the empty directory as an initial member of a new cluster.
+  record CreateCluster() implements Outcome {}
+
+  /// Initializes the empty directory as `member`, which has never started.
+  record TakeOver(MemberId member) implements Outcome {}
+
+  /// Asks the cluster to swap `member` for a new learner, and then decides again.
+  record Replace(MemberId member) implements StartupDecision {}
+
+  /// Asks the cluster to add a new learner, and then decides again.
+  record Join() implements StartupDecision {}
+
+  /// Decides again later.
+  ///
+  /// @param waitingFor completes "waiting for"
+  record Wait(String waitingFor) implements StartupDecision {}
+
+  /// Waits, and acts on `then` once this has been the decision throughout `delay`.
+  record Defer(String waitingFor, Duration delay, StartupDecision then)
+      implements StartupDecision {}
+
+  /// Exits, because the configuration is wrong.
+  record Fail(String message) implements StartupDecision {}
+}

@@ -1,0 +1,153 @@
+package io.kvorum.server.replacement;
+
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.replacement.ClusterRequests.TransientException;
+import io.kvorum.server.replacement.StartupDecision.Defer;
+import io.kvorum.server.replacement.StartupDecision.Fail;
+import io.kvorum.server.replacement.StartupDecision.Join;
+import io.kvorum.server.replacement.StartupDecision.Outcome;
+import io.kvorum.server.replacement.StartupDecision.Replace;
+import io.kvorum.server.replacement.StartupDecision.Wait;
+import io.kvorum.server.tls.Tls;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Surveys the peers and acts on [StartupPolicy]'s decision, until that is an [Outcome]. It keeps
+/// nothing on disk: after a crash, the same steps lead from wherever the cluster is to the same
+/// end.
+///
+/// Not thread-safe.
+final class StartupLoop implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(StartupLoop.class);
+  private static final Duration INTERVAL = Duration.ofMillis(500);
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
+
+  private final MemberConfig config;
+  private final List<List<String>> seeds;
+  private final ClusterRequests requests;
+  private final LongSupplier nanoClock;
+  private @Nullable StandbyPort standby; // null until the member has to wait
+  private @Nullable StartupDecision lastDecision;
+  private long decidedSinceNanos;
+  private String lastLogged = "";
+  private long loggedNanos;
+
+  /// An outcome, and the survey that led to it.
+  record Result(Outcome outcome, Survey survey) {}
+
+  /// @param seeds the peer URLs of each other member that is known without asking
+  StartupLoop(MemberConfig config, List<List<String>> seeds, LongSupplier nanoClock)
+      throws IOException {
+    this.config = config;
+    this.seeds = new ArrayList<>(seeds);
+    this.requests = new ClusterRequests(config.identity().autoReplace().orElseThrow(), nanoClock);
+    this.nanoClock = nanoClock;
+    Tls.generateCertificate(config.tls().peers()); // concurrent requests would race to do it
+  }
+
+  /// Blocks until the member can go on.
+  ///
+  /// @param report what the member tells its peers in the meantime
+  /// @throws DataDirectoryException if waiting is pointless
+  Result run(LocalMember local, PeerReport report)
+      throws IOException, DataDirectoryException, InterruptedException {
+    while (true) {
+      Survey survey = survey();
+      StartupDecision decision =
+          resolveDeferral(
+              StartupPolicy.decide(local, survey, config.consensus().electionTimeout()));
+      if (decision instanceof Outcome outcome) {
+        return new Result(outcome, survey);
+      }
+      if (decision instanceof Fail(var message)) {
+        throw new DataDirectoryException(message);
+      }
+      if (standby == null) {
+        standby = StandbyPort.open(config, report);
+      }
+      act(decision, local, survey);
+      Thread.sleep(INTERVAL);
+    }
+  }
+
+  private Survey survey() throws InterruptedException {
+    return new Survey(
+        seeds,
+        Surveyor.collect(seeds, config.tls().peers()),
+        Optional.ofNullable(standby).flatMap(StandbyPort::lastDialer));
+  }
+
+  private StartupDecision resolveDeferral(StartupDecision decision) {
+    long nowNanos = nanoClock.getAsLong();
+    if (!decision.equals(lastDecision)) {
+      lastDecision = decision;
+      decidedSinceNanos = nowNanos;
+      requests.reset();
+    }
+    if (decision instanceof Defer(var waitingFor, var delay, var then)) {
+      return nowNanos - decidedSinceNanos >= delay.toNanos() ? then : new Wait(waitingFor);
+    }
+    return decision;
+  }
+
+  private void act(StartupDecision decision, LocalMember local, Survey survey)
+      throws DataDirectoryException, InterruptedException {
+    String step = "the cluster to list its members";
+    try {
+      if (decision instanceof Replace(var member)) {
+        step = "the cluster to replace member " + member;
+        requests.change(
+            survey, client -> client.members().replace(member.value(), local.peerUrls()));
+        log.atInfo().addKeyValue("member-id", member).log("the cluster has replaced this member");
+      } else if (decision instanceof Join) {
+        step = "the cluster to add this member";
+        requests.change(survey, client -> client.members().join(local.peerUrls()));
+      } else if (decision instanceof Wait(var waitingFor) && !findSeeds(local, survey)) {
+        logWaiting(waitingFor);
+      }
+    } catch (TransientException e) {
+      logWaiting(step + ": " + e.getMessage());
+    }
+  }
+
+  /// Asks the configured client endpoints for peers if no known one is running. A usable directory
+  /// must not depend on them.
+  ///
+  /// @return whether there are new seeds
+  private boolean findSeeds(LocalMember local, Survey survey)
+      throws TransientException, DataDirectoryException, InterruptedException {
+    if (survey.latest().isPresent()
+        || local.directory() instanceof LocalMember.Usable
+        || config.identity().autoReplace().orElseThrow().endpoints().isEmpty()) {
+      return false;
+    }
+    return seeds.addAll(
+        requests.listPeerUrls().stream().filter(urls -> !seeds.contains(urls)).toList());
+  }
+
+  private void logWaiting(String waitingFor) {
+    long nowNanos = nanoClock.getAsLong();
+    if (!waitingFor.equals(lastLogged) || nowNanos - loggedNanos >= LOG_INTERVAL.toNanos()) {
+      lastLogged = waitingFor;
+      loggedNanos = nowNanos;
+      log.atInfo().addKeyValue("waiting-for", waitingFor).log("startup is waiting");
+    }
+  }
+
+  /// Frees the peer port.
+  @Override
+  public void close() {
+    if (standby != null) {
+      standby.close();
+    }
+  }
+}

@@ -1,0 +1,317 @@
+package io.kvorum.server.replacement;
+
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.data.StoreIdentity;
+import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.replica.proto.peer.PeerReport.State;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.replacement.LocalMember.Doubt;
+import io.kvorum.server.replacement.LocalMember.Empty;
+import io.kvorum.server.replacement.LocalMember.Origin;
+import io.kvorum.server.replacement.LocalMember.Usable;
+import io.kvorum.server.replacement.StartupDecision.CreateCluster;
+import io.kvorum.server.replacement.StartupDecision.Defer;
+import io.kvorum.server.replacement.StartupDecision.Dispute;
+import io.kvorum.server.replacement.StartupDecision.Fail;
+import io.kvorum.server.replacement.StartupDecision.Join;
+import io.kvorum.server.replacement.StartupDecision.Open;
+import io.kvorum.server.replacement.StartupDecision.Replace;
+import io.kvorum.server.replacement.StartupDecision.SetAside;
+import io.kvorum.server.replacement.StartupDecision.TakeOver;
+import io.kvorum.server.replacement.StartupDecision.Wait;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/// Decides what a starting member does, from its data directory and its peers' reports (decision
+/// 58). It is a pure function, and keeps three promises:
+///
+/// * An empty directory gets an ID only if nobody can have relied on that ID before (raft-M12).
+/// * A directory is set aside only after the cluster has replaced its member.
+/// * A directory that a peer disputes is still used if the cluster has no quorum without it.
+///
+/// Whether a member may be replaced is up to the leader (raft-M16).
+final class StartupPolicy {
+  /// Longer than the interval at which a running member redials a peer that is down.
+  static final Duration DIAL_TIME = Duration.ofSeconds(4);
+
+  /// A member is of no use without its peers, unless its record of them is out of date.
+  static final Duration MAX_CHECK_TIME = Duration.ofSeconds(30);
+
+  /// Long enough for the other members to start up and elect a leader, if they can.
+  private static final int SETTLING_ELECTION_TIMEOUTS = 10;
+
+  private final LocalMember local;
+  private final Survey survey;
+  private final Duration settlingTime;
+
+  private StartupPolicy(LocalMember local, Survey survey, Duration electionTimeout) {
+    this.local = local;
+    this.survey = survey;
+    this.settlingTime = electionTimeout.multipliedBy(SETTLING_ELECTION_TIMEOUTS);
+  }
+
+  static StartupDecision decide(LocalMember local, Survey survey, Duration electionTimeout) {
+    Survey ownCluster =
+        local
+            .directory()
+            .identity()
+            .map(store -> survey.filter(report -> report.getClusterId() == store.clusterId()))
+            .orElse(survey);
+    StartupPolicy policy = new StartupPolicy(local, ownCluster, electionTimeout);
+    return local.directory() instanceof Usable usable
+        ? policy.decideWithData(usable)
+        : policy.decideWithoutData();
+  }
+
+  /// Returns whether a running member should stop, because the next start would replace it at once.
+  static boolean shouldStop(LocalMember running, Survey survey, Duration electionTimeout) {
+    if (!(running.directory() instanceof Usable usable)) {
+      return false;
+    }
+    Survey others =
+        survey.filter(report -> report.getMemberId() != usable.store().memberId().value());
+    LocalMember disputed =
+        new LocalMember(
+            running.name(),
+            running.peerUrls(),
+            new Usable(usable.store(), usable.bootEpoch(), Doubt.DISPUTED));
+    StartupDecision next = decide(disputed, others, electionTimeout);
+    return decide(running, others, electionTimeout) instanceof Dispute
+        && (next instanceof Replace || next instanceof SetAside);
+  }
+
+  private StartupDecision decideWithData(Usable directory) {
+    MemberId self = directory.store().memberId();
+    if (isRemoved(self) && findByUrls().isEmpty()) {
+      return new Open(); // an operator has removed it, so it exits as soon as it connects
+    }
+    if (directory.doubt() == Doubt.DISPUTED) {
+      return isRemoved(self) || hasQuorumWithout(self)
+          ? decideWithoutData()
+          : awaitQuorum(directory);
+    }
+    if (isRemoved(self)
+        || survey.reports().values().stream().anyMatch(report -> rejects(report, directory))) {
+      return new Dispute();
+    }
+    if (directory.doubt() == Doubt.UNCHECKED && survey.reports().isEmpty()) {
+      // A peer that dials but does not report is of an older version, or reachable only one way.
+      Duration delay = survey.dialer().isPresent() ? DIAL_TIME : MAX_CHECK_TIME;
+      return new Defer("a peer to check the data directory against", delay, new Open());
+    }
+    return new Open();
+  }
+
+  private StartupDecision awaitQuorum(Usable directory) {
+    MemberId self = directory.store().memberId();
+    String waitingFor =
+        "the other voters to elect a leader, because a peer has rejected this data directory";
+    boolean isNeeded =
+        isQuorum(
+            voter ->
+                voter == self.value()
+                    || survey.reports().values().stream()
+                        .anyMatch(
+                            report ->
+                                report.getMemberId() == voter && !rejects(report, directory)));
+    return isNeeded ? new Defer(waitingFor, settlingTime, new Open()) : new Wait(waitingFor);
+  }
+
+  /// Unlike the handshake, this compares the epoch before it advances, and so notices a directory
+  /// that is only one start behind.
+  private static boolean rejects(PeerReport report, Usable directory) {
+    return report.getKnownPeersList().stream()
+        .filter(peer -> peer.getMemberId() == directory.store().memberId().value())
+        .anyMatch(
+            peer ->
+                !peer.getStoreUuid().equals(directory.store().storeUuid().toString())
+                    || peer.getBootEpoch() > directory.bootEpoch());
+  }
+
+  private StartupDecision decideWithoutData() {
+    if (survey.latest().isEmpty()) {
+      return decideWithoutCluster();
+    }
+    if (survey.running().map(PeerReport::getClusterId).distinct().count() > 1) {
+      return new Wait("the peers to agree on a cluster ID, because they are in different clusters");
+    }
+    Optional<Member> former = findByUrls().or(this::findByName);
+    if (former.isEmpty()) {
+      return isEmptyAnd(Origin.JOIN)
+          ? new Join()
+          : new Wait("an operator to add this member, because the cluster does not have it");
+    }
+    return findConflict(former.get()).orElseGet(() -> succeed(former.get()));
+  }
+
+  private StartupDecision decideWithoutCluster() {
+    if (!isEmptyAnd(Origin.NEW_CLUSTER)) {
+      return new Wait("a running member of its cluster at " + format(survey.seeds()));
+    }
+    List<List<String>> unconfirmed =
+        survey.seeds().stream()
+            .filter(urls -> survey.reportFrom(urls).filter(StartupPolicy::isEmpty).isEmpty())
+            .toList();
+    if (!unconfirmed.isEmpty()) {
+      return new Wait(format(unconfirmed) + " to confirm that the cluster is new");
+    }
+    if (survey.dialer().isPresent()) {
+      return new Wait(
+          "a way to reach the existing cluster of member "
+              + survey.dialer().get()
+              + ", which has tried to connect; add it to --initial-cluster, or use --join");
+    }
+    return new Defer(
+        "any member of an existing cluster to connect", DIAL_TIME, new CreateCluster());
+  }
+
+  /// Rules out that `former` is another member, and not this one's former self.
+  private Optional<StartupDecision> findConflict(Member former) {
+    MemberId id = new MemberId(former.getId());
+    Optional<String> runningAt =
+        survey.reports().entrySet().stream()
+            .filter(entry -> entry.getValue().getMemberId() == former.getId())
+            .map(Map.Entry::getKey)
+            .findFirst();
+    Optional<MemberId> owner =
+        ownId().filter(own -> !own.equals(id) && find(m -> m.getId() == own.value()).isPresent());
+    String problem;
+    if (!former.getName().isEmpty() && !former.getName().equals(local.name())) {
+      problem = "its peer URLs belong to member " + id + ", whose name is " + former.getName();
+    } else if (runningAt.isPresent()) {
+      problem = "member " + id + " is already running at " + runningAt.get();
+    } else if (owner.isPresent()) {
+      problem = "its data directory belongs to member " + owner.get();
+    } else if (findByUrls().isEmpty() && members().stream().filter(this::hasName).count() > 1) {
+      problem = "several members have that name";
+    } else {
+      return Optional.empty();
+    }
+    return Optional.of(new Fail("cannot take the place of " + local.name() + ": " + problem));
+  }
+
+  private StartupDecision succeed(Member former) {
+    MemberId id = new MemberId(former.getId());
+    boolean hasLeader =
+        survey.running().map(PeerReport::getLeaderId).anyMatch(by -> by != 0 && by != id.value());
+    Wait noLeader = new Wait("a quorum of the other voters, to take the place of member " + id);
+    if (hasStarted(former) || !sortedUrls(former).equals(local.peerUrls())) {
+      return hasLeader ? new Replace(id) : noLeader;
+    }
+    if (!(local.directory() instanceof Empty)) {
+      return hasLeader || ownId().filter(this::isRemoved).isPresent() ? new SetAside() : noLeader;
+    }
+    if (former.getLearner()) {
+      return hasLeader ? new TakeOver(id) : noLeader;
+    }
+    // A voter may have voted or stored entries with a quorum of which just one member knows.
+    List<List<String>> unconfirmed =
+        members().stream()
+            .filter(member -> !member.getLearner() && !member.equals(former) && !hasMemory(member))
+            .map(StartupPolicy::sortedUrls)
+            .toList();
+    if (unconfirmed.isEmpty()) {
+      return new TakeOver(id);
+    }
+    String waitingFor =
+        format(unconfirmed) + " to confirm that member " + id + " has never started";
+    return hasLeader ? new Defer(waitingFor, settlingTime, new Replace(id)) : new Wait(waitingFor);
+  }
+
+  private boolean hasStarted(Member member) {
+    return member.getClientUrlsCount() > 0
+        || ownId().filter(own -> own.value() == member.getId()).isPresent()
+        || survey.reports().values().stream()
+            .flatMap(report -> report.getKnownPeersList().stream())
+            .anyMatch(peer -> peer.getMemberId() == member.getId());
+  }
+
+  /// Returns whether `member` has responded, and would remember every peer that it has met.
+  private boolean hasMemory(Member member) {
+    return survey
+        .reportFrom(member.getPeerUrlsList())
+        .filter(
+            report ->
+                isEmpty(report) ? !hasStarted(member) : report.getMemberId() == member.getId())
+        .isPresent();
+  }
+
+  /// Returns whether a quorum of the other voters follows a leader other than `self`.
+  private boolean hasQuorumWithout(MemberId self) {
+    List<PeerReport> others =
+        survey.running().filter(r -> r.getMemberId() != self.value()).toList();
+    return others.stream()
+        .map(PeerReport::getLeaderId)
+        .filter(leader -> leader != 0 && leader != self.value())
+        .anyMatch(
+            leader ->
+                isQuorum(
+                    voter ->
+                        others.stream()
+                            .anyMatch(r -> r.getMemberId() == voter && r.getLeaderId() == leader)));
+  }
+
+  private boolean isQuorum(LongPredicate counts) {
+    List<Member> voters = members().stream().filter(member -> !member.getLearner()).toList();
+    return voters.stream().mapToLong(Member::getId).filter(counts).count() > voters.size() / 2;
+  }
+
+  private Optional<Member> findByUrls() {
+    return find(member -> !Collections.disjoint(member.getPeerUrlsList(), local.peerUrls()));
+  }
+
+  /// A directory of a former member must not claim the name back from its successor elsewhere.
+  private Optional<Member> findByName() {
+    return find(
+        member ->
+            hasName(member) && ownId().filter(own -> own.value() != member.getId()).isEmpty());
+  }
+
+  private boolean hasName(Member member) {
+    return member.getName().equals(local.name());
+  }
+
+  private Optional<Member> find(Predicate<Member> matches) {
+    return members().stream().filter(matches).findFirst();
+  }
+
+  private boolean isRemoved(MemberId member) {
+    return ClusterState.isRemoved(membership(), member);
+  }
+
+  private List<Member> members() {
+    return membership().getMembersList();
+  }
+
+  private Membership membership() {
+    return survey.latest().orElse(PeerReport.getDefaultInstance()).getMembership();
+  }
+
+  private Optional<MemberId> ownId() {
+    return local.directory().identity().map(StoreIdentity::memberId);
+  }
+
+  private boolean isEmptyAnd(Origin origin) {
+    return local.directory().equals(new Empty(origin));
+  }
+
+  private static boolean isEmpty(PeerReport report) {
+    return report.getState() == State.EMPTY;
+  }
+
+  private static List<String> sortedUrls(Member member) {
+    return member.getPeerUrlsList().stream().sorted().toList();
+  }
+
+  private static String format(List<List<String>> members) {
+    return members.stream().flatMap(List::stream).distinct().collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,79 @@
+package io.kvorum.server.replacement;
+
+import io.kvorum.invariant.Threads;
+import io.kvorum.replica.membership.PeerReports;
+import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.net.PeerHttpResponse;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/// Collects the reports of a member's peers from their peer ports.
+final class Surveyor {
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  /// Far more than any cluster has. Further URLs count as not responding.
+  private static final int MAX_URLS = 64;
+
+  private Surveyor() {}
+
+  /// Asks `seeds`, and then any other members that those list, because the seeds can be out of
+  /// date.
+  ///
+  /// @param tls the peer TLS settings, whose certificate must exist
+  /// @return the reports by URL
+  static NavigableMap<String, PeerReport> collect(List<List<String>> seeds, TlsConfig tls)
+      throws InterruptedException {
+    NavigableMap<String, PeerReport> reports = new ConcurrentSkipListMap<>();
+    List<String> seedUrls = seeds.stream().flatMap(List::stream).toList();
+    askAll(seedUrls, tls, reports);
+    askAll(
+        reports.values().stream()
+            .flatMap(report -> report.getMembership().getMembersList().stream())
+            .flatMap(member -> member.getPeerUrlsList().stream())
+            .filter(url -> !seedUrls.contains(url))
+            .toList(),
+        tls,
+        reports);
+    return reports;
+  }
+
+  private static void askAll(
+      Collection<String> urls, TlsConfig tls, NavigableMap<String, PeerReport> reports)
+      throws InterruptedException {
+    List<Callable<Object>> requests =
+        urls.stream()
+            .distinct()
+            .limit(MAX_URLS)
+            .map(
+                url ->
+                    Executors.callable(
+                        () -> ask(url, tls).ifPresent(report -> reports.put(url, report))))
+            .toList();
+    ExecutorService executor = Executors.newThreadPerTaskExecutor(Threads.factory("peer-request"));
+    try {
+      for (Future<Object> request : executor.invokeAll(requests)) {
+        request.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a request to a peer failed unexpectedly", e);
+    } finally {
+      executor.shutdownNow();
+    }
+  }
+
+  private static Optional<PeerReport> ask(String url, TlsConfig tls) {
+    return PeerHttpResponse.get(url, PeerReports.PATH, TIMEOUT, tls)
+        .filter(response -> response.status() == 200)
+        .flatMap(response -> PeerReports.decode(response.body()));
+  }
+}
