@@ -82,10 +82,7 @@ final class ApiServer implements AutoCloseable {
               PortLimits.of(config),
               threads.loops(),
               tls,
-              ListenerSpec.of(config.listeners(), ListenerSpec.GrpcServices.none(), http, http)
-                  .stream()
-                  .map(listener -> new ListenerSpec(listener.url(), listener.grpc(), http))
-                  .toList(),
+              ListenerSpec.httpOnly(config.listeners(), http),
               hooks::onClientChannel);
     } catch (IOException e) {
       throw new StartupException(e);

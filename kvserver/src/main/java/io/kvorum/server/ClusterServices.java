@@ -25,6 +25,7 @@ import io.kvorum.server.doctor.ClusterMonitor;
 import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.doctor.HealthReporter;
 import io.kvorum.server.peer.AdminFanOut;
+import io.kvorum.server.repair.RepairSource;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -142,6 +143,13 @@ final class ClusterServices implements AutoCloseable {
     this.integrity =
         lifecycle.add(
             new IntegrityChecks(config, replica, fanOut, diskSpace, nanoClock, lifecycle));
+    new RepairSource(
+            replica.raft()::status,
+            replica::clusterState,
+            replica.peers().connections(),
+            replica.snapshots().sender(),
+            integrity.scrubber()::verifySource)
+        .register(fanOut);
     this.healthReporter =
         new HealthReporter(
             config,
@@ -151,6 +159,7 @@ final class ClusterServices implements AutoCloseable {
                 replica::clusterState,
                 replica.disk(),
                 diskSpace,
+                replica.peers().connections(),
                 InstantSource.system()),
             health,
             fanOut);

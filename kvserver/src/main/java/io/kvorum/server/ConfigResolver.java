@@ -226,7 +226,7 @@ final class ConfigResolver {
             settings.autoDisarmNoSpace,
             settings.compactNearQuota && settings.quotaBackendBytes > 0),
         settings.reserveDiskSpace,
-        settings.autoRepair,
+        settings.autoRepair && !settings.forceNewCluster, // a restart would force it again
         settings.snapshotCount,
         settings.snapshotCatchUpEntries,
         settings.unsafeNoFsync ? MemberConfig.Durability.NO_FSYNC : MemberConfig.Durability.FSYNC,

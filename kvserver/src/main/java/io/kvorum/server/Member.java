@@ -129,9 +129,10 @@ final class Member implements AutoCloseable {
     StartupProgressLogger wait =
         StartupProgressLogger.begin("the data directory to be opened or bootstrapped");
     try (wait) {
+      LogOptions logOptions = logOptions(config).withListener(metrics.walListener());
       return autoReplace.isPresent()
-          ? autoReplace.get().open(logOptions())
-          : Bootstrapper.open(config, logOptions());
+          ? autoReplace.get().open(logOptions)
+          : Bootstrapper.open(config, logOptions);
     } catch (DataDirectoryException e) {
       throw new StartupException(e);
     }
@@ -151,13 +152,12 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private LogOptions logOptions() {
+  static LogOptions logOptions(MemberConfig config) {
     return LogOptions.defaults(CLOCK)
         .withSync(
             config.storage().durability() == MemberConfig.Durability.NO_FSYNC
                 ? LogOptions.SyncMode.NEVER
-                : LogOptions.SyncMode.ALWAYS)
-        .withListener(metrics.walListener());
+                : LogOptions.SyncMode.ALWAYS);
   }
 
   /// Replays the log, then connects to the peers.

@@ -4,13 +4,17 @@ package io.kvorum.server;
 /// a new [Member] on it.
 interface Recovery {
   /// Returns whether this recovery is the response to `failure`. It is called on the thread that
-  /// failed, and must not block.
+  /// failed, so it must be quick.
   ///
   /// @param failure what was passed to [Lifecycle#fail], or else what [Member#start] threw
   boolean appliesTo(Throwable failure);
 
-  /// Prepares the data directory for the next start. The failed member has been closed, so its
-  /// ports and files are free. This method can wait indefinitely, but must respond to an interrupt.
+  /// Records what the next start must know, even if the process exits before [#run] is called. The
+  /// failed member may still be open.
+  default void prepare(Throwable failure) throws StartupException {}
+
+  /// Makes the data directory usable. The failed member has been closed, so its ports and files are
+  /// free. This method can wait indefinitely, but must respond to an interrupt.
   ///
   /// @throws StartupException if it gives up or is interrupted, which stops the server
   void run(Throwable failure) throws StartupException;

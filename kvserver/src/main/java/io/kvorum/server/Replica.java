@@ -19,6 +19,7 @@ import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.DiskMonitor;
 import io.kvorum.replica.data.FlushScheduler;
+import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.data.SnapshotCoordinator;
 import io.kvorum.replica.limits.HeapLimits;
@@ -302,7 +303,14 @@ final class Replica implements ServingState {
               flushScheduler.onStateDurable(index);
               snapshots.onStateDurable(index);
             });
+    saveMemberList(clusterState());
     applier.start();
+  }
+
+  /// Runs on the `apply` thread once that has started. Membership changes are rare enough for the
+  /// fsync not to matter.
+  private void saveMemberList(ClusterState state) {
+    MemberListFile.update(storage.directory(), state.membership().getMembersList());
   }
 
   /// Waits until this member has applied every configuration known to be committed. It must not
@@ -433,6 +441,7 @@ final class Replica implements ServingState {
     @Override
     public void onMembershipChanged(ClusterState state) {
       syncMembership();
+      saveMemberList(state);
     }
 
     @Override

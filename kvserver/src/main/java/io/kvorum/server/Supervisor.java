@@ -4,13 +4,16 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.invariant.Threads;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.repair.StoreRepair;
 import io.kvorum.server.replacement.AutoReplace;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,10 +74,14 @@ final class Supervisor {
     this.hooks = hooks;
     this.failureListener = failureListener;
     this.removalListener = removalListener;
+    StoreRepair repair =
+        new StoreRepair(config, hooks, actions, Member.CLOCK, InstantSource.system());
     this.recoveries =
-        AutoReplace.of(config, actions, Member.CLOCK)
-            .<Recovery>map(ReplacementRecovery::new)
-            .stream()
+        Stream.<Recovery>concat(
+                Stream.of(new RepairRecovery(repair, Member.logOptions(config), removalListener)),
+                AutoReplace.of(config, actions, Member.CLOCK)
+                    .map(ReplacementRecovery::new)
+                    .stream())
             .toList();
     Run first = startMember();
     this.member = first.member();
@@ -93,8 +100,24 @@ final class Supervisor {
         if (failure.recovery().isEmpty() || Thread.currentThread().isInterrupted()) {
           throw e;
         }
-        failure.recovery().get().run(failure.cause());
+        failure.recovery().get().prepare(failure.cause());
+        recover(failure.recovery().get(), failure.cause());
       }
+    }
+  }
+
+  /// Runs a recovery. If it fails in a way that calls for another one, that runs next: a repair can
+  /// find that the log is damaged too.
+  private void recover(Recovery recovery, Throwable cause) throws StartupException {
+    try {
+      recovery.run(cause);
+    } catch (StartupException e) {
+      Optional<Recovery> next = classify(e).recovery().filter(other -> !other.equals(recovery));
+      if (next.isEmpty() || Thread.currentThread().isInterrupted()) {
+        throw e;
+      }
+      next.get().prepare(e);
+      next.get().run(e);
     }
   }
 
@@ -137,14 +160,18 @@ final class Supervisor {
 
   private void restart(Recovery recovery, Throwable cause) {
     try {
-      closeFailedMember();
+      try {
+        recovery.prepare(cause);
+      } finally {
+        closeFailedMember();
+      }
       synchronized (lock) {
         if (isStopping) {
           return;
         }
         isInterruptible = true;
       }
-      recovery.run(cause);
+      recover(recovery, cause);
       Run next = startMember();
       member = next.member();
       watch(next);

@@ -32,6 +32,12 @@ record ClusterReport(String observer, List<MemberResponse<HealthReport>> members
         .toList();
   }
 
+  /// Returns whether a member has told any of the others that it is repairing its store.
+  boolean isRepairing(Member member) {
+    return reports().stream()
+        .anyMatch(report -> report.getRepairingPeersList().contains(member.getId()));
+  }
+
   /// Returns the same report without the learners.
   ClusterReport voters() {
     return new ClusterReport(

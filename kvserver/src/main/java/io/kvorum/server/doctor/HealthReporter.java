@@ -15,6 +15,7 @@ import io.kvorum.replica.data.DiskSpace;
 import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.HealthReportRequest;
 import io.kvorum.replica.state.ClusterState;
@@ -53,6 +54,7 @@ public final class HealthReporter {
       Supplier<ClusterState> cluster,
       DiskMonitor disk,
       DiskSpaceMonitor diskSpace,
+      PeerConnectionTracker connections,
       InstantSource clock) {}
 
   public HealthReporter(
@@ -139,6 +141,8 @@ public final class HealthReporter {
         .addAllListeners(listeners())
         .addAllAlarms(sources.cluster().get().alarms().all())
         .setAuthEnabled(sources.store().auth(AuthState::of).isEnabled())
+        .addAllRepairingPeers(
+            sources.connections().repairing().stream().map(MemberId::value).toList())
         .addAllActions(recorder.actions().summaries().stream().map(this::actions).toList())
         .build();
   }

@@ -36,7 +36,13 @@ final class MemberChecks {
           (member.getLearner() ? "Learner " : "Member ") + cluster.name(member.getId());
       String urls = String.join(", ", member.getPeerUrlsList());
       String removal = "`kvorum ctl member remove " + new MemberId(member.getId()) + "`";
-      if (member.getReplacement()) {
+      if (cluster.isRepairing(member)) {
+        findings.add(
+            Severity.WARNING,
+            subject + " has a damaged store, and does not serve until it has been repaired.",
+            "It repairs itself with a snapshot. If that takes long, its log and its /readyz"
+                + " endpoint say what it is waiting for.");
+      } else if (member.getReplacement()) {
         findings.add(
             Severity.WARNING,
             "%s has replaced a voting member, but does not respond to %s at %s."

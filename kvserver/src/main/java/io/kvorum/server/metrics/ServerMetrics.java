@@ -332,7 +332,26 @@ public final class ServerMetrics {
           "action",
           kind.label());
     }
+    registerRepair(meters, 0, 0);
     ProcessMetrics.register(meters);
+  }
+
+  /// Renders the only metrics of a member that is repairing its store.
+  public static String scrapeDuringRepair(boolean isAtLimit) {
+    Meters meters = new Meters();
+    registerRepair(meters, 1, isAtLimit ? 1 : 0);
+    return meters.scrape();
+  }
+
+  private static void registerRepair(Meters meters, int isDamaged, int isAtLimit) {
+    meters.gauge(
+        "kvorum_store_damaged",
+        "1 if this member has stopped serving until its store is repaired.",
+        () -> isDamaged);
+    meters.gauge(
+        "kvorum_repair_limit_reached",
+        "1 if the store is damaged, but has been repaired too often to be repaired again.",
+        () -> isAtLimit);
   }
 
   /// Registers the metrics for the failure tolerance and for disk space.

@@ -55,6 +55,11 @@ public final class HttpExchange {
     /// Called on the connection's event loop as soon as the request head arrives. A request that
     /// never gets a response holds its connection until the client disconnects.
     void handle(HttpExchange exchange);
+
+    /// If false, the listener closes HTTP/2 connections, so that gRPC clients use another member.
+    default boolean acceptsHttp2() {
+      return true;
+    }
   }
 
   /// State shared by all exchanges on a listener.
@@ -448,6 +453,11 @@ public final class HttpExchange {
     @Override
     public void handle(HttpExchange exchange) {
       exchange.send(SimpleHttpResponse.text(503, body.get()));
+    }
+
+    @Override
+    public boolean acceptsHttp2() {
+      return false;
     }
   }
 }

@@ -6,7 +6,6 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.kvorum.server.admission.FairExecutor;
-import io.kvorum.server.net.HttpExchange.UnavailableHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -147,8 +146,7 @@ record HttpProtocolNegotiator(
           return;
         }
       }
-      if (prefixLength == HTTP_2_PREFIX.length
-          && defaultContext.handler() instanceof UnavailableHandler) {
+      if (prefixLength == HTTP_2_PREFIX.length && !defaultContext.handler().acceptsHttp2()) {
         in.skipBytes(in.readableBytes());
         LingeringCloseHandler.closeNow(context.channel());
       } else if (prefixLength == HTTP_2_PREFIX.length) {

@@ -67,6 +67,14 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
     return List.copyOf(specs);
   }
 
+  /// Returns a listener for each configured URL that serves only `http`.
+  public static List<ListenerSpec> httpOnly(
+      MemberConfig.Listeners listeners, HttpExchange.Handler http) {
+    return of(listeners, GrpcServices.none(), http, http).stream()
+        .map(listener -> new ListenerSpec(listener.url(), listener.grpc(), http))
+        .toList();
+  }
+
   /// Returns whether `other` exposes the same services at the same address and differs only in its
   /// use of TLS.
   boolean sharesSocketWith(ListenerSpec other) {

@@ -91,17 +91,31 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     this.shutdownListener = shutdownListener;
     this.metrics = metrics;
     this.connections = new PeerConnectionTracker(nanoClock);
-    this.rpc =
-        new PeerRpc(
-            self.bootEpoch() << BOOT_EPOCH_SHIFT, this::send, PeerRpc.Limits.DEFAULT, nanoClock);
-    this.transport =
-        PeerTransport.start(
-            self,
-            PeerLimits.defaults(RequestSizes.maxPeerMessageBytes(Runtime.getRuntime().maxMemory())),
-            tls,
-            hook,
-            new TransportListener(),
-            new Random(nanoClock.getAsLong())); // reconnect jitter
+    this.rpc = newRpc(self, this::send, nanoClock);
+    this.transport = startTransport(self, tls, hook, new TransportListener(), nanoClock);
+  }
+
+  /// Returns an RPC layer whose request IDs differ from those of all earlier boot epochs.
+  public static PeerRpc newRpc(
+      PeerIdentity self, PeerRpc.Transport transport, LongSupplier nanoClock) {
+    return new PeerRpc(
+        self.bootEpoch() << BOOT_EPOCH_SHIFT, transport, PeerRpc.Limits.DEFAULT, nanoClock);
+  }
+
+  /// Starts a transport with the server's limits.
+  public static PeerTransport startTransport(
+      PeerIdentity self,
+      PeerTlsProvider tls,
+      PeerTransport.ChannelHook hook,
+      PeerListener listener,
+      LongSupplier nanoClock) {
+    return PeerTransport.start(
+        self,
+        PeerLimits.defaults(RequestSizes.maxPeerMessageBytes(Runtime.getRuntime().maxMemory())),
+        tls,
+        hook,
+        listener,
+        new Random(nanoClock.getAsLong())); // reconnect jitter
   }
 
   @Override
@@ -138,16 +152,22 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
   /// Connects to the members in `state` and disconnects from all other peers.
   public void updatePeers(ClusterState state) {
+    Map<MemberId, List<PeerAddress>> peers = addresses(state.membership().getMembersList());
+    connections.setExpectedPeers(peers.keySet());
+    transport.links().update(peers);
+  }
+
+  /// Returns the addresses at which each of the members is dialed.
+  public static Map<MemberId, List<PeerAddress>> addresses(List<Member> members) {
     Map<MemberId, List<PeerAddress>> peers = new TreeMap<>();
-    for (Member member : state.membership().getMembersList()) {
+    for (Member member : members) {
       peers.put(
           new MemberId(member.getId()),
           member.getPeerUrlsList().stream()
               .flatMap(url -> PeerAddress.parse(url).stream())
               .toList());
     }
-    connections.setExpectedPeers(peers.keySet());
-    transport.links().update(peers);
+    return peers;
   }
 
   /// Makes peers revalidate this member if installing a snapshot changed its backup fingerprint.

@@ -65,11 +65,11 @@ public final class SnapshotSender implements AutoCloseable {
   /// Vouches for the checkpoint with which another member will be repaired.
   @FunctionalInterface
   public interface Verifier {
-    /// Blocks until the checkpoint in `directory` is known to be correct (raft-S11).
+    /// Blocks until the checkpoint at `index` is known to be correct (raft-S11).
     ///
     /// @return this member's current term
     /// @throws IOException if the checkpoint must not be sent
-    long verify(Path directory) throws IOException;
+    long verify(Path directory, long index) throws IOException;
   }
 
   /// @param snapshots the checkpoint registry; the sender takes ownership of it
@@ -137,8 +137,15 @@ public final class SnapshotSender implements AutoCloseable {
 
   private void streamRepair(
       OutgoingSnapshot snapshot, MemberId peer, Verifier verifier, CompletableFuture<Void> result) {
+    long term;
     try {
-      long term = verifier.verify(snapshot.directory());
+      term = verifier.verify(snapshot.directory(), snapshot.index());
+    } catch (IOException | RuntimeException e) {
+      submit(() -> snapshot.finishTransfer(peer), () -> {}); // not worth keeping for a retry
+      result.completeExceptionally(e);
+      return;
+    }
+    try {
       stream(
           snapshot,
           Kind.REPAIR,

@@ -63,6 +63,17 @@ class SnapshotStreamTest {
   }
 
   @Test
+  void repairSnapshot_sentToARunningMember_neverReachesACore() {
+    assertThat(fixture.sender.sendForRepair(SnapshotFixture.RECEIVER, 1, (_, _) -> 7))
+        .failsWithin(Duration.ofSeconds(30))
+        .withThrowableThat()
+        .withMessageContaining("is not being repaired");
+
+    assertThat(fixture.offered).isEmpty();
+    assertThat(fixture.results).isEmpty();
+  }
+
+  @Test
   void snapshot_streamed_isCompleteBeforeCoreIsNotified() throws Exception {
     assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
 

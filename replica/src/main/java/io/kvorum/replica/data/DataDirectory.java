@@ -2,6 +2,7 @@ package io.kvorum.replica.data;
 
 import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
@@ -226,17 +227,15 @@ public final class DataDirectory implements AutoCloseable {
 
   private static void requireLogAndDatabase(DataDirectory directory)
       throws IOException, DataDirectoryException {
-    for (Path requiredPath : List.of(directory.wal(), directory.database())) {
-      if (!hasEntries(requiredPath)) {
-        String message =
-            "data directory is incomplete: "
-                + requiredPath
-                + " is missing or empty; a member that has lost its log or state must be removed from"
-                + " the cluster and re-added";
-        throw requiredPath.equals(directory.wal())
-            ? DataDirectoryException.stale(message)
-            : new DataDirectoryException(message);
-      }
+    String incomplete = "data directory is incomplete: %s is missing or empty";
+    if (!hasEntries(directory.wal())) {
+      throw DataDirectoryException.stale(
+          incomplete.formatted(directory.wal())
+              + "; a member that has lost its log must be removed from the cluster and re-added");
+    }
+    if (!hasEntries(directory.database()) && !new DamageMarker(directory.path()).exists()) {
+      throw new DataDirectoryException(
+          StorageException.corruption("%s", incomplete.formatted(directory.database())));
     }
   }
 

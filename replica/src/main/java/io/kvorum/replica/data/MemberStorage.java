@@ -71,6 +71,7 @@ public record MemberStorage(
 
   private static MemberStorage doOpen(DataDirectory directory, Options options)
       throws DataDirectoryException {
+    new DamageMarker(directory.path()).checkAbsent();
     StoreOptions storeOptions =
         StoreOptions.defaults()
             .withRecordCacheBytes(

@@ -134,15 +134,19 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   /// Atomically and durably replaces the file in `directory`: writes and fsyncs a temporary file,
   /// renames it, and fsyncs the directory.
   void writeTo(LogFiles directory) throws IOException {
-    String temp = FILE_NAME + ".tmp";
+    replaceFile(directory, FILE_NAME, encode());
+  }
+
+  static void replaceFile(LogFiles directory, String name, String content) throws IOException {
+    String temp = name + ".tmp";
     if (directory.list().contains(temp)) {
       directory.delete(temp);
     }
     try (LogFile file = directory.create(temp)) {
-      file.writeFully(ByteBuffer.wrap(encode().getBytes(StandardCharsets.UTF_8)), 0);
+      file.writeFully(ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8)), 0);
       file.forceAll();
     }
-    directory.rename(temp, FILE_NAME);
+    directory.rename(temp, name);
     directory.forceDirectory();
   }
 }

@@ -59,9 +59,13 @@ public final class StoreSnapshots implements SnapshotStore {
 
   @Override
   public void verify(Path path, SnapshotMetadata expected) throws IOException {
+    verify(path, expected, directory.tempDirectory());
+  }
+
+  static void verify(Path path, SnapshotMetadata expected, Path tempDirectory) throws IOException {
     SnapshotMetadata actual;
     try {
-      actual = toSnapshotMetadata(CheckpointMetadata.verify(path, directory.tempDirectory()));
+      actual = toSnapshotMetadata(CheckpointMetadata.verify(path, tempDirectory));
     } catch (StoreOpenException | StorageException | InvariantViolationException e) {
       throw new IOException("invalid snapshot: " + e.getMessage(), e);
     }

@@ -25,7 +25,8 @@ public final class AutomaticActions {
     MEMBER_PROMOTE,
     MEMBER_REPLACE,
     NOSPACE_DISARM,
-    QUOTA_COMPACTION;
+    QUOTA_COMPACTION,
+    STORE_REPAIR;
 
     /// Returns the name that appears in the log and in metrics.
     public String label() {

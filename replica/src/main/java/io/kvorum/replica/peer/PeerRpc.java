@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -114,6 +115,20 @@ public final class PeerRpc implements AutoCloseable {
   ///
   /// @param handler serves the requests in the message
   public void onMessage(MemberId from, ByteString message, PeerHandler handler) {
+    onMessage(from, message, request -> onRequestReceived(from, request, handler));
+  }
+
+  /// Like [#onMessage], for a member that only sends requests. It rejects those that it receives.
+  public void onMessageWhileStopped(MemberId from, ByteString message) {
+    onMessage(
+        from,
+        message,
+        request ->
+            outgoing.add(
+                from, CallCodec.encodeRejection(request.getRequestId(), RejectionReason.STOPPED)));
+  }
+
+  private void onMessage(MemberId from, ByteString message, Consumer<CallRequest> requestHandler) {
     PeerMessage parsed;
     try {
       parsed = PeerMessage.parseFrom(message);
@@ -126,9 +141,7 @@ public final class PeerRpc implements AutoCloseable {
       onResponseReceived(from, response, tasks);
     }
     tasks.dispatch();
-    runAndFlush(
-        () ->
-            parsed.getRequestsList().forEach(request -> onRequestReceived(from, request, handler)));
+    runAndFlush(() -> parsed.getRequestsList().forEach(requestHandler));
   }
 
   /// Fails the requests already sent to this peer, since they or their responses may have been

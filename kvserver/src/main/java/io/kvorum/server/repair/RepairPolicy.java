@@ -1,0 +1,40 @@
+package io.kvorum.server.repair;
+
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.replica.integrity.DivergedStateException;
+import io.kvorum.replica.proto.storage.Member;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/// Decides whether a member repairs its store. Pure.
+final class RepairPolicy {
+  /// With fewer voters, the others are not a majority, so they cannot vouch for a snapshot.
+  static final int MIN_VOTERS = 3;
+
+  /// More repairs within [#WINDOW] point to a failing disk or a bug.
+  static final int MAX_REPAIRS = 3;
+
+  static final Duration WINDOW = Duration.ofHours(24);
+
+  private RepairPolicy() {}
+
+  /// Returns whether the stored state is wrong, as opposed to inaccessible. A snapshot would not
+  /// help a disk that is full or that returns errors.
+  static boolean isDamage(Throwable failure) {
+    return failure instanceof DivergedStateException
+        || StorageException.kindOf(failure) == StorageException.Kind.CORRUPTION;
+  }
+
+  static boolean hasEnoughVoters(List<Member> members) {
+    return members.stream().filter(member -> !member.getLearner()).count() >= MIN_VOTERS;
+  }
+
+  /// Returns whether another repair would be too many. The clock may have been set back.
+  static boolean isAtLimit(List<Instant> repairs, Instant now) {
+    return repairs.stream()
+            .filter(repair -> Duration.between(repair, now).abs().compareTo(WINDOW) < 0)
+            .count()
+        >= MAX_REPAIRS;
+  }
+}

@@ -1,0 +1,119 @@
+package io.kvorum.server.repair;
+
+import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.raft.Envelope;
+import io.kvorum.raft.RaftMessage.SnapshotOffer;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.data.DamageMarker;
+import io.kvorum.replica.data.DamagedStorage;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.MemberListFile;
+import io.kvorum.replica.maintenance.AutomaticActions;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.ServerHooks;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.tls.PeerTls;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Repairs the store of a member that is not running: marks it as damaged, fetches a snapshot, and
+/// installs it. It waits for as long as no peer can send one.
+public final class StoreRepair {
+  private static final Logger log = LoggerFactory.getLogger(StoreRepair.class);
+
+  private static final StatusServer.Status AT_LIMIT =
+      new StatusServer.Status(
+          "it has been repaired %d times in %d hours, so check the disk and replace the member"
+              .formatted(RepairPolicy.MAX_REPAIRS, RepairPolicy.WINDOW.toHours()),
+          true);
+
+  private final MemberConfig config;
+  private final ServerHooks hooks;
+  private final AutomaticActions actions;
+  private final LongSupplier nanoClock;
+  private final InstantSource clock;
+  private final Path dataDirectory;
+  private final DamageMarker marker;
+
+  /// How a repair ends.
+  public enum Outcome {
+    REPAIRED,
+    /// The member has been removed from its cluster. The store stays marked.
+    REMOVED
+  }
+
+  public StoreRepair(
+      MemberConfig config,
+      ServerHooks hooks,
+      AutomaticActions actions,
+      LongSupplier nanoClock,
+      InstantSource clock) {
+    this.config = config;
+    this.hooks = hooks;
+    this.actions = actions;
+    this.nanoClock = nanoClock;
+    this.clock = clock;
+    this.dataDirectory = config.identity().dataDirectory();
+    this.marker = new DamageMarker(dataDirectory);
+  }
+
+  /// Returns whether `failure` calls for a repair. At most one small file is read.
+  public boolean appliesTo(Throwable failure) {
+    return config.storage().autoRepair()
+        && RepairPolicy.isDamage(failure)
+        && RepairPolicy.hasEnoughVoters(MemberListFile.read(dataDirectory));
+  }
+
+  /// Durably marks the store, so that it is never opened again.
+  public void markDamaged(Throwable failure) throws IOException {
+    log.atWarn().addKeyValue("error", failure).log("the store is damaged; repairing it");
+    marker.create(ErrorMessages.of(failure));
+  }
+
+  /// Repairs the marked store. If this method throws, the next call starts over.
+  public Outcome run(LogOptions logOptions)
+      throws IOException, DataDirectoryException, ExecutionException, InterruptedException {
+    List<Member> members = MemberListFile.read(dataDirectory);
+    try (DamagedStorage storage =
+            DamagedStorage.open(dataDirectory, config.identity().logDirectory(), logOptions);
+        StatusServer status = new StatusServer();
+        PeerTls tls = PeerTls.start(config.tls().peers(), certificates -> {});
+        SnapshotFetcher fetcher = new SnapshotFetcher(storage, members, tls, hooks, nanoClock)) {
+      status.listen(config, hooks);
+      fetcher.connect(config);
+      while (!fetcher.isRemoved() && RepairPolicy.isAtLimit(marker.repairs(), clock.instant())) {
+        status.update(AT_LIMIT);
+        fetcher.idle();
+      }
+      storage.makeRoom();
+      while (!fetcher.isRemoved()) {
+        Optional<Envelope> offer = fetcher.poll();
+        if (offer.isPresent() && install(storage, offer.get())) {
+          return Outcome.REPAIRED;
+        }
+        status.update(new StatusServer.Status(fetcher.status(), false));
+      }
+      return Outcome.REMOVED;
+    }
+  }
+
+  private boolean install(DamagedStorage storage, Envelope offer) throws IOException {
+    SnapshotMetadata snapshot = ((SnapshotOffer) offer.message()).metadata();
+    Optional<Path> record = storage.install(snapshot, offer.term(), clock.instant());
+    if (record.isPresent()) {
+      log.atInfo().addKeyValue("path", record.get()).log("kept the damaged database");
+      actions.record(
+          AutomaticActions.Kind.STORE_REPAIR,
+          "replaced its damaged store with a snapshot from member " + offer.from());
+    }
+    return record.isPresent();
+  }
+}

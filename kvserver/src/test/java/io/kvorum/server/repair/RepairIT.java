@@ -1,0 +1,222 @@
+package io.kvorum.server.repair;
+
+import static io.kvorum.server.repair.RepairCluster.bytes;
+import static io.kvorum.server.repair.RepairCluster.eventually;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.StatusRuntimeException;
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.mvcc.StoreCorruptor;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.admin.Finding;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.MemberRemoveRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.server.ServerAdmin;
+import io.kvorum.server.repair.RepairCluster.Node;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Damages the stores of real members while a client writes (raft-S11).
+class RepairIT {
+  /// Has no repetition, so that it survives compression.
+  private static final String CANARY = "Qz7#kW2p!xR9vB4m";
+
+  private static final String FORGERY = CANARY.replace('Q', 'P');
+
+  private RepairCluster cluster;
+  private Node a;
+  private Node b;
+  private Node c;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws Exception {
+    cluster = new RepairCluster(directory);
+    a = cluster.nodes.get(0);
+    b = cluster.nodes.get(1);
+    c = cluster.nodes.get(2);
+    b.becomeLeader();
+    eventually(() -> b.put("canary", CANARY));
+    cluster.assertConsistent();
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private static List<Path> files(Path directory, String pattern) throws IOException {
+    try (Stream<Path> paths = Files.list(directory)) {
+      return paths.filter(path -> path.getFileName().toString().matches(pattern)).toList();
+    }
+  }
+
+  private static void flipBit(Node node) throws IOException {
+    for (Path table : files(node.database(), ".*\\.sst")) {
+      Files.writeString(
+          table, Files.readString(table, ISO_8859_1).replace(CANARY, FORGERY), ISO_8859_1);
+    }
+  }
+
+  /// Restarts the member with a wrong value and valid checksums.
+  private static void forgeValue(Node node) throws Exception {
+    node.stop();
+    assertThat(StoreCorruptor.replace(node.database(), CANARY, FORGERY)).isPositive();
+    node.launch();
+    node.server();
+  }
+
+  /// Commits a transaction that has no effect on a member with the forged value.
+  private void applyDifferently() {
+    TxnRequest txn =
+        TxnRequest.newBuilder()
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(bytes("canary"))
+                    .setTarget(Compare.CompareTarget.VALUE)
+                    .setValue(bytes(CANARY)))
+            .addSuccess(
+                RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(bytes("seen"))))
+            .build();
+    eventually(() -> assertThat(c.kv().txn(txn).getSucceeded()).isTrue());
+  }
+
+  private static void reportDamage(Node node) throws Exception {
+    node.server().admin().store().fail(StorageException.corruption("bad block"));
+  }
+
+  @Test
+  void flippedBit_read_memberRepairsItselfAndKeepsTheEvidence() throws Exception {
+    a.stop();
+    flipBit(a);
+    a.launch();
+    ServerAdmin admin = a.server().admin();
+
+    eventually(() -> a.readAll(0));
+
+    a.awaitRepairs(1);
+    cluster.assertConsistent();
+    admin.readBarrier().get();
+    Path record = files(a.file(""), "repaired-.*").getFirst();
+    assertThat(record.resolve("reason")).content().contains("checksum mismatch");
+    assertThat(record.resolve("db")).isNotEmptyDirectory();
+  }
+
+  @Test
+  void databaseThatCannotBeOpened_started_isRepairedUnlessThatIsOff() throws Exception {
+    a.stop();
+    for (Path table : files(a.database(), ".*\\.sst")) {
+      Files.writeString(table, "truncated");
+    }
+    a.launch(builder -> builder.autoRepair(false));
+    assertThatThrownBy(a::server).hasMessageContaining("cannot open");
+    a.launch();
+    a.awaitRepairs(1);
+
+    a.stop();
+    FileOperations.deleteTree(a.database());
+    a.launch();
+
+    a.awaitRepairs(1);
+    cluster.assertConsistent();
+  }
+
+  @Test
+  void divergedFollowerAndThenLeader_outvoted_areRepaired() throws Exception {
+    forgeValue(a);
+    applyDifferently();
+    a.awaitRepairs(1);
+
+    forgeValue(b);
+    b.becomeLeader();
+    applyDifferently();
+
+    b.awaitRepairs(1);
+    cluster.assertConsistent();
+    c.awaitRepairs(0);
+  }
+
+  @Test
+  void repeatedDamage_fourthTime_staysOutOfServiceUntilItIsRemoved() throws Exception {
+    for (int repairs = 1; repairs <= RepairPolicy.MAX_REPAIRS; repairs++) {
+      reportDamage(a);
+      a.awaitRepairs(repairs);
+    }
+    long id = a.server().admin().status().self().value();
+
+    reportDamage(a);
+
+    eventually(() -> assertThat(a.get("/metrics")).contains("kvorum_repair_limit_reached 1"));
+    a.stop();
+    a.launch();
+    eventually(() -> assertThat(a.get("/readyz")).startsWith("503").contains("repaired 3 times"));
+    assertThat(a.get("/livez")).startsWith("200");
+    assertThatThrownBy(() -> a.readAll(0)).hasMessageStartingWith("UNAVAILABLE");
+    cluster.awaitWrites();
+    eventually(
+        () -> {
+          DoctorResponse diagnosis =
+              AdminGrpc.newBlockingStub(b.channel).doctor(DoctorRequest.getDefaultInstance());
+          assertThat(diagnosis.getFailureTolerance()).isZero();
+          assertThat(diagnosis.getFindingsList())
+              .map(Finding::getMessage)
+              .anyMatch(message -> message.startsWith("Member a has a damaged store"));
+        });
+    eventually(
+        () -> {
+          try {
+            var _ =
+                ClusterGrpc.newBlockingStub(b.channel)
+                    .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+          } catch (StatusRuntimeException _) {
+            // The others have not been connected for long enough, or it has been removed.
+          }
+          assertThat(a.member.exitCodes()).containsExactly(0);
+        });
+  }
+
+  @Test
+  void twoDamagedMembers_waiting_sayWhyUntilTheOperatorVouchesForOne() throws Exception {
+    b.stop();
+    Files.createDirectory(b.file("damaged"));
+    reportDamage(a);
+    b.launch();
+
+    for (Node node : List.of(a, b)) {
+      eventually(
+          () -> assertThat(node.get("/readyz")).contains("1 of 3 voters running and undamaged"));
+    }
+    b.stop();
+    FileOperations.deleteTree(b.file("damaged"));
+    b.launch();
+
+    a.awaitRepairs(1);
+    cluster.assertConsistent();
+  }
+
+  @Test
+  void sourcesWithAlteredData_asked_sendNothing() throws Exception {
+    forgeValue(b);
+    forgeValue(c);
+
+    reportDamage(a);
+
+    eventually(() -> assertThat(a.get("/readyz")).matches("(?s)503.*(has been altered.*){2}"));
+    assertThat(files(a.file(""), "repaired-.*")).isEmpty();
+  }
+}

@@ -1,0 +1,122 @@
+package io.kvorum.replica.data;
+
+import io.kvorum.invariant.FileOperations;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.OfflineLog;
+import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.raft.peer.PeerIdentity;
+import io.kvorum.raft.recovery.StateReplacement;
+import io.kvorum.raft.snapshot.SnapshotDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// The open files of a member whose store has a [DamageMarker]: everything but the database, which
+/// is never read. The marker outlives every step of [#install], so after a crash the repair simply
+/// starts over (raft-S11).
+///
+/// Only the thread that opens it may install a snapshot or close it.
+public final class DamagedStorage implements AutoCloseable {
+  private final DataDirectory directory;
+  private final DamageMarker marker;
+  private final KnownPeers knownPeers;
+  private final SnapshotFiles snapshots;
+  private final OfflineLog log;
+
+  private DamagedStorage(DataDirectory directory, LogOptions logOptions) throws IOException {
+    this.directory = directory;
+    this.marker = new DamageMarker(directory.path());
+    this.knownPeers =
+        KnownPeers.open(
+            directory.files(directory.knownPeersDirectory()), directory.identity().storeUuid());
+    this.snapshots = SnapshotFiles.open(directory);
+    snapshotDirectory().deleteReceivedUpTo(Long.MAX_VALUE); // no source has vouched for them
+    this.log =
+        OfflineLog.open(
+            directory.files(directory.wal()), directory.identity().toLogIdentity(), logOptions);
+  }
+
+  /// Locks the data directory and recovers the log.
+  public static DamagedStorage open(Path dataDirectory, Path logDirectory, LogOptions logOptions)
+      throws IOException, DataDirectoryException {
+    DataDirectory directory =
+        DataDirectory.open(
+            dataDirectory,
+            Optional.of(logDirectory),
+            logOptions.syncMode(),
+            () -> {
+              throw new DataDirectoryException(dataDirectory + " has no member to repair");
+            });
+    try {
+      return new DamagedStorage(directory, logOptions);
+    } catch (Throwable failure) {
+      directory.close();
+      throw failure;
+    }
+  }
+
+  /// Returns the identity presented to peers. The backup fingerprint is part of the lost state.
+  public PeerIdentity identity() {
+    StoreIdentity identity = directory.identity();
+    return new PeerIdentity(
+        identity.clusterId(),
+        identity.memberId(),
+        identity.storeUuid(),
+        log.bootEpoch(),
+        OptionalLong.empty());
+  }
+
+  public KnownPeers knownPeers() {
+    return knownPeers;
+  }
+
+  public SnapshotDirectory snapshotDirectory() {
+    return snapshots.snapshotDirectory();
+  }
+
+  /// Returns the lowest index that a snapshot should have.
+  public long minSnapshotIndex() {
+    return log.commitIndex();
+  }
+
+  /// Frees the space that earlier repairs hold.
+  public void makeRoom() throws IOException {
+    marker.prune();
+  }
+
+  /// Checks a received snapshot; see [io.kvorum.raft.snapshot.SnapshotTarget#verify].
+  public void verify(Path snapshot, SnapshotMetadata expected) throws IOException {
+    StoreSnapshots.verify(snapshot, expected, directory.tempDirectory());
+  }
+
+  /// Makes a received snapshot the member's state, and removes the marker.
+  ///
+  /// @param sourceTerm the term in the sender's offer
+  /// @return the directory that now holds the damaged database, or empty if the snapshot is too old
+  public Optional<Path> install(SnapshotMetadata snapshot, long sourceTerm, Instant now)
+      throws IOException {
+    if (log.prepareFor(snapshot, sourceTerm) == StateReplacement.REJECT_SNAPSHOT) {
+      snapshotDirectory().deleteReceivedUpTo(snapshot.id().index());
+      return Optional.empty();
+    }
+    // The database with the highest index is the current one, and the snapshot's can be lower.
+    List<Path> databases = directory.databases();
+    for (Path obsolete : databases.subList(0, databases.size() - 1)) {
+      FileOperations.deleteTree(obsolete);
+    }
+    marker.setAside(databases.getLast());
+    snapshots.moveIntoPlace(snapshot.id());
+    return Optional.of(marker.markRepaired(now));
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (directory) {
+      log.close();
+    }
+  }
+}
