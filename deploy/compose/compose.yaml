@@ -15,6 +15,7 @@ x-member: &member
     - --listen-peer-urls=http://0.0.0.0:2380
     - --listen-metrics-urls=http://0.0.0.0:2381
     - --initial-cluster=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
+    - --auto-replace # a member that has lost its volume replaces itself
     # For hourly backups, add '/mnt/backups:/var/backups/kvorum' to each member's volumes. It must be writable by UID 2379.
     # - --snapshot-dir=/var/backups/kvorum
 

@@ -1,5 +1,5 @@
 // Package chart renders the chart with Helm's engine and validates the result against the Kubernetes API types. It runs the chart's
-// scripts with a fake kvorum that prints its arguments.
+// scripts with a fake kvorum that prints its arguments, and with real members.
 package chart
 
 import (
@@ -155,6 +155,7 @@ func TestObjects(t *testing.T) {
 			if clients == nil || peers == nil || peers.Spec.ClusterIP != "None" || !peers.Spec.PublishNotReadyAddresses {
 				t.Fatalf("services: %v", found.services)
 			}
+			same(t, "pod management", found.set.Spec.PodManagementPolicy, appsv1.ParallelPodManagement)
 			same(t, "selector of the set", found.set.Spec.Selector.MatchLabels, pod.Labels)
 			same(t, "selector of the budget", found.budget.Spec.Selector.MatchLabels, pod.Labels)
 			same(t, "selector for clients", clients.Spec.Selector, pod.Labels)
@@ -238,58 +239,36 @@ func TestStart(t *testing.T) {
 	const (
 		bootstrap = "--initial-cluster=blue-kvorum-0=http://blue-kvorum-0.blue-kvorum-peers.prod.svc:2380," +
 			"blue-kvorum-1=http://blue-kvorum-1.blue-kvorum-peers.prod.svc:2380," +
-			"blue-kvorum-2=http://blue-kvorum-2.blue-kvorum-peers.prod.svc:2380 --initial-cluster-token=blue --initial-cluster-state=new"
+			"blue-kvorum-2=http://blue-kvorum-2.blue-kvorum-peers.prod.svc:2380 --initial-cluster-token=blue"
 		join = "--join=http://blue-kvorum.prod.svc:2379"
 	)
 	container := mustRender(t, values{"extraFlags": []any{"--max-txn-ops=7"}}).set.Spec.Template.Spec.Containers[0]
-	for name, example := range map[string]struct {
-		ordinal int
-		members string // the cluster's member list; empty if it is unreachable
-		data    string
-		want    string
-	}{
-		"initial member of a new cluster":   {0, "", ".", bootstrap},
-		"initial member that starts late":   {2, list(0, 1, 2), ".", bootstrap},
-		"initial member with data":          {2, list(0, 1), "data/member/wal", bootstrap},
-		"initial member that lost its data": {0, list(0, 1, 2), ".", join},
-		"initial member that was removed":   {0, list(1, 2), ".", join},
-		"initial member that has rejoined":  {0, "", "joins", join},
-		"later member":                      {3, "", ".", join},
-		"later member of two digits":        {10, "", ".", join},
-	} {
-		t.Run(name, func(t *testing.T) {
-			pod := fmt.Sprintf("blue-kvorum-%d", example.ordinal)
-			directory := t.TempDir()
-			check(t, os.MkdirAll(filepath.Join(directory, example.data), 0o700))
+	for ordinal, want := range map[int]string{0: bootstrap, 2: bootstrap, 3: join, 10: join} {
+		pod := fmt.Sprintf("blue-kvorum-%d", ordinal)
 
-			said := run(t, directory, container, "HOSTNAME="+pod, "MEMBERS="+example.members)
+		said := run(t, container, "HOSTNAME="+pod)
 
-			host := pod + ".blue-kvorum-peers.prod.svc"
-			same(t, "command", said, "kvorum server --name="+pod+" --data-dir=data --listen-metrics-urls=http://0.0.0.0:2381"+
-				" --listen-client-urls=http://0.0.0.0:2379 --advertise-client-urls=http://"+host+":2379"+
-				" --listen-peer-urls=http://0.0.0.0:2380 --initial-advertise-peer-urls=http://"+host+":2380"+backups+example.want+" --max-txn-ops=7\n")
-		})
+		host := pod + ".blue-kvorum-peers.prod.svc"
+		same(t, "command", said, "kvorum server --name="+pod+" --data-dir=data --auto-replace --listen-metrics-urls=http://0.0.0.0:2381"+
+			" --listen-client-urls=http://0.0.0.0:2379 --advertise-client-urls=http://"+host+":2379"+
+			" --listen-peer-urls=http://0.0.0.0:2380 --initial-advertise-peer-urls=http://"+host+":2380"+backups+want+" --max-txn-ops=7\n")
 	}
 }
 
 func TestStartWithTLS(t *testing.T) {
-	const host = "blue-kvorum-0.blue-kvorum-peers.prod.svc"
 	container := mustRender(t, values{"clientTlsSecret": "clients", "peerTlsSecret": "peers"}).set.Spec.Template.Spec.Containers[0]
-	for name, example := range map[string]struct{ members, want string }{
-		"initial member that starts late":   {list(1, 2, 0), "--initial-cluster=blue-kvorum-0=https://" + host + ":2380,"},
-		"initial member that lost its data": {list(0, 1, 2), "--join=https://blue-kvorum.prod.svc:2379"},
+	for pod, cluster := range map[string]string{
+		"blue-kvorum-0": "--initial-cluster=blue-kvorum-0=https://blue-kvorum-0.blue-kvorum-peers.prod.svc:2380,",
+		"blue-kvorum-3": "--join=https://blue-kvorum.prod.svc:2379",
 	} {
-		t.Run(name, func(t *testing.T) {
-			members := strings.ReplaceAll(example.members, "http:", "https:")
+		said := run(t, container, "HOSTNAME="+pod)
 
-			said := run(t, t.TempDir(), container, "HOSTNAME=blue-kvorum-0", "MEMBERS="+members)
-
-			want := " --listen-client-urls=https://0.0.0.0:2379 --advertise-client-urls=https://" + host + ":2379" +
-				" --listen-peer-urls=https://0.0.0.0:2380 --initial-advertise-peer-urls=https://" + host + ":2380" + backups + example.want
-			if !strings.Contains(said, want) {
-				t.Errorf("the command\n%sdoes not contain\n%s", said, want)
-			}
-		})
+		host := pod + ".blue-kvorum-peers.prod.svc"
+		want := " --listen-client-urls=https://0.0.0.0:2379 --advertise-client-urls=https://" + host + ":2379" +
+			" --listen-peer-urls=https://0.0.0.0:2380 --initial-advertise-peer-urls=https://" + host + ":2380" + backups + cluster
+		if !strings.Contains(said, want) {
+			t.Errorf("the command\n%sdoes not contain\n%s", said, want)
+		}
 	}
 }
 
@@ -349,12 +328,15 @@ func TestRootSecret(t *testing.T) {
 func TestRemoval(t *testing.T) {
 	container := mustRender(t, values{}).removal.Spec.Template.Spec.Containers[0]
 
-	said := run(t, t.TempDir(), container, "MEMBERS="+list(0, 4, 1, 10, 3, 2)+"\nff, started, guest, http://guest-7.prod.svc:2380, , false")
+	said := run(t, container, "MEMBERS="+list(0, 4, 1, 10, 3, 2)+"\nff, started, guest, http://guest-7.prod.svc:2380, , false")
 
+	const member = "kvorum ctl --endpoints=http://blue-kvorum.prod.svc:2379 member"
 	want := ""
 	for _, ordinal := range []int{4, 10, 3} {
 		probe := fmt.Sprintf("timeout 5 bash -c : </dev/tcp/blue-kvorum-%d.blue-kvorum-peers.prod.svc/2379\n", ordinal)
-		want += probe + probe + fmt.Sprintf("kvorum ctl --endpoints=http://blue-kvorum.prod.svc:2379 member remove a%d\n", ordinal)
+		want += probe + probe +
+			fmt.Sprintf("%s update a%d --peer-urls=http://blue-kvorum-%[2]d.removed.invalid:2380\n", member, ordinal) +
+			fmt.Sprintf("%s remove a%d\n", member, ordinal)
 	}
 	same(t, "commands", said, want)
 }
@@ -375,7 +357,7 @@ func list(ordinals ...int) string {
 // programs are stubs that print their arguments. A pod responds to the first probe only.
 var programs = map[string]string{
 	"kvorum": `case "$*" in
-  *"member list") [ -n "$MEMBERS" ] && echo "$MEMBERS" ;;
+  *"member list") echo "$MEMBERS" ;;
   *) echo kvorum "$@" ;;
 esac`,
 	"timeout": `echo timeout "$@"
@@ -384,15 +366,15 @@ asked=asked-$(echo "$4" | tr -c 'a-z0-9\n' -)
 	"sleep": "",
 }
 
-// run runs the container's command in a directory, and returns the output of the programs above.
-func run(t *testing.T, directory string, container corev1.Container, environment ...string) string {
+// run runs the container's command, and returns the output of the programs above.
+func run(t *testing.T, container corev1.Container, environment ...string) string {
 	t.Helper()
 	path := t.TempDir()
 	for name, script := range programs {
 		check(t, os.WriteFile(filepath.Join(path, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700))
 	}
 	command := exec.Command(container.Command[0], append(container.Command[1:], container.Args...)...)
-	command.Dir = directory
+	command.Dir = t.TempDir()
 	command.Env = append(environment, "PATH="+path+":"+os.Getenv("PATH"))
 	said, err := command.CombinedOutput()
 	if err != nil {

@@ -33,8 +33,8 @@ backups:
 clientTlsSecret: ""
 peerTlsSecret: ""
 
-# A secret with the username and password of a user with the root role. Members need it to join once authentication is enabled. See
-# docs/operate/auth.md.
+# A secret with the username and password of a user with the root role. Members need it to join or to replace themselves once
+# authentication is enabled. See docs/operate/auth.md.
 rootSecret: ""
 
 # Creates a ServiceMonitor for the Prometheus Operator, which may require specific labels.

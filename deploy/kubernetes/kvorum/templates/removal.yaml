@@ -24,6 +24,8 @@ spec:
               kvorum ctl --endpoints={{ $endpoint }} member list | while IFS=', ' read -r id _ _ url _; do
                 [[ $url =~ ^https?://({{ $name }}-([0-9]+)\..*):2380$ ]] && ((BASH_REMATCH[2] >= {{ int .Values.replicas }})) || continue
                 while timeout 5 bash -c ": </dev/tcp/${BASH_REMATCH[1]}/2379" 2>/dev/null; do sleep 1; done
+                # A removed member's peer URL cannot join again. Release it first, so that the cluster can be scaled back up.
+                kvorum ctl --endpoints={{ $endpoint }} member update "$id" --peer-urls="${url%%.*}.removed.invalid:2380"
                 kvorum ctl --endpoints={{ $endpoint }} member remove "$id"
               done
           env: {{ toJson $credentials.env }}

@@ -37,6 +37,7 @@ metadata:
 spec:
   replicas: {{ $replicas }}
   serviceName: {{ $name }}-peers
+  # No member becomes ready before all initial members are running.
   podManagementPolicy: Parallel
   # Deletes a removed member's volume, whose stale data would prevent it from rejoining.
   persistentVolumeClaimRetentionPolicy:
@@ -68,26 +69,18 @@ spec:
             - |
               host=$HOSTNAME.{{ $domain }}
 
-              # The initial members bootstrap the cluster; later members join it. An initial member that has lost its disk also
-              # joins. The member list reveals that case: the member is either absent or has started before.
-              joins() {
-                ((${HOSTNAME##*-} >= {{ $initialMembers }})) || [[ -e joins ]] && return
-                [[ ! -e data/member/wal ]] && members=$(kvorum ctl --endpoints={{ include "kvorum.url" . }} member list 2>/dev/null) &&
-                  [[ $members != *" unstarted, , {{ $peers }}://$host:"* ]] && touch joins
-              }
-
-              if joins; then
+              # The initial members bootstrap the cluster, and later members join it. Any member that has lost its data replaces itself.
+              if ((${HOSTNAME##*-} >= {{ $initialMembers }})); then
                 set -- --join={{ include "kvorum.url" . }} "$@"
               else
-                set -- --initial-cluster={{ join "," $initialCluster }} \
-                  --initial-cluster-token={{ .Release.Name }} --initial-cluster-state=new "$@"
+                set -- --initial-cluster={{ join "," $initialCluster }} --initial-cluster-token={{ .Release.Name }} "$@"
               fi
               {{- with .Values.backups }}
               {{- if .size }}
               set -- --snapshot-dir=/var/backups/kvorum --snapshot-interval={{ .interval }} --snapshot-keep={{ .keep }} "$@"
               {{- end }}
               {{- end }}
-              exec kvorum server --name="$HOSTNAME" --data-dir=data --listen-metrics-urls=http://0.0.0.0:2381 \
+              exec kvorum server --name="$HOSTNAME" --data-dir=data --auto-replace --listen-metrics-urls=http://0.0.0.0:2381 \
                 --listen-client-urls={{ $clients }}://0.0.0.0:2379 --advertise-client-urls="{{ $clients }}://$host:2379" \
                 --listen-peer-urls={{ $peers }}://0.0.0.0:2380 --initial-advertise-peer-urls="{{ $peers }}://$host:2380" "$@"
             - kvorum
