@@ -4,6 +4,7 @@ import static io.kvorum.mvcc.TestStore.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.SnapshotView;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,6 +121,9 @@ class RestoredStoreIT {
   }
 
   private static void assertMatchesModel(NaiveStore model, TestStore store, int seed) {
+    try (SnapshotView rows = store.store().database().newSnapshotView()) {
+      assertThat(new CheckpointVerifier(rows, () -> {}).findAlteration()).isEmpty();
+    }
     long compacted = model.compacted();
     assertThat(store.store().currentRevision())
         .as("seed %d", seed)

@@ -108,6 +108,9 @@ class LogCrashTest {
           }
           log.append(group);
           possibleStates.subList(0, possibleStates.size() - 1).clear();
+          if (i % 4 == 0) {
+            log.verify(() -> {});
+          }
         }
       }
     }

@@ -25,6 +25,7 @@ import io.kvorum.replica.proto.command.Checkpoint;
 import io.kvorum.replica.proto.command.ExpiredLease;
 import io.kvorum.replica.proto.command.LeaseCheckpoints;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.state.StateHashes;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -57,12 +58,14 @@ class DeterminismTest {
   private void assertSameState(long seed, ObjLongConsumer<ApplyFixture> filler) {
     List<Entry> log;
     int hash;
+    List<StateHashes.Sample> samples;
     List<ChangeSet> changes;
     try (ApplyFixture requested = new ApplyFixture(directory.resolve("asked" + seed))) {
       filler.accept(requested, seed);
       requested.applyAll(1);
       log = List.copyOf(requested.log);
       hash = requested.hash();
+      samples = requested.batchApplier.stateHashes().samples();
       changes = List.copyOf(requested.changes);
     }
     for (int batchSize : new int[] {7, 64, ENTRIES}) {
@@ -72,13 +75,14 @@ class DeterminismTest {
         other.applyAll(batchSize);
 
         assertThat(other.hash()).as("seed %d, batch size %d", seed, batchSize).isEqualTo(hash);
+        assertThat(other.batchApplier.stateHashes().samples()).isEqualTo(samples);
         assertThat(other.changes).as("seed %d, batch size %d", seed, batchSize).isEqualTo(changes);
       }
     }
-    assertThat(hashWithRestarts(log, seed)).as("seed %d, restarts", seed).isEqualTo(hash);
+    assertThat(hashWithRestarts(log, seed, samples)).as("seed %d, restarts", seed).isEqualTo(hash);
   }
 
-  private int hashWithRestarts(List<Entry> log, long seed) {
+  private int hashWithRestarts(List<Entry> log, long seed, List<StateHashes.Sample> samples) {
     Path position = directory.resolve("restarted" + seed);
     int half = log.size() / 2;
     try (ApplyFixture first = new ApplyFixture(position)) {
@@ -88,6 +92,7 @@ class DeterminismTest {
     try (ApplyFixture second = new ApplyFixture(position)) {
       second.log.addAll(log);
       second.applyAll(16);
+      assertThat(second.batchApplier.stateHashes().samples()).isNotEmpty().isSubsetOf(samples);
       return second.hash();
     }
   }

@@ -1,0 +1,315 @@
+package io.kvorum.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.mvcc.StoreCorruptor;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DefragmentRequest;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.proto.etcd.TxnRequest;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests what the divergence check and the scrub find (decision 59). Repair is disabled, so a finding
+/// shows as an alarm or a failure.
+class DivergenceIT {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final UnaryOperator<KvorumServerBuilder> DEFAULTS = builder -> builder;
+  private static final UnaryOperator<KvorumServerBuilder> FREQUENT =
+      builder ->
+          builder
+              .divergenceCheckInterval(Duration.ofMillis(100))
+              .scrubInterval(Duration.ofMillis(500));
+
+  @TempDir private Path directory;
+
+  private final List<Node> nodes = new ArrayList<>();
+  private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final HttpClient http = HttpClient.newHttpClient();
+
+  @AfterEach
+  void stop() {
+    threads.shutdownNow();
+    http.shutdownNow();
+    nodes.forEach(Node::stop);
+  }
+
+  @Test
+  void idleCluster_lastEntryAppliedDifferently_namesTheMemberWithinAMinute() throws Exception {
+    Node wrong = startWithAlteredValue(3, DEFAULTS);
+
+    applyDifferently();
+
+    assertThat(awaitAlarms()).containsExactly(corrupt(wrong.id()));
+  }
+
+  @Test
+  void busyCluster_oneEntryAppliedDifferently_namesTheMemberWithinAMinute() throws Exception {
+    Node wrong = startWithAlteredValue(3, DEFAULTS);
+    for (int writer = 0; writer < 8; writer++) {
+      String key = "load/" + writer;
+      var _ = threads.submit(() -> putUntilRejected(key));
+    }
+    await().atMost(MINUTE).until(() -> wrong.status().getRaftAppliedIndex() > 200);
+
+    applyDifferently();
+
+    assertThat(awaitAlarms()).containsExactly(corrupt(wrong.id()));
+  }
+
+  @Test
+  void twoVoters_entryAppliedDifferently_alarmNamesNeither() throws Exception {
+    startWithAlteredValue(2, builder -> builder.divergenceCheckInterval(Duration.ofMillis(100)));
+
+    applyDifferently();
+
+    assertThat(awaitAlarms()).containsExactly(corrupt(0));
+  }
+
+  @Test
+  void alteredValue_neverRead_isFoundByTheScrub() throws Exception {
+    Node wrong = startWithAlteredValue(3, FREQUENT);
+
+    assertThat(awaitAlarms()).containsExactly(corrupt(wrong.id()));
+  }
+
+  @Test
+  void activeLogSegmentDamaged_scrubbed_stopsTheMember() throws Exception {
+    start(1, FREQUENT);
+    Path segment;
+    try (Stream<Path> files = Files.list(nodes.getFirst().files().resolve("wal"))) {
+      segment = files.filter(file -> file.toFile().length() > 0).sorted().findFirst().orElseThrow();
+    }
+
+    try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
+      file.seek(512);
+      file.writeInt(-1);
+    }
+
+    await().atMost(MINUTE).until(() -> !failures.isEmpty());
+    assertThat(failures.getFirst()).hasStackTraceContaining("the log is corrupt");
+  }
+
+  @Test
+  void healthyMembers_compactedDefragmentedAndCaughtUp_areConfirmedAndScrubbed() throws Exception {
+    start(3, builder -> FREQUENT.apply(builder).snapshotCount(10).snapshotCatchUpEntries(1));
+    Node first = nodes.getFirst();
+    Node lagging = nodes.getLast();
+    lagging.stop();
+    for (int i = 1; i <= 100; i++) {
+      var _ =
+          LeaseGrpc.newBlockingStub(first.channel)
+              .leaseGrant(LeaseGrantRequest.newBuilder().setID(i).setTTL(i).build());
+      put("key/" + i % 7, "v".repeat(50 * i));
+    }
+    var _ = first.kv().compact(CompactionRequest.newBuilder().setRevision(60).build());
+    var _ =
+        MaintenanceGrpc.newBlockingStub(first.channel)
+            .defragment(DefragmentRequest.getDefaultInstance());
+
+    lagging.start(FREQUENT);
+
+    long index = first.status().getRaftAppliedIndex();
+    double nowSeconds = System.currentTimeMillis() / 1e3;
+    for (Node node : nodes) {
+      await().atMost(MINUTE).until(() -> node.metric("kvorum_state_confirmed_index") >= index);
+      await()
+          .atMost(MINUTE)
+          .until(() -> node.metric("kvorum_scrub_last_success_timestamp_seconds") > nowSeconds);
+    }
+    assertThat(alarms()).isEmpty();
+    assertThat(failures).isEmpty();
+
+    lagging.stop();
+    lagging.start(DEFAULTS);
+    assertThat(lagging.metric("kvorum_scrub_last_success_timestamp_seconds"))
+        .as("the schedule survives a restart")
+        .isGreaterThan(nowSeconds - 1);
+  }
+
+  private void start(int size, UnaryOperator<KvorumServerBuilder> settings) throws Exception {
+    for (int i = 0; i < size; i++) {
+      nodes.add(new Node(EmbeddedMember.in(directory, "n" + i)));
+    }
+    List<Callable<Node>> starts =
+        nodes.stream().<Callable<Node>>map(node -> () -> node.start(settings)).toList();
+    for (Future<Node> started : threads.invokeAll(starts)) {
+      started.get();
+    }
+  }
+
+  /// Starts a cluster, and returns the member on which the value of `key` has been altered.
+  @CanIgnoreReturnValue
+  private Node startWithAlteredValue(int size, UnaryOperator<KvorumServerBuilder> settings)
+      throws Exception {
+    start(size, settings);
+    put("key", "right");
+    Node node = nodes.getLast();
+    var _ = node.kv().range(RangeRequest.newBuilder().setKey(bytes("key")).build());
+    node.stop();
+    assertThat(StoreCorruptor.replace(node.files().resolve("db"), "right", "wrong")).isPositive();
+    return node.start(settings);
+  }
+
+  /// Runs a transaction whose outcome depends on the altered value.
+  private void applyDifferently() {
+    var _ =
+        nodes
+            .getFirst()
+            .kv()
+            .txn(
+                TxnRequest.newBuilder()
+                    .addCompare(
+                        Compare.newBuilder()
+                            .setKey(bytes("key"))
+                            .setTarget(Compare.CompareTarget.VALUE)
+                            .setValue(bytes("right")))
+                    .addSuccess(RequestOp.newBuilder().setRequestPut(putRequest("branch", "then")))
+                    .addFailure(RequestOp.newBuilder().setRequestPut(putRequest("branch", "else")))
+                    .build());
+  }
+
+  private void putUntilRejected(String key) {
+    while (!Thread.currentThread().isInterrupted()) {
+      put(key, "value");
+    }
+  }
+
+  /// Retries while the cluster has no leader.
+  private void put(String key, String value) {
+    while (true) {
+      try {
+        var _ = nodes.getFirst().kv().put(putRequest(key, value));
+        return;
+      } catch (StatusRuntimeException e) {
+        if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private List<AlarmMember> alarms() {
+    return MaintenanceGrpc.newBlockingStub(nodes.getFirst().channel)
+        .alarm(AlarmRequest.getDefaultInstance())
+        .getAlarmsList();
+  }
+
+  /// Polls the status, because listing the alarms appends an entry to the log.
+  private List<AlarmMember> awaitAlarms() {
+    await().atMost(MINUTE).until(() -> nodes.getFirst().status().getErrorsList().toString().contains("CORRUPT"));
+    return alarms();
+  }
+
+  private static AlarmMember corrupt(long id) {
+    return AlarmMember.newBuilder().setMemberID(id).setAlarm(AlarmType.CORRUPT).build();
+  }
+
+  private static PutRequest putRequest(String key, String value) {
+    return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
+  }
+
+  private static ByteString bytes(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  /// A member that can be restarted, and a connection to it.
+  private final class Node {
+    private final EmbeddedMember member;
+    private KvorumServer server;
+    private ManagedChannel channel;
+
+    Node(EmbeddedMember member) {
+      this.member = member;
+    }
+
+    @CanIgnoreReturnValue
+    Node start(UnaryOperator<KvorumServerBuilder> settings) throws StartupException {
+      KvorumServerBuilder builder =
+          member
+              .builder(nodes.stream().map(node -> node.member).toList())
+              .electionTimeout(Duration.ofSeconds(1))
+              .autoRepair(false)
+              .onFailure(failures::add);
+      server = settings.apply(builder).start();
+      channel =
+          Grpc.newChannelBuilderForAddress(
+                  "127.0.0.1", member.clientPort(), InsecureChannelCredentials.create())
+              .build();
+      return this;
+    }
+
+    void stop() {
+      if (server != null) {
+        channel.shutdownNow();
+        server.close();
+      }
+    }
+
+    Path files() {
+      return member.data().resolve("member");
+    }
+
+    KVBlockingStub kv() {
+      return KVGrpc.newBlockingStub(channel);
+    }
+
+    StatusResponse status() {
+      return MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
+    }
+
+    long id() {
+      return status().getHeader().getMemberId();
+    }
+
+    double metric(String name) throws IOException, InterruptedException {
+      URI uri = URI.create("http://127.0.0.1:" + member.clientPort() + "/metrics");
+      return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofLines())
+          .body()
+          .filter(line -> line.startsWith(name + " "))
+          .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+          .sum();
+    }
+  }
+}
