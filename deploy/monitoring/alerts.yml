@@ -76,7 +76,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has diverged from the other members.'
-          description: 'The cluster rejects writes. Confirm the difference with "kvorum ctl endpoint hashkv --cluster", replace the member (see "Replace a failed member" in docs/operate/clusters.md), then run "kvorum ctl alarm disarm".'
+          description: 'The cluster rejects writes. Start any members that are down, so that a majority can repair the one that differs, or else replace it (see "Corrupt cluster" in docs/operate/troubleshooting.md). Then run "kvorum ctl alarm disarm".'
+
+      - alert: KvorumScrubOverdue
+        expr: time() - kvorum_scrub_last_success_timestamp_seconds > 3 * (kvorum_scrub_interval_seconds > 0)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has not verified its data for {{ $value | humanizeDuration }}.'
+          description: 'Damage to its files can go unnoticed. Scrubs are postponed while its disk is nearly full, and start over after a restart. Its log gives other reasons ("failed to complete scrub", "stored data has been altered").'
 
   - name: kvorum-requests
     rules:

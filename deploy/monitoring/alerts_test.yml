@@ -110,6 +110,13 @@ tests:
       - {series: 'kvorum_backup_last_success_timestamp_seconds{instance="late-backup"}', values: '2400x90'}
       - {series: 'kvorum_backup_interval_seconds{instance="late-backup"}', values: '1000x90'}
 
+      - {series: 'kvorum_scrub_last_success_timestamp_seconds{instance="unscrubbed"}', values: '0x90'}
+      - {series: 'kvorum_scrub_interval_seconds{instance="unscrubbed"}', values: '500x90'}
+      - {series: 'kvorum_scrub_last_success_timestamp_seconds{instance="late-scrub"}', values: '0x90'}
+      - {series: 'kvorum_scrub_interval_seconds{instance="late-scrub"}', values: '1000x90'}
+      - {series: 'kvorum_scrub_last_success_timestamp_seconds{instance="scrub-disabled"}', values: '0x90'}
+      - {series: 'kvorum_scrub_interval_seconds{instance="scrub-disabled"}', values: '0x90'}
+
       - {series: 'kvorum_audit_dropped_records_total{instance="dropping"}', values: '0x80 1x10'}
       - {series: 'kvorum_audit_dropped_records_total{instance="dropped-earlier"}', values: '0x60 9x30'}
 
@@ -146,6 +153,7 @@ tests:
           - {labels: '{alertname="KvorumNoLeader", severity="critical", instance="leaderless"}', value: 1}
           - {labels: '{alertname="KvorumPeerUnreachable", severity="warning", instance="cut-off"}', value: 1}
           - {labels: '{alertname="KvorumMemberBehind", severity="warning", instance="behind"}', value: 1}
+          - {labels: '{alertname="KvorumScrubOverdue", severity="warning", instance="unscrubbed"}', value: 1}
           - {labels: '{alertname="KvorumRequestsFail", severity="warning", instance="failing-at-times"}', value: 1}
           - {labels: '{alertname="KvorumRequestsFail", severity="warning", instance="failing"}', value: 1}
           - {labels: '{alertname="KvorumRequestsFail", severity="critical", instance="failing"}', value: 1}

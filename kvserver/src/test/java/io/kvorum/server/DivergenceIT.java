@@ -50,16 +50,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests what the divergence check and the scrub find (decision 59). Repair is disabled, so a finding
-/// shows as an alarm or a failure.
+/// Tests what the divergence check and the scrub find (decision 59). Repair is disabled, so a
+/// finding shows as an alarm or a failure.
 class DivergenceIT {
   private static final Duration MINUTE = Duration.ofMinutes(1);
-  private static final UnaryOperator<KvorumServerBuilder> DEFAULTS = builder -> builder;
-  private static final UnaryOperator<KvorumServerBuilder> FREQUENT =
-      builder ->
-          builder
-              .divergenceCheckInterval(Duration.ofMillis(100))
-              .scrubInterval(Duration.ofMillis(500));
 
   @TempDir private Path directory;
 
@@ -77,7 +71,7 @@ class DivergenceIT {
 
   @Test
   void idleCluster_lastEntryAppliedDifferently_namesTheMemberWithinAMinute() throws Exception {
-    Node wrong = startWithAlteredValue(3, DEFAULTS);
+    Node wrong = startWithAlteredValue(3, UnaryOperator.identity());
 
     applyDifferently();
 
@@ -86,7 +80,7 @@ class DivergenceIT {
 
   @Test
   void busyCluster_oneEntryAppliedDifferently_namesTheMemberWithinAMinute() throws Exception {
-    Node wrong = startWithAlteredValue(3, DEFAULTS);
+    Node wrong = startWithAlteredValue(3, UnaryOperator.identity());
     for (int writer = 0; writer < 8; writer++) {
       String key = "load/" + writer;
       var _ = threads.submit(() -> putUntilRejected(key));
@@ -109,14 +103,14 @@ class DivergenceIT {
 
   @Test
   void alteredValue_neverRead_isFoundByTheScrub() throws Exception {
-    Node wrong = startWithAlteredValue(3, FREQUENT);
+    Node wrong = startWithAlteredValue(3, DivergenceIT::frequent);
 
     assertThat(awaitAlarms()).containsExactly(corrupt(wrong.id()));
   }
 
   @Test
   void activeLogSegmentDamaged_scrubbed_stopsTheMember() throws Exception {
-    start(1, FREQUENT);
+    start(1, DivergenceIT::frequent);
     Path segment;
     try (Stream<Path> files = Files.list(nodes.getFirst().files().resolve("wal"))) {
       segment = files.filter(file -> file.toFile().length() > 0).sorted().findFirst().orElseThrow();
@@ -133,7 +127,7 @@ class DivergenceIT {
 
   @Test
   void healthyMembers_compactedDefragmentedAndCaughtUp_areConfirmedAndScrubbed() throws Exception {
-    start(3, builder -> FREQUENT.apply(builder).snapshotCount(10).snapshotCatchUpEntries(1));
+    start(3, builder -> frequent(builder).snapshotCount(10).snapshotCatchUpEntries(1));
     Node first = nodes.getFirst();
     Node lagging = nodes.getLast();
     lagging.stop();
@@ -148,7 +142,7 @@ class DivergenceIT {
         MaintenanceGrpc.newBlockingStub(first.channel)
             .defragment(DefragmentRequest.getDefaultInstance());
 
-    lagging.start(FREQUENT);
+    lagging.start(DivergenceIT::frequent);
 
     long index = first.status().getRaftAppliedIndex();
     double nowSeconds = System.currentTimeMillis() / 1e3;
@@ -162,10 +156,16 @@ class DivergenceIT {
     assertThat(failures).isEmpty();
 
     lagging.stop();
-    lagging.start(DEFAULTS);
+    lagging.start(UnaryOperator.identity());
     assertThat(lagging.metric("kvorum_scrub_last_success_timestamp_seconds"))
         .as("the schedule survives a restart")
         .isGreaterThan(nowSeconds - 1);
+  }
+
+  private static KvorumServerBuilder frequent(KvorumServerBuilder builder) {
+    return builder
+        .divergenceCheckInterval(Duration.ofMillis(100))
+        .scrubInterval(Duration.ofMillis(500));
   }
 
   private void start(int size, UnaryOperator<KvorumServerBuilder> settings) throws Exception {
@@ -238,7 +238,9 @@ class DivergenceIT {
 
   /// Polls the status, because listing the alarms appends an entry to the log.
   private List<AlarmMember> awaitAlarms() {
-    await().atMost(MINUTE).until(() -> nodes.getFirst().status().getErrorsList().toString().contains("CORRUPT"));
+    await()
+        .atMost(MINUTE)
+        .until(() -> nodes.getFirst().status().getErrorsList().toString().contains("CORRUPT"));
     return alarms();
   }
 
@@ -255,6 +257,7 @@ class DivergenceIT {
   }
 
   /// A member that can be restarted, and a connection to it.
+  @SuppressWarnings("NullAway.Init") // initialized by start
   private final class Node {
     private final EmbeddedMember member;
     private KvorumServer server;

@@ -36,8 +36,9 @@ final class StorageChecks {
           Severity.CRITICAL,
           "The CORRUPT alarm is active for %s: the members' data has diverged, and writes are rejected."
               .formatted(list(corrupt)),
-          "Identify the member that differs with `kvorum ctl endpoint hashkv --cluster`, replace it,"
-              + " and run `kvorum ctl alarm disarm`.");
+          "Start any members that are down, so that a majority can repair the one that differs."
+              + " Otherwise, identify it with `kvorum ctl endpoint hashkv --cluster` and replace it."
+              + " Then run `kvorum ctl alarm disarm`.");
     }
     List<String> full = membersWithAlarm(cluster, AlarmType.NOSPACE);
     if (!full.isEmpty()) {

@@ -10,7 +10,13 @@ import org.junit.jupiter.api.Test;
 
 /// Checks that members can compare their samples wherever each of them started and stopped.
 class StateHashesTest {
-  private static final LongUnaryOperator STATE = index -> new SplittableRandom(index).nextLong();
+  private static long state(long index) {
+    return new SplittableRandom(index).nextLong();
+  }
+
+  private static List<Sample> samples(long start, long applied) {
+    return samples(start, applied, StateHashesTest::state);
+  }
 
   private static List<Sample> samples(long start, long applied, LongUnaryOperator state) {
     StateHashes hashes = new StateHashes(start, state.applyAsLong(start));
@@ -33,23 +39,23 @@ class StateHashesTest {
 
   @Test
   void thirteenEntries_recorded_keepsTwoRangesOfEachLength() {
-    assertThat(samples(0, 13, STATE))
+    assertThat(samples(0, 13))
         .extracting(sample -> sample.lastIndex() - sample.length() + 1 + ".." + sample.lastIndex())
         .containsExactlyInAnyOrder("12..12", "13..13", "10..11", "12..13", "4..7", "8..11");
   }
 
   @Test
   void joiningMember_nothingApplied_hasNoSamples() {
-    assertThat(samples(0, 0, STATE)).isEmpty();
+    assertThat(samples(0, 0)).isEmpty();
   }
 
   @Test
   void sameStates_anyStartAndLag_neverConflict() {
-    List<Sample> reference = samples(1, 60, STATE);
+    List<Sample> reference = samples(1, 60);
 
     for (int start = 0; start <= 70; start++) {
       for (int applied = start; applied <= 130; applied++) {
-        assertThat(conflict(reference, samples(start, applied, STATE)))
+        assertThat(conflict(reference, samples(start, applied)))
             .as("from %d to %d", start, applied)
             .isFalse();
       }
@@ -58,16 +64,16 @@ class StateHashesTest {
 
   @Test
   void idleCluster_memberRestarted_sharesTheLastIndex() {
-    assertThat(samples(1, 1024, STATE)).containsAll(samples(1024, 1024, STATE));
+    assertThat(samples(1, 1024)).containsAll(samples(1024, 1024));
   }
 
   @Test
   void laggingMember_compared_sharesARangeWithinTwiceTheLag() {
     long slow = 1_000_003;
-    List<Sample> behind = samples(1, slow, STATE);
+    List<Sample> behind = samples(1, slow);
 
     for (long lag : new long[] {1, 2, 63, 5_000, 100_000}) {
-      assertThat(samples(1, slow + lag, STATE))
+      assertThat(samples(1, slow + lag))
           .as("lag %d", lag)
           .anyMatch(sample -> behind.contains(sample) && sample.lastIndex() > slow - 2 * lag);
     }
@@ -75,11 +81,11 @@ class StateHashesTest {
 
   @Test
   void oneStateDiffers_laterStatesAgree_stillConflict() {
-    List<Sample> correct = samples(1, 300, STATE);
+    List<Sample> correct = samples(1, 300);
 
     for (long wrong = 128; wrong <= 300; wrong++) {
       long index = wrong;
-      assertThat(conflict(correct, samples(1, 300, i -> i == index ? 7 : STATE.applyAsLong(i))))
+      assertThat(conflict(correct, samples(1, 300, i -> i == index ? 7 : state(i))))
           .as("entry %d", wrong)
           .isTrue();
     }
