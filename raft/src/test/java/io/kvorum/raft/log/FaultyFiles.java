@@ -137,7 +137,7 @@ public final class FaultyFiles implements LogFiles {
   }
 
   /// Returns a fully durable copy. The original remains usable.
-  FaultyFiles copy() {
+  public FaultyFiles copy() {
     TreeMap<String, Inode> copies = new TreeMap<>();
     names.forEach((name, inode) -> copies.put(name, inode.durableCopy()));
     return new FaultyFiles(copies, new TreeMap<>(copies));

@@ -18,6 +18,8 @@ final class Checkers {
   private final LogChecker logs;
   private final CommitChecker commits;
   private final MembershipChecker memberships;
+  private final ReplacementChecker replacements;
+  private final RepairChecker repairs;
   private final LeaderStabilityChecker leaderStability;
   private final DiskHangInjector hangs;
   private final CoverageDetector coverageDetector;
@@ -29,6 +31,8 @@ final class Checkers {
     this.logs = new LogChecker(world, commits, checkMode);
     this.elections = new ElectionChecker(commits);
     this.memberships = new MembershipChecker(world);
+    this.replacements = new ReplacementChecker(world);
+    this.repairs = new RepairChecker(world);
     this.leaderStability = new LeaderStabilityChecker(world);
     this.hangs = new DiskHangInjector(world);
     this.coverageDetector = new CoverageDetector(world);
@@ -46,6 +50,14 @@ final class Checkers {
     return memberships;
   }
 
+  ReplacementChecker replacements() {
+    return replacements;
+  }
+
+  RepairChecker repairs() {
+    return repairs;
+  }
+
   DiskHangInjector hangs() {
     return hangs;
   }
@@ -61,6 +73,7 @@ final class Checkers {
 
   void onStarted(MemberProcess process) {
     memberships.onConfigured(process);
+    repairs.onStateChanged(process);
     onStepped(process, new Input.Tick());
   }
 
@@ -103,6 +116,9 @@ final class Checkers {
     if (input instanceof Input.ConfigurationApplied) {
       elections.onReconfigured(process, now);
     }
+    if (input instanceof Input.Received(var envelope)) {
+      replacements.onReceived(envelope);
+    }
     leaderStability.onStepped(process, input);
     if (input instanceof Input.Tick) {
       hangs.check();
@@ -116,6 +132,7 @@ final class Checkers {
     world.clients().onApplied(process, entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
       coverageDetector.onReconfigured(process);
+      replacements.onReconfigured(process, entry);
       memberships.onConfigured(process);
     }
   }
@@ -123,6 +140,7 @@ final class Checkers {
   /// A snapshot has replaced the state of a process.
   void onInstalled(MemberProcess process) {
     commits.onInstalled(process);
+    repairs.onStateChanged(process);
     memberships.onConfigured(process);
   }
 }

@@ -11,13 +11,15 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Encodes membership changes as payloads: empty to leave the joint configuration, otherwise the
-/// transition and two bytes per step.
+/// transition and two bytes per step. A [Replacement] has its own code, followed by its two IDs.
 final class ConfigChangeCodec {
   private static final byte ADD_VOTER = 1;
   private static final byte ADD_LEARNER = 2;
   private static final byte REMOVE = 3;
+  private static final byte REPLACEMENT = 4;
 
   private ConfigChangeCodec() {}
 
@@ -44,6 +46,21 @@ final class ConfigChangeCodec {
         yield ByteString.copyFrom(bytes);
       }
     };
+  }
+
+  static ByteString encode(Replacement replacement) {
+    return ByteString.copyFrom(
+        new byte[] {
+          REPLACEMENT, (byte) replacement.target().value(), (byte) replacement.successor().value()
+        });
+  }
+
+  /// Returns empty if the payload is another kind of change.
+  static Optional<Replacement> decodeReplacement(ByteString payload) {
+    return payload.isEmpty() || payload.byteAt(0) != REPLACEMENT
+        ? Optional.empty()
+        : Optional.of(
+            new Replacement(new MemberId(payload.byteAt(1)), new MemberId(payload.byteAt(2))));
   }
 
   static ConfigChange decode(ByteString payload) {

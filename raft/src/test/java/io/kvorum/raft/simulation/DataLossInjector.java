@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Injects unrecoverable data loss, always leaving a quorum intact.
+/// Injects the loss of logs and damage to states. A quorum is left intact, except under
+/// [Fault#MAJORITY_LOSS].
 final class DataLossInjector {
   private final World world;
   private final RandomGenerator random;
@@ -68,6 +69,39 @@ final class DataLossInjector {
     }
   }
 
+  /// Takes away a member's whole data directory.
+  void loseDisk(MemberProcess process) {
+    if (world.canAddHost() && mayStrike(process.host)) {
+      world.processes().powerOff(process.host);
+      world.processes().decommission(process.host);
+    }
+  }
+
+  /// Makes a member's state differ, in a way in which no other has.
+  void divergeState(MemberProcess process) {
+    if (process.host.isHealthy() && mayStrike(process.host)) {
+      process.state().diverge(random.nextLong() | 1);
+      process.hashes.onApplied(process.state()); // as if its last entry had been misapplied
+      world.checkers().repairs().onStateChanged(process);
+    }
+  }
+
+  /// Alters a member's stored state. Half the time, a checksum reveals that at once.
+  void damageState(MemberProcess process) {
+    if (mayStrike(process.host)) {
+      process.state().alter();
+      process.host.flushed.alter();
+      if (random.nextBoolean()) {
+        world.repairs().onDamageFound(process);
+      }
+    }
+  }
+
+  private boolean mayStrike(Host host) {
+    return !host.isCorrupted
+        && (world.shouldInject(Fault.MAJORITY_LOSS, random, 8) || isSafeToLose(host.id));
+  }
+
   /// Returns a host whose loss leaves a quorum of every current and possible configuration.
   private @Nullable Host pickVictim() {
     Host host = world.hosts().get(random.nextInt(world.hosts().size()));
@@ -86,10 +120,14 @@ final class DataLossInjector {
     for (Configuration configuration : configurations) {
       if (!configuration.isEmpty()
           && !Quorum.of(configuration)
-              .hasQuorum(member -> !member.equals(candidate) && !world.host(member).isCorrupted)) {
+              .hasQuorum(member -> !member.equals(candidate) && !isImpaired(world.host(member)))) {
         return false;
       }
     }
     return true;
+  }
+
+  private static boolean isImpaired(Host host) {
+    return !host.isRetired && !host.isHealthy();
   }
 }

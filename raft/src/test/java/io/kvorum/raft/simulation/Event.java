@@ -32,6 +32,23 @@ sealed interface Event {
   /// The process is connected to `peer` in both directions.
   record PeerConnected(MemberProcess process, MemberId peer) implements ProcessEvent {}
 
+  /// The process compares its state hash with those of its peers, and sometimes scrubs its files.
+  record VerifyState(MemberProcess process) implements ProcessEvent {}
+
+  /// If the process is the leader, it checks whether a replacement can be promoted.
+  record CheckPromotion(MemberProcess process) implements ProcessEvent {}
+
+  /// The core receives a replacement that the process has allowed a moment ago.
+  record ProposeReplacement(MemberProcess process, MemberId target) implements ProcessEvent {}
+
+  /// A process without data tries to join under the name of a member.
+  record Join(String name) implements Event {}
+
+  /// A request to replace `target` reaches the cluster.
+  record RequestReplacement(MemberId target) implements Event {}
+
+  record ContinueRepair(Repair repair) implements Event {}
+
   record Deliver(Envelope envelope, long sentMicros) implements Event {}
 
   record StreamEnd(SnapshotStream stream) implements Event {}

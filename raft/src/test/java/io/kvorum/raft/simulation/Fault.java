@@ -1,5 +1,7 @@
 package io.kvorum.raft.simulation;
 
+import java.util.Set;
+
 /// A fault type that each seed enables or disables (spec/raft.md §4.1).
 enum Fault {
   /// Members' clocks run between half and double speed.
@@ -33,7 +35,7 @@ enum Fault {
   EFFECT_CRASH,
   /// A process dies between two operations on its files.
   IO_CRASH,
-  /// A process dies while it recovers its log.
+  /// A process dies while it recovers its log, or between two steps of a repair.
   RECOVERY_CRASH,
   /// The log or the state store makes no progress for a while.
   DISK_STALL,
@@ -55,5 +57,19 @@ enum Fault {
   /// Proposals larger than every limit.
   HUGE_ENTRY,
   /// Several inputs are stepped before one drain.
-  BATCHING
+  BATCHING,
+  /// A member loses its data directory and asks to be replaced. So does one whose log is rejected.
+  DISK_LOSS,
+  /// A process asks to replace a member that has not lost anything.
+  IMPOSTOR,
+  /// A member's state and hash come to differ from everyone else's.
+  DIVERGENCE,
+  /// A member's stored state becomes unreadable, or changes without a change in its hash.
+  STATE_DAMAGE,
+  /// Lost disks and damaged states can also strike a majority, which must then change nothing.
+  MAJORITY_LOSS;
+
+  /// The faults that exercise replacement and repair.
+  static final Set<Fault> SELF_HEALING =
+      Set.of(DISK_LOSS, IMPOSTOR, DIVERGENCE, STATE_DAMAGE, MAJORITY_LOSS);
 }

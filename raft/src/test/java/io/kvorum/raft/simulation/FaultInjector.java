@@ -66,7 +66,7 @@ final class FaultInjector {
       case SHORT_WRITE ->
           pickRunningProcess()
               .ifPresent(one -> one.host.files.limitWriteSize(512 * random.nextInt(1, 4)));
-      case FSYNC_FAILURE -> pickRunningProcess().ifPresent(FaultInjector::failFsync);
+      case FSYNC_FAILURE -> pickRunningProcess().ifPresent(one -> failFsync(one.host.files));
       case DISK_FULL -> pickRunningProcess().ifPresent(this::fillDisk);
       case BIT_ROT -> {
         if (world.profile().preset() == Profile.Preset.LOST_SECTORS) {
@@ -76,6 +76,15 @@ final class FaultInjector {
         }
       }
       case WIPE -> dataLossInjector.wipe();
+      case DISK_LOSS -> {
+        pickRunningProcess().ifPresent(dataLossInjector::loseDisk);
+        if (random.nextInt(3) == 0) { // two at once
+          pickRunningProcess().ifPresent(dataLossInjector::loseDisk);
+        }
+      }
+      case IMPOSTOR -> world.replacements().startJoining(randomHost().name);
+      case DIVERGENCE -> pickRunningProcess().ifPresent(dataLossInjector::divergeState);
+      case STATE_DAMAGE -> pickRunningProcess().ifPresent(dataLossInjector::damageState);
       case MEMBERSHIP -> operator.changeMembership();
       case COMPACTION -> pickRunningProcess().ifPresent(MemberProcess::flush);
       case TRANSFER -> pickRunningProcess().ifPresent(this::transfer);
@@ -89,7 +98,8 @@ final class FaultInjector {
           STREAM_ABORT,
           STREAM_CORRUPTION,
           HUGE_ENTRY,
-          BATCHING -> {}
+          BATCHING,
+          MAJORITY_LOSS -> {}
     }
   }
 
@@ -112,8 +122,7 @@ final class FaultInjector {
   }
 
   private long timeouts(int mean) {
-    long timeout = world.profile().options().election().timeoutTicks() * Profile.TICK_MICROS;
-    return World.exponential(random, mean * timeout);
+    return World.exponential(random, mean * world.profile().electionTimeoutMicros());
   }
 
   private void stallDisk() {
@@ -136,7 +145,7 @@ final class FaultInjector {
   private void pause(MemberProcess process) {
     long micros = Math.min(timeouts(random.nextInt(8) == 0 ? 20 : 2), timeouts(100));
     process.host.pausedUntilMicros = world.nowMicros() + micros;
-    long timeout = world.profile().options().election().timeoutTicks() * Profile.TICK_MICROS;
+    long timeout = world.profile().electionTimeoutMicros();
     if (process.core.currentRole().role() == RoleKind.LEADER && micros > timeout) {
       world.coverage().hit(CoveragePoint.LEADER_PAUSED_BEYOND_TIMEOUT);
     }
@@ -152,8 +161,7 @@ final class FaultInjector {
 
   /// Fails one fsync and lets the next succeed, because the kernel marks the pages clean after a
   /// failure.
-  private static void failFsync(MemberProcess process) {
-    FaultyFiles files = process.host.files;
+  static void failFsync(FaultyFiles files) {
     files.setHook(
         (operation, _) -> {
           if (operation == Operation.FORCE) {

@@ -21,6 +21,10 @@ final class Host {
   private static final long CLUSTER = 0x5151;
 
   final MemberId id;
+
+  /// Shared with the members that replace this one.
+  final String name;
+
   final LogIdentity identity;
   final LogOptions logOptions;
 
@@ -62,6 +66,13 @@ final class Host {
   /// The log has provably lost a synced sector, so startup must fail.
   boolean hasLostSector;
 
+  /// The ID was chosen for a replacement, and no process has joined with it yet.
+  boolean isVacant;
+
+  /// The durable marker of a damaged state. While it exists, the member repairs instead of
+  /// starting.
+  boolean needsRepair;
+
   /// Storage commands of the last process that were not reported as durable.
   List<Persist> abandoned = List.of();
 
@@ -69,8 +80,9 @@ final class Host {
   // Null while the machine or the process is down.
   private @Nullable MemberProcess process;
 
-  Host(MemberId id, SnapshotMetadata bootstrapMarker, int segmentBytes) {
+  Host(MemberId id, String name, SnapshotMetadata bootstrapMarker, int segmentBytes) {
     this.id = id;
+    this.name = name;
     this.identity = new LogIdentity(CLUSTER, id, new UUID(id.value(), 1));
     this.logOptions =
         LogOptions.defaults(() -> 0)
@@ -87,6 +99,21 @@ final class Host {
 
   Optional<MemberProcess> process() {
     return Optional.ofNullable(process);
+  }
+
+  /// Whether the member can start and keep running without being replaced or repaired.
+  boolean isOperable() {
+    return !isUnusable() && !isRetired;
+  }
+
+  /// Whether the member has, or may have, lost its log or its state.
+  boolean isUnusable() {
+    return isLost || isCorrupted || isVacant || needsRepair;
+  }
+
+  /// Whether the member is operable and has the correct state.
+  boolean isHealthy() {
+    return isOperable() && flushed.isCorrect() && (process == null || process.state().isCorrect());
   }
 
   void setProcess(MemberProcess started) {

@@ -1,7 +1,6 @@
 package io.kvorum.raft.simulation;
 
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;
@@ -44,7 +43,7 @@ final class LivenessPhase {
   LivenessPhase(World world, RandomGenerator random) {
     this.world = world;
     this.random = random;
-    this.timeoutMicros = world.profile().options().election().timeoutTicks() * Profile.TICK_MICROS;
+    this.timeoutMicros = world.profile().electionTimeoutMicros();
   }
 
   /// Stops injecting faults. Returns false if the group cannot recover because a change requires a
@@ -57,14 +56,14 @@ final class LivenessPhase {
     for (Configuration configuration : configurations) {
       liveMembers.addAll(configuration.members());
     }
-    liveMembers.removeIf(member -> isPermanentlyDown(world.host(member)));
+    liveMembers.removeIf(member -> !world.host(member).isOperable());
     if (!isQuorumOf(configurations)) {
       return false;
     }
     excludeSomeMembers(configurations);
     for (Host host : world.hosts()) {
       if (liveMembers.contains(host.id)) {
-        restoreHost(host);
+        world.processes().restore(host);
       } else {
         liveMembers.forEach(member -> partition(host.id, member));
       }
@@ -75,10 +74,6 @@ final class LivenessPhase {
             + CONVERGENCE_TIMEOUTS * timeoutMicros
             + CATCH_UP_TICKS * Profile.TICK_MICROS;
     return true;
-  }
-
-  private static boolean isPermanentlyDown(Host host) {
-    return host.isLost || host.isCorrupted || host.isRetired;
   }
 
   private boolean isQuorumOf(List<Configuration> configurations) {
@@ -106,21 +101,6 @@ final class LivenessPhase {
   private void partition(MemberId outside, MemberId inside) {
     world.network().cut(outside, inside);
     world.network().cut(inside, outside);
-  }
-
-  private void restoreHost(Host host) {
-    host.pausedUntilMicros = 0;
-    world.schedule(0, new Event.Resume(host));
-    host.stalledUntilMicros = 0;
-    host.slowUntilMicros = 0;
-    host.stateBlockedUntilMicros = 0;
-    host.tickMicros = Profile.TICK_MICROS;
-    FaultyFiles files = host.files;
-    files.setUsableBytes(Long.MAX_VALUE);
-    files.crashAtStep(Long.MAX_VALUE / 2);
-    files.setHook((_, _) -> {});
-    host.process().ifPresent(process -> process.crashAfterEffects(Long.MAX_VALUE));
-    world.processes().start(host);
   }
 
   /// Whether the group has converged and remained stable. Fails after the deadline.

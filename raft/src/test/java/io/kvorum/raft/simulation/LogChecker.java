@@ -192,9 +192,16 @@ final class LogChecker {
     }
   }
 
+  void onRecovered(Host host, RecoveredLog recovered, InitialState start) {
+    onReopened(host, recovered);
+    if (checkMode == CheckMode.EVERYTHING) {
+      requireEntries(host, start);
+    }
+  }
+
   /// raft-I9, raft-I22: recovery finds everything that was durable, plus possibly some complete
   /// later commands.
-  void onRecovered(Host host, RecoveredLog recovered, InitialState start) {
+  void onReopened(Host host, RecoveredLog recovered) {
     LogImage image = host.durable;
     long durableCommit = image.commitIndex();
     List<Persist> inFlight = host.abandoned;
@@ -226,9 +233,6 @@ final class LogChecker {
         durableCommit);
     host.durable = image;
     host.abandoned = List.of();
-    if (checkMode == CheckMode.EVERYTHING) {
-      requireEntries(host, start);
-    }
   }
 
   private static void requireEntries(Host host, InitialState start) {

@@ -1,5 +1,6 @@
 package io.kvorum.raft.simulation;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.raft.CoreProbe;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryKind;
@@ -12,6 +13,7 @@ import io.kvorum.raft.Ready;
 import io.kvorum.raft.RemovalTracker;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -60,6 +62,9 @@ final class MemberProcess {
 
   /// The state last observed by the checkers.
   final ObservedState observedState;
+
+  final HashHistory hashes = new HashHistory();
+  final PeerContacts contacts = new PeerContacts();
 
   long lastTickMicros;
 
@@ -138,6 +143,11 @@ final class MemberProcess {
     }
     processReady();
     world.checkers().onStepped(this, input);
+  }
+
+  void proposeChange(ConfigChange change, ByteString payload) {
+    world.checkers().memberships().onProposed(core.lastIndex() + 1, change);
+    step(new Input.ProposeConfigChange(world.clients().nextToken(), change, payload));
   }
 
   void processReady() {
@@ -282,10 +292,7 @@ final class MemberProcess {
       removalTracker.onRemovalApplied();
     }
     for (MemberProcess other : world.running()) {
-      if (other.state.hasRemoved(id())
-          && other.host.pausedUntilMicros <= world.nowMicros()
-          && !world.network().isCut(id(), other.id())
-          && !world.network().isCut(other.id(), id())) {
+      if (other.state.hasRemoved(id()) && world.isReachable(id(), other)) {
         removalTracker.onRejectedBy(other.id(), other.state.configuration().voters());
       }
     }
@@ -371,6 +378,7 @@ final class MemberProcess {
     SimulationFailureException.check(
         snapshot != null, "raft-S4", "%s installs %s without files", id(), marker);
     state = Objects.requireNonNull(snapshot).state().copy();
+    hashes.clear();
     world.coverage().hit(CoveragePoint.SNAPSHOT_INSTALLED);
     configuration = state.configuration();
     world.checkers().onInstalled(this);
@@ -378,6 +386,7 @@ final class MemberProcess {
 
   private void applyEntry(Entry entry) {
     state.apply(entry);
+    hashes.onApplied(state);
     world.checkers().onApplied(this, entry);
     if (entry.kind() == EntryKind.CONFIGURATION) {
       effect();

@@ -45,12 +45,7 @@ final class Operator {
           case ConfigChanger.Outcome.Invalid _ -> current;
         };
     if (hasLiveQuorum(next)) {
-      world.checkers().memberships().onProposed(leader.get().core.lastIndex() + 1, change);
-      leader
-          .get()
-          .step(
-              new Input.ProposeConfigChange(
-                  world.clients().nextToken(), change, ConfigChangeCodec.encode(change)));
+      leader.get().proposeChange(change, ConfigChangeCodec.encode(change));
       transferToDepartingMember(leader.get(), current, next);
     }
   }
@@ -66,7 +61,7 @@ final class Operator {
   }
 
   private boolean hasLiveQuorum(Configuration configuration) {
-    return Quorum.of(configuration).hasQuorum(member -> !world.host(member).isCorrupted);
+    return Quorum.of(configuration).hasQuorum(member -> !world.host(member).isUnusable());
   }
 
   private ConfigChange invalidChange(Configuration current) {

@@ -93,6 +93,7 @@ final class ProcessController {
     host.files.crash();
     host.clearProcess();
     world.coverage().hit(CoveragePoint.REMOVED_MEMBER_STOPPED);
+    world.replacements().onDirectoryUnusable(host);
   }
 
   /// Permanently takes a host out of service.
@@ -100,10 +101,31 @@ final class ProcessController {
     host.files.crash();
     host.clearProcess();
     host.isLost = true;
+    world.replacements().onDirectoryUnusable(host);
+  }
+
+  /// Ends all faults of a host, and starts it if it is down.
+  void restore(Host host) {
+    host.pausedUntilMicros = 0;
+    world.schedule(0, new Event.Resume(host));
+    host.stalledUntilMicros = 0;
+    host.slowUntilMicros = 0;
+    host.stateBlockedUntilMicros = 0;
+    host.tickMicros = Profile.TICK_MICROS;
+    FaultyFiles files = host.files;
+    files.setUsableBytes(Long.MAX_VALUE);
+    files.crashAtStep(Long.MAX_VALUE / 2);
+    files.setHook((_, _) -> {});
+    host.process().ifPresent(process -> process.crashAfterEffects(Long.MAX_VALUE));
+    start(host);
   }
 
   void start(Host host) {
-    if (host.isLost || host.isRetired || host.process().isPresent()) {
+    if (host.isLost || host.isRetired || host.isVacant || host.process().isPresent()) {
+      return;
+    }
+    if (host.needsRepair) {
+      world.repairs().resume(host);
       return;
     }
     host.incarnations++;
@@ -115,13 +137,18 @@ final class ProcessController {
       run(host, open(host));
     } catch (FaultyFiles.CrashedException _) {
       world.coverage().hit(CoveragePoint.CRASH_IN_RECOVERY);
-      host.files = losesPower() ? host.files.afterPowerLoss(random) : host.files.afterKill();
-      takeDown(host);
+      crashOffline(host);
     } catch (UnusableLogException failure) {
       onStartFailed(host, failure);
     } catch (IOException e) {
       throw new IllegalStateException(host + " cannot open its log", e);
     }
+  }
+
+  /// Crashes a host that has no Raft node running.
+  void crashOffline(Host host) {
+    host.files = losesPower() ? host.files.afterPowerLoss(random) : host.files.afterKill();
+    takeDown(host);
   }
 
   private void onRecoveryOperation(Operation operation, String name) {
@@ -132,7 +159,7 @@ final class ProcessController {
     }
   }
 
-  private void onStartFailed(Host host, UnusableLogException failure) {
+  void onStartFailed(Host host, UnusableLogException failure) {
     SimulationFailureException.check(
         host.isCorrupted, "raft-W10", "%s refuses a healthy log: %s", host, failure);
     world
@@ -207,6 +234,8 @@ final class ProcessController {
     world.checkers().onStarted(process);
     world.schedule(random.nextLong(host.tickMicros), new Event.Tick(process));
     world.schedule(world.flushMicros(), new Event.Flush(process));
+    world.replacements().onStarted(process);
+    world.repairs().onStarted(process);
     connect(process);
     try {
       process.processReady();

@@ -47,7 +47,10 @@ record Profile(
     LOST_SECTORS,
     /// Only disks that hang or are very slow for many election timeouts. A healthy member must take
     /// over if it can, and otherwise the leader must stay (raft-I26).
-    HUNG_DISK
+    HUNG_DISK,
+    /// Like `SWARM`, but always with three or more voters that lose disks and damage their state.
+    /// Exercises replacement and repair (raft-M16, raft-S11, raft-S12).
+    SELF_HEALING
   }
 
   /// Mean durations, in microseconds of virtual time.
@@ -64,21 +67,28 @@ record Profile(
   /// `maxVoters` initial voters.
   static Profile fromSeed(long seed, Preset preset, Set<Fault> disabledFaults, int maxVoters) {
     SplittableRandom random = new SplittableRandom(seed);
+    // A separate generator, so that these faults do not change the rest of a seed's profile.
+    SplittableRandom healingRandom = new SplittableRandom(LogImage.mix(seed, 5));
     Set<Fault> on = faults(preset, random);
+    on.addAll(selfHealingFaults(preset, healingRandom));
     if (preset == Preset.SWARM
         && Math.floorMod(LogImage.mix(seed, 3), PARTITION_ONLY_ONE_IN) == 0) {
       on = EnumSet.of(Fault.PARTITION);
     }
     on.removeAll(disabledFaults);
     Map<Fault, Long> gaps = new EnumMap<>(Fault.class);
-    long busiest = logUniform(random, 3, 80);
+    long busiest = logUniform(random, preset == Preset.SELF_HEALING ? 20 : 3, 80);
     for (Fault fault : Fault.values()) {
-      long gap = logUniform(random, busiest, busiest * 8) * TICK_MICROS;
+      long gap =
+          Fault.SELF_HEALING.contains(fault)
+              ? logUniform(healingRandom, 15, 300)
+              : logUniform(random, busiest, busiest * 8);
       if (on.contains(fault)) {
-        gaps.put(fault, gap);
+        gaps.put(fault, gap * TICK_MICROS);
       }
     }
-    int voters = Math.min(maxVoters, random.nextInt(1, preset == Preset.SHRINKING ? 4 : 8));
+    int minVoters = preset == Preset.SELF_HEALING ? 3 : 1;
+    int voters = Math.min(maxVoters, random.nextInt(minVoters, preset == Preset.SHRINKING ? 4 : 8));
     int learners = random.nextInt(3) == 0 ? random.nextInt(1, 4) : 0;
     Timings timings = randomTimings(preset, random);
     if (preset == Preset.SHRINKING || EnumSet.of(Fault.PARTITION).containsAll(on)) {
@@ -98,6 +108,20 @@ record Profile(
     return faultIntervalMicros.containsKey(fault);
   }
 
+  /// Whether members run with `--auto-replace`.
+  boolean replacesMembers() {
+    return has(Fault.DISK_LOSS) || has(Fault.IMPOSTOR);
+  }
+
+  /// Whether members compare their hashes and repair their state.
+  boolean repairsMembers() {
+    return has(Fault.DIVERGENCE) || has(Fault.STATE_DAMAGE);
+  }
+
+  long electionTimeoutMicros() {
+    return options.election().timeoutTicks() * TICK_MICROS;
+  }
+
   /// Whether a leader that can reach a quorum must keep its term (spec/raft.md §4.2).
   boolean requiresStableLeader() {
     return EnumSet.of(Fault.PARTITION).containsAll(faultIntervalMicros.keySet())
@@ -107,10 +131,10 @@ record Profile(
 
   private static Set<Fault> faults(Preset preset, RandomGenerator random) {
     return switch (preset) {
-      case SWARM -> {
+      case SWARM, SELF_HEALING -> {
         Set<Fault> on = EnumSet.noneOf(Fault.class);
         for (Fault fault : Fault.values()) {
-          if (random.nextBoolean()) {
+          if (!Fault.SELF_HEALING.contains(fault) && random.nextBoolean()) {
             on.add(fault);
           }
         }
@@ -141,6 +165,19 @@ record Profile(
           EnumSet.of(
               Fault.BIT_ROT, Fault.MEMBERSHIP, Fault.KILL, Fault.POWER_LOSS, Fault.COMPACTION);
     };
+  }
+
+  /// Half of the swarm has none of these faults, because they leave fewer members for the others.
+  private static Set<Fault> selfHealingFaults(Preset preset, RandomGenerator random) {
+    Set<Fault> on = EnumSet.noneOf(Fault.class);
+    if (preset == Preset.SELF_HEALING || (preset == Preset.SWARM && random.nextBoolean())) {
+      for (Fault fault : EnumSet.copyOf(Fault.SELF_HEALING)) {
+        if (random.nextInt(4) < (fault == Fault.MAJORITY_LOSS ? 1 : 3)) {
+          on.add(fault);
+        }
+      }
+    }
+    return on;
   }
 
   private static Timings randomTimings(Preset preset, RandomGenerator random) {

@@ -40,6 +40,8 @@ record RunSummary(SeedRunner seedRunner, double seconds, double cpuSeconds) {
             seedRunner.events() / seconds,
             seedRunner.events() / cpuSeconds,
             seedRunner.traceHash()));
+    text.append("seeds with a replacement or repair: ").append(seedRunner.selfHealedSeeds());
+    text.append('\n');
     text.append("never seen: ").append(uncovered()).append("; findings: ").append(findings());
     return text.toString();
   }

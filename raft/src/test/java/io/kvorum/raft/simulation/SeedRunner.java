@@ -12,6 +12,7 @@ final class SeedRunner {
   private final Coverage coverage = new Coverage();
   private final List<Outcome> failures = new ArrayList<>();
   private long seeds;
+  private long selfHealedSeeds;
   private long events;
   private long traceHash;
   private final int maxFailures;
@@ -34,6 +35,10 @@ final class SeedRunner {
 
   void add(Outcome outcome) {
     seeds++;
+    if (outcome.coverage().of(CoveragePoint.VOTER_REPLACED) > 0
+        || outcome.coverage().of(CoveragePoint.STATE_REPAIRED) > 0) {
+      selfHealedSeeds++;
+    }
     events += outcome.events();
     traceHash = LogImage.mix(traceHash, outcome.traceHash());
     coverage.add(outcome.coverage());
@@ -52,6 +57,11 @@ final class SeedRunner {
 
   long seeds() {
     return seeds;
+  }
+
+  /// The number of seeds in which a voter was replaced or a member was repaired.
+  long selfHealedSeeds() {
+    return selfHealedSeeds;
   }
 
   /// Equal for two runs with the same seeds, in any JVM (raft-I23).

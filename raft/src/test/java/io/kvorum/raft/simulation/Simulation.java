@@ -9,7 +9,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// Runs one scenario: a fault phase, then a liveness phase in which the group must converge.
+/// Runs one scenario: a fault phase, a healing phase in which lost and damaged members must
+/// recover, and a liveness phase in which the group must converge.
 ///
 /// Each event is a step of one member or a change in the environment. Invariants are checked after
 /// every event.
@@ -42,6 +43,7 @@ final class Simulation {
     Optional<Outcome.Failure> failure = Optional.empty();
     try {
       runFaultPhase();
+      runHealingPhase();
       runLivenessPhase();
     } catch (SimulationFailureException broken) {
       failure = Optional.of(new Outcome.Failure(broken.invariant(), broken));
@@ -62,6 +64,17 @@ final class Simulation {
     while (trace.events() < scenario.steps()) {
       next();
     }
+  }
+
+  private void runHealingPhase() {
+    if (world.profile().replacesMembers() || world.profile().repairsMembers()) {
+      HealingPhase healingPhase = new HealingPhase(world);
+      healingPhase.begin();
+      while (!healingPhase.isFinished()) {
+        next();
+      }
+    }
+    world.stopSelfHealing();
   }
 
   private void runLivenessPhase() {
@@ -100,6 +113,9 @@ final class Simulation {
         }
       }
       case Event.Restart(var host) -> world.processes().start(host);
+      case Event.Join(var name) -> world.replacements().join(name);
+      case Event.RequestReplacement(var target) -> world.replacements().onRequest(target);
+      case Event.ContinueRepair(var repair) -> repair.step();
       case Event.Resume(var host) -> resume(host);
       case Event.ClientAction _ -> {
         if (!world.isLivenessPhase()) {
@@ -148,6 +164,9 @@ final class Simulation {
       case Event.ReadLog(_, var read) -> process.readLog(read);
       case Event.PeerDown(_, var peer) -> onPeerDown(process, peer);
       case Event.PeerConnected(_, var peer) -> process.step(new Input.PeerConnected(peer));
+      case Event.VerifyState _ -> world.repairs().verify(process);
+      case Event.CheckPromotion _ -> world.replacements().checkPromotion(process);
+      case Event.ProposeReplacement(_, var target) -> world.replacements().propose(process, target);
       case Event.TakeCheckpoint(_, var wanted) -> process.takeCheckpoint(wanted);
     }
   }
@@ -189,6 +208,7 @@ final class Simulation {
         && host.process().isPresent()
         && !host.process().get().state().hasRemoved(event.envelope().from())) {
       MemberProcess process = host.process().get();
+      process.contacts.onHeard(event.envelope().from(), world.nowMicros());
       process.step(new Input.Received(event.envelope()));
       trace.outcome(process);
     }
@@ -209,12 +229,14 @@ final class Simulation {
 
   private static String line(Host host) {
     String log =
-        "durable %s to %s commit %d, flushed %s"
+        "%s, durable %s to %s commit %d, flushed %s%s"
             .formatted(
+                host.name,
                 host.durable.termAndVote(),
                 host.durable.last(),
                 host.durable.commitIndex(),
-                host.flushed.applied());
+                host.flushed.applied(),
+                host.flushed.isCorrect() ? "" : " (damaged)");
     return host.process()
         .map(
             process ->
@@ -227,8 +249,13 @@ final class Simulation {
                         process.state().appliedIndex(),
                         process.configuration(),
                         log))
-        .orElse(
-            "%s %s; %s"
-                .formatted(host, host.isLost ? "lost" : host.isRetired ? "gone" : "down", log));
+        .orElse("%s %s; %s".formatted(host, whyDown(host), log));
+  }
+
+  private static String whyDown(Host host) {
+    if (host.isLost || host.isRetired) {
+      return host.isLost ? "lost" : "gone";
+    }
+    return host.isVacant ? "vacant" : host.needsRepair ? "in repair" : "down";
   }
 }

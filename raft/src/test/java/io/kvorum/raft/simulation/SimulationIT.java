@@ -18,7 +18,7 @@ class SimulationIT {
   /// Enough events to hit every coverage point, for all seeds tried so far.
   private static final long FULL_COVERAGE_EVENTS = 20_000_000;
 
-  /// Seeds that have exposed bugs.
+  /// Seeds that have exposed bugs, with the self-healing faults off.
   private static final List<Long> REGRESSIONS =
       List.of(
           0xb057a060c51b067eL, // a torn write over a clean close was reported as corruption
@@ -58,11 +58,22 @@ class SimulationIT {
   }
 
   @Test
+  void selfHealingScenarios_replaceAndRepairWithoutAViolation() {
+    SeedRunner seedRunner = new SeedRunner();
+
+    seedRunner.run(BASE, seed -> of(Preset.SELF_HEALING, seed), () -> seedRunner.seeds() < 15);
+
+    assertNoFailures(seedRunner);
+    assertThat(seedRunner.coverage().uncovered())
+        .doesNotContain(CoveragePoint.REPLACEMENT_PROMOTED, CoveragePoint.STATE_REPAIRED);
+  }
+
+  @Test
   void regressionSeeds_violateNoInvariant() {
     SeedRunner seedRunner = new SeedRunner();
 
     for (long seed : REGRESSIONS) {
-      seedRunner.add(Simulation.run(Scenario.swarm(seed, STEPS)));
+      seedRunner.add(Simulation.run(withoutSelfHealing(seed)));
     }
 
     assertNoFailures(seedRunner);
@@ -82,6 +93,17 @@ class SimulationIT {
   private static Scenario of(Preset preset, long seed) {
     return new Scenario(
         seed, 0, preset, Set.of(), Scenario.MAX_VOTERS, CheckMode.EVERYTHING, STEPS);
+  }
+
+  private static Scenario withoutSelfHealing(long seed) {
+    return new Scenario(
+        seed,
+        0,
+        Preset.SWARM,
+        Fault.SELF_HEALING,
+        Scenario.MAX_VOTERS,
+        CheckMode.EVERYTHING,
+        STEPS);
   }
 
   private static void assertNoFailures(SeedRunner seedRunner) {

@@ -66,7 +66,16 @@ final class SnapshotStreams {
 
   void complete(SnapshotStream stream) {
     open.remove(stream);
-    boolean isDelivered = isIntact(stream) && deliver(stream);
+    boolean isIntact = isIntact(stream);
+    if (isIntact && stream.snapshot().state().isAltered() && world.isSelfHealing()) {
+      // The receiver recomputes the hash, and its rejection tells the sender of the damage.
+      world.coverage().hit(CoveragePoint.DAMAGE_FOUND_BY_RECEIVER);
+      if (world.isRunning(stream.sender())) {
+        world.repairs().onDamageFound(stream.sender());
+      }
+      return;
+    }
+    boolean isDelivered = isIntact && deliver(stream);
     if (world.isRunning(stream.sender())) {
       boolean isReportLost = world.shouldInject(Fault.STREAM_ABORT, random, 5);
       stream

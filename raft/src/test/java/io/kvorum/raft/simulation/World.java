@@ -17,6 +17,9 @@ import java.util.random.RandomGenerator;
 /// The simulated environment for one seed: hosts, network, clients, clock and checkers. Each
 /// component has its own random generator, so disabling one does not perturb the others.
 final class World {
+  private static final SnapshotMetadata NO_STATE =
+      new SnapshotMetadata(EntryId.NONE, Configuration.EMPTY);
+
   private final Profile profile;
   private final EventQueue eventQueue = new EventQueue();
   private final Coverage coverage = new Coverage();
@@ -27,9 +30,12 @@ final class World {
   private final SnapshotStreams streams;
   private final Clients clients;
   private final ProcessController processes;
+  private final Replacements replacements;
+  private final Repairs repairs;
   private final Checkers checkers;
   private final Configuration initialConfiguration;
   private boolean isLivenessPhase;
+  private boolean isSelfHealing = true;
   private long lastFaultPhaseTerm = Long.MAX_VALUE;
 
   World(long seed, Profile profile, CheckMode checkMode) {
@@ -41,6 +47,8 @@ final class World {
     this.streams = new SnapshotStreams(this, root.split());
     this.clients = new Clients(this, root.split());
     this.processes = new ProcessController(this, root.split());
+    this.replacements = new Replacements(this, root.split());
+    this.repairs = new Repairs(this, root.split());
     this.initialConfiguration = initialConfiguration(profile);
     this.checkers = new Checkers(this, checkMode);
     for (MemberId ignored : initialConfiguration.members()) {
@@ -58,15 +66,27 @@ final class World {
   }
 
   private Host addHost(SnapshotMetadata bootstrapMarker) {
-    Host host = new Host(new MemberId(hosts.size() + 1L), bootstrapMarker, profile.segmentBytes());
-    hosts.add(host);
+    Host host = addHost("member-" + (hosts.size() + 1), bootstrapMarker);
     schedule(0, new Event.Restart(host));
     return host;
   }
 
+  private Host addHost(String name, SnapshotMetadata bootstrapMarker) {
+    MemberId id = new MemberId(hosts.size() + 1L);
+    hosts.add(new Host(id, name, bootstrapMarker, profile.segmentBytes()));
+    return hosts.getLast();
+  }
+
   /// Adds a host whose member has no configuration yet.
   Host addEmptyHost() {
-    return addHost(new SnapshotMetadata(EntryId.NONE, Configuration.EMPTY));
+    return addHost(NO_STATE);
+  }
+
+  /// Adds an empty host that stays down until a process joins under `name`.
+  Host addVacantHost(String name) {
+    Host host = addHost(name, NO_STATE);
+    host.isVacant = true;
+    return host;
   }
 
   boolean canAddHost() {
@@ -105,6 +125,14 @@ final class World {
     return processes;
   }
 
+  Replacements replacements() {
+    return replacements;
+  }
+
+  Repairs repairs() {
+    return repairs;
+  }
+
   Checkers checkers() {
     return checkers;
   }
@@ -127,6 +155,14 @@ final class World {
 
   boolean isRunning(MemberProcess process) {
     return process.host.isRunning(process);
+  }
+
+  /// Whether `peer` would answer a request from `member` now.
+  boolean isReachable(MemberId member, MemberProcess peer) {
+    return isRunning(peer)
+        && peer.host.pausedUntilMicros <= nowMicros()
+        && !network.isCut(member, peer.id())
+        && !network.isCut(peer.id(), member);
   }
 
   /// Whether any member's log contains a change that no member has applied.
@@ -192,6 +228,15 @@ final class World {
           Math.max(lastFaultPhaseTerm, Math.max(term, host.durable.termAndVote().term()));
     }
     network.becomeReliable();
+  }
+
+  /// Whether members are still replaced, promoted and repaired automatically.
+  boolean isSelfHealing() {
+    return isSelfHealing;
+  }
+
+  void stopSelfHealing() {
+    isSelfHealing = false;
   }
 
   /// Returns true with probability 1/`oneIn` if the fault type is enabled.
