@@ -146,7 +146,7 @@ final class ClusterServices implements AutoCloseable {
     new RepairSource(
             replica.raft()::status,
             replica::clusterState,
-            replica.peers().connections(),
+            replica.peers(),
             replica.snapshots().sender(),
             integrity.scrubber()::verifySource)
         .register(fanOut);

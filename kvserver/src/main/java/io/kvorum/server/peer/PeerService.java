@@ -145,6 +145,14 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
         .toList();
   }
 
+  /// Records that a peer has stopped its Raft node to repair its store. If it was the leader, there
+  /// is no need to wait for an election timeout.
+  public void onPeerRepairing(MemberId peer) {
+    if (connections.onRepairing(peer)) {
+      raft.reportPeerDown(peer);
+    }
+  }
+
   /// Returns the snapshot transport.
   public SnapshotConnector snapshots() {
     return transport.snapshots();

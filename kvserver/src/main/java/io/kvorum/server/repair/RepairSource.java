@@ -7,7 +7,7 @@ import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.snapshot.SnapshotSender;
-import io.kvorum.replica.peer.PeerConnectionTracker;
+import io.kvorum.server.peer.PeerService;
 import io.kvorum.replica.proto.peer.RepairRequest;
 import io.kvorum.replica.proto.peer.RepairResponse;
 import io.kvorum.replica.state.ClusterState;
@@ -27,7 +27,7 @@ public final class RepairSource {
 
   private final Supplier<RaftStatus> raft;
   private final Supplier<ClusterState> cluster;
-  private final PeerConnectionTracker connections;
+  private final PeerService peers;
   private final SnapshotSender sender;
   private final Verifier verifier;
 
@@ -44,12 +44,12 @@ public final class RepairSource {
   public RepairSource(
       Supplier<RaftStatus> raft,
       Supplier<ClusterState> cluster,
-      PeerConnectionTracker connections,
+      PeerService peers,
       SnapshotSender sender,
       Verifier verifier) {
     this.raft = raft;
     this.cluster = cluster;
-    this.connections = connections;
+    this.peers = peers;
     this.sender = sender;
     this.verifier = verifier;
   }
@@ -73,7 +73,7 @@ public final class RepairSource {
       return "it does not know this member";
     }
     MemberId peer = new MemberId(request.getMemberId());
-    connections.onRepairing(peer);
+    peers.onPeerRepairing(peer);
     if (!request.getWantsSnapshot()) {
       return "";
     }
@@ -96,7 +96,7 @@ public final class RepairSource {
     RaftStatus status = raft.get();
     long available =
         voters.stream()
-            .filter(voter -> voter.equals(status.self()) || connections.uptime(voter).isPresent())
+            .filter(voter -> voter.equals(status.self()) || peers.connections().uptime(voter).isPresent())
             .count();
     if (available <= voters.size() / 2) {
       return "no majority can confirm its state, with %d of %d voters running and undamaged"

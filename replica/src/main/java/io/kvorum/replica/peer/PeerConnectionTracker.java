@@ -35,6 +35,9 @@ public final class PeerConnectionTracker {
   }
 
   public void onConnected(MemberId peer, Direction direction) {
+    if (direction == Direction.INCOMING) {
+      repairing.remove(peer); // the end of a superseded connection may not be reported
+    }
     connectedSince.merge(
         peer,
         Map.of(direction, nanoClock.getAsLong()),
@@ -46,8 +49,10 @@ public final class PeerConnectionTracker {
   }
 
   /// Records that the peer is repairing its store, until the connection on which it said so closes.
-  public void onRepairing(MemberId peer) {
-    repairing.add(peer);
+  ///
+  /// @return whether this is news
+  public boolean onRepairing(MemberId peer) {
+    return repairing.add(peer);
   }
 
   /// Returns the peers that are repairing their stores.

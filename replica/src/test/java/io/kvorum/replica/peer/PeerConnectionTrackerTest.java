@@ -22,8 +22,15 @@ class PeerConnectionTrackerTest {
     tracker.setExpectedPeers(Set.of(PEER));
     tracker.onConnected(PEER, Direction.INCOMING);
     tracker.onConnected(PEER, Direction.OUTGOING);
-    tracker.onRepairing(PEER);
+    assertThat(tracker.onRepairing(PEER)).isTrue();
     clock.addAndGet(MINUTE.toNanos());
+  }
+
+  @Test
+  void repairingPeer_connectionSuperseded_isHealthy() {
+    tracker.onConnected(PEER, Direction.INCOMING);
+
+    assertThat(tracker.uptime(PEER)).isPresent();
   }
 
   @Test
