@@ -86,6 +86,21 @@ groups:
           summary: '{{ $labels.instance }} has not verified its data for {{ $value | humanizeDuration }}.'
           description: 'Damage to its files can go unnoticed. Scrubs are postponed while its disk is nearly full, and start over after a restart. Its log gives other reasons ("failed to complete scrub", "stored data has been altered").'
 
+      - alert: KvorumStoreDamaged
+        expr: kvorum_store_damaged == 1 unless kvorum_repair_limit_reached == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The store of {{ $labels.instance }} is damaged, and has not been repaired yet.'
+          description: 'Its /readyz endpoint says what it is waiting for. See "Corrupted file" in docs/operate/troubleshooting.md.'
+
+      - alert: KvorumRepairsStopped
+        expr: kvorum_repair_limit_reached == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The store of {{ $labels.instance }} keeps getting damaged, and the member has stopped repairing it.'
+          description: 'Its disk is probably failing. See "Corrupted file" in docs/operate/troubleshooting.md.'
+
   - name: kvorum-requests
     rules:
       - alert: KvorumRequestsFail
