@@ -48,6 +48,7 @@ final class ClusterServices implements AutoCloseable {
   private final HealthReporter healthReporter;
   private final ClusterMonitor monitor;
   private final IntegrityChecks integrity;
+  private final RepairSource repairSource;
 
   ClusterServices(
       MemberConfig config,
@@ -143,13 +144,15 @@ final class ClusterServices implements AutoCloseable {
     this.integrity =
         lifecycle.add(
             new IntegrityChecks(config, replica, fanOut, diskSpace, nanoClock, lifecycle));
-    new RepairSource(
+    this.repairSource =
+        new RepairSource(
             replica.raft()::status,
             replica::clusterState,
             replica.peers(),
             replica.snapshots().sender(),
-            integrity.scrubber()::verifySource)
-        .register(fanOut);
+            integrity.scrubber()::verifySource,
+            store::onCheckpointFailure);
+    repairSource.register(fanOut);
     this.healthReporter =
         new HealthReporter(
             config,
@@ -221,6 +224,7 @@ final class ClusterServices implements AutoCloseable {
     lessor.tick(nowNanos);
     corruptionChecker.tick(nowNanos);
     integrity.tick(nowNanos);
+    repairSource.tick();
     versionMonitor.tick(nowNanos);
     replacementPromoter.tick(nowNanos);
     healthReporter.tick(nowNanos);

@@ -1,11 +1,16 @@
 package io.kvorum.server.repair;
 
 import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.quorum.Quorum;
 import io.kvorum.replica.integrity.DivergedStateException;
 import io.kvorum.replica.proto.storage.Member;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /// Decides whether a member repairs its store. Pure.
 final class RepairPolicy {
@@ -28,6 +33,10 @@ final class RepairPolicy {
 
   static boolean hasEnoughVoters(List<Member> members) {
     return members.stream().filter(member -> !member.getLearner()).count() >= MIN_VOTERS;
+  }
+
+  static boolean isMajority(Set<MemberId> voters, Predicate<MemberId> isCounted) {
+    return Quorum.of(Configuration.ofVoters(voters)).hasQuorum(isCounted);
   }
 
   /// Returns whether another repair would be too many. The clock may have been set back.

@@ -4,32 +4,51 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.snapshot.SnapshotSender;
-import io.kvorum.server.peer.PeerService;
 import io.kvorum.replica.proto.peer.RepairRequest;
 import io.kvorum.replica.proto.peer.RepairResponse;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.peer.AdminFanOut;
+import io.kvorum.server.peer.PeerService;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Serves the peers whose stores are damaged: stops counting them as healthy, and sends a verified
-/// snapshot to one that asks for it. Thread-safe.
+/// snapshot to one that asks for it.
+///
+/// If the verification finds a corrupt file here too, this member stops only once the others have a
+/// quorum without it. Until then, it is needed to confirm another source, and the checksums keep it
+/// from serving wrong data.
+///
+/// Thread-safe.
 public final class RepairSource {
   static final String METHOD = "repair";
+
+  private static final Logger log = LoggerFactory.getLogger(RepairSource.class);
+
+  /// A peer that has just connected may be about to say that it is damaged.
+  private static final Duration SETTLING_TIME = Duration.ofSeconds(2);
 
   private final Supplier<RaftStatus> raft;
   private final Supplier<ClusterState> cluster;
   private final PeerService peers;
   private final SnapshotSender sender;
   private final Verifier verifier;
+  private final Consumer<RuntimeException> onCheckpointFailure;
+  private volatile Optional<RuntimeException> corruption = Optional.empty();
 
   /// At most one for each member. A finished transfer stays until its result has been reported.
   @GuardedBy("this")
@@ -38,20 +57,27 @@ public final class RepairSource {
   /// Checks that a checkpoint is intact, and that a majority confirms its state (raft-S12).
   @FunctionalInterface
   public interface Verifier {
-    void verify(Path checkpoint, long index) throws IOException;
+    /// Blocks until the checkpoint has been verified.
+    ///
+    /// @param onUnreadable receives the error if a file is corrupt or cannot be read
+    void verify(Path checkpoint, long index, Consumer<RuntimeException> onUnreadable)
+        throws IOException;
   }
 
+  /// @param onCheckpointFailure stops this member
   public RepairSource(
       Supplier<RaftStatus> raft,
       Supplier<ClusterState> cluster,
       PeerService peers,
       SnapshotSender sender,
-      Verifier verifier) {
+      Verifier verifier,
+      Consumer<RuntimeException> onCheckpointFailure) {
     this.raft = raft;
     this.cluster = cluster;
     this.peers = peers;
     this.sender = sender;
     this.verifier = verifier;
+    this.onCheckpointFailure = onCheckpointFailure;
   }
 
   /// Starts to serve the peers' requests.
@@ -67,7 +93,7 @@ public final class RepairSource {
 
   /// Returns the refusal, which is empty if there is none.
   private synchronized String serve(RepairRequest request) {
-    var configuration = ClusterState.toConfiguration(cluster.get().membership().getMembersList());
+    Configuration configuration = configuration();
     transfers.keySet().retainAll(configuration.members());
     if (configuration.members().stream().noneMatch(id -> id.value() == request.getMemberId())) {
       return "it does not know this member";
@@ -93,14 +119,14 @@ public final class RepairSource {
   /// Refuses early if the verification, which reads the whole store, is bound to fail.
   @GuardedBy("this")
   private String start(MemberId peer, long minIndex, Set<MemberId> voters) {
+    if (corruption.isPresent()) {
+      return "it has a corrupt file too";
+    }
     RaftStatus status = raft.get();
-    long available =
-        voters.stream()
-            .filter(voter -> voter.equals(status.self()) || peers.connections().uptime(voter).isPresent())
-            .count();
-    if (available <= voters.size() / 2) {
-      return "no majority can confirm its state, with %d of %d voters running and undamaged"
-          .formatted(available, voters.size());
+    if (!RepairPolicy.isMajority(
+        voters,
+        voter -> voter.equals(status.self()) || peers.connections().uptime(voter).isPresent())) {
+      return "no majority can confirm its state, because too many voters are down or damaged";
     }
     if (status.appliedIndex() < minIndex) {
       return "it is behind this member's log";
@@ -110,7 +136,32 @@ public final class RepairSource {
   }
 
   private long verify(Path checkpoint, long index) throws IOException {
-    verifier.verify(checkpoint, index);
+    verifier.verify(checkpoint, index, this::onUnreadable);
     return raft.get().term();
+  }
+
+  private void onUnreadable(RuntimeException failure) {
+    if (RepairPolicy.isDamage(failure)) {
+      log.atWarn()
+          .addKeyValue("error", failure)
+          .log("found a corrupt file; stopping as soon as the others have a quorum");
+      corruption = Optional.of(failure);
+    } else {
+      onCheckpointFailure.accept(failure);
+    }
+  }
+
+  /// Called a few times per second.
+  public void tick() {
+    if (corruption.isPresent()
+        && RepairPolicy.isMajority(
+            configuration().voters(),
+            voter -> peers.connections().isConnectedFor(voter, SETTLING_TIME))) {
+      onCheckpointFailure.accept(corruption.get());
+    }
+  }
+
+  private Configuration configuration() {
+    return ClusterState.toConfiguration(cluster.get().membership().getMembersList());
   }
 }

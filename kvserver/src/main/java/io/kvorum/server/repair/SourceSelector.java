@@ -8,6 +8,9 @@ import java.util.Optional;
 /// Decides which peer to ask for a snapshot. It stays with one that is working on the request, and
 /// otherwise tries them in turn. Pure and not thread-safe.
 final class SourceSelector {
+  /// Lets the connections come up, so that running peers are not reported as down.
+  static final Duration CONNECT_TIME = Duration.ofMillis(500);
+
   /// A busy source can miss a few requests, and changing sources restarts the transfer.
   static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -30,7 +33,7 @@ final class SourceSelector {
 
   SourceSelector(List<MemberId> peers, long nowNanos) {
     this.peers = List.copyOf(peers);
-    this.notBeforeNanos = nowNanos;
+    this.notBeforeNanos = nowNanos + CONNECT_TIME.toNanos();
   }
 
   /// Returns the peer to ask now, or empty during a backoff.

@@ -164,6 +164,10 @@ final class RepairCluster implements AutoCloseable {
                   .noneMatch(name -> name.startsWith(member.name() + "-")));
     }
 
+    long id() throws Exception {
+      return server().admin().status().self().value();
+    }
+
     void becomeLeader() {
       eventually(
           () -> {

@@ -157,7 +157,7 @@ class RepairIT {
       reportDamage(a);
       a.awaitRepairs(repairs);
     }
-    long id = a.server().admin().status().self().value();
+    long id = a.id();
 
     reportDamage(a);
 
@@ -199,13 +199,30 @@ class RepairIT {
 
     for (Node node : List.of(a, b)) {
       eventually(
-          () -> assertThat(node.get("/readyz")).contains("1 of 3 voters running and undamaged"));
+          () -> assertThat(node.get("/readyz")).contains("too many voters are down or damaged"));
     }
     b.stop();
     FileOperations.deleteTree(b.file("damaged"));
     b.launch();
 
     a.awaitRepairs(1);
+    cluster.assertConsistent();
+  }
+
+  @Test
+  void sourceWithAFlippedBit_asked_keepsTheQuorumAndIsRepairedNext() throws Exception {
+    // A damaged member asks its peers in the order of their IDs.
+    boolean isBFirst = Long.compareUnsigned(b.id(), c.id()) < 0;
+    Node source = isBFirst ? b : c;
+    source.stop();
+    flipBit(source);
+    source.launch();
+    source.server();
+
+    reportDamage(a);
+
+    a.awaitRepairs(1);
+    source.awaitRepairs(1);
     cluster.assertConsistent();
   }
 

@@ -11,7 +11,8 @@ class SourceSelectorTest {
   private static final MemberId FIRST = new MemberId(4);
   private static final MemberId SECOND = new MemberId(9);
 
-  private final SourceSelector selector = new SourceSelector(List.of(FIRST, SECOND), 0);
+  private final SourceSelector selector =
+      new SourceSelector(List.of(FIRST, SECOND), -SourceSelector.CONNECT_TIME.toNanos());
 
   private static long second(long seconds) {
     return Duration.ofSeconds(seconds).toNanos();

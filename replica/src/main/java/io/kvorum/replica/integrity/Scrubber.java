@@ -169,14 +169,18 @@ public final class Scrubber implements AutoCloseable {
     try {
       FileOperations.deleteTree(checkpoint);
       storage.snapshots().checkpoint(checkpoint);
-      return verify(database, checkpoint, betweenSteps);
+      return verify(database, checkpoint, betweenSteps, storage.store()::onCheckpointFailure);
     } finally {
       FileOperations.deleteTree(checkpoint);
     }
   }
 
   /// Verifies a checkpoint of `database`, reports any damage, and returns whether it is intact.
-  private boolean verify(StateHashes database, Path checkpoint, Runnable betweenSteps)
+  private boolean verify(
+      StateHashes database,
+      Path checkpoint,
+      Runnable betweenSteps,
+      Consumer<RuntimeException> onUnreadable)
       throws IOException {
     try {
       Optional<String> alteration =
@@ -189,7 +193,7 @@ public final class Scrubber implements AutoCloseable {
       return alteration.isEmpty();
     } catch (StoreOpenException | StorageException e) {
       if (database.equals(monitor.database())) {
-        storage.store().onCheckpointFailure(e);
+        onUnreadable.accept(e);
       }
       throw new IOException(e);
     }
@@ -197,16 +201,19 @@ public final class Scrubber implements AutoCloseable {
 
   /// Checks that a checkpoint of this member is fit to repair another one (raft-S12): it is intact,
   /// and a majority of the voters has the same state hash at or after its index. Blocks for as long
-  /// as an unthrottled scrub takes. Damage is reported as if a scrub had found it.
+  /// as an unthrottled scrub takes. Altered data is reported as if a scrub had found it.
   ///
+  /// @param onUnreadable receives the error if a file is corrupt or cannot be read
   /// @throws IOException if the checkpoint must not be used
-  public void verifySource(Path checkpoint, long appliedIndex) throws IOException {
+  public void verifySource(
+      Path checkpoint, long appliedIndex, Consumer<RuntimeException> onUnreadable)
+      throws IOException {
     StateHashes database = monitor.database();
     if (database.startIndex() > appliedIndex) {
       throw new IOException("a snapshot has replaced this member's state");
     }
     try {
-      if (!verify(database, checkpoint, this::checkOpen)) {
+      if (!verify(database, checkpoint, this::checkOpen, onUnreadable)) {
         throw new IOException("this member's stored data has been altered");
       }
       for (int attempt = 0; attempt < CONFIRMATION_ATTEMPTS; attempt++) {
