@@ -49,7 +49,7 @@ public final class PowerFailure {
   /// Returns the environment to start the process with. Also resets the journal, so everything that
   /// earlier processes wrote counts as synced.
   public Map<String, String> environment() throws IOException {
-    Files.deleteIfExists(journal);
+    Files.write(journal, new byte[0]);
     Files.write(undoFile(), new byte[0]);
     sizesAtStart = sizes();
     return Map.of(

@@ -337,6 +337,11 @@ public final class ServerProcess implements AutoCloseable {
     Processes.signal(process.toHandle(), "STOP");
   }
 
+  /// Whether [#pause] has taken effect. Requires Linux and a live process.
+  public boolean isPaused() throws IOException {
+    return Files.readString(procfs("status")).contains("State:\tT");
+  }
+
   /// Resumes a paused process with SIGCONT.
   public void resume() throws IOException {
     Processes.signal(process.toHandle(), "CONT");

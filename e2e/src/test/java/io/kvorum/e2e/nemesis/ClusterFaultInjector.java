@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// Injects process and disk faults. [NetworkFaults] injects network faults.
+/// Injects process and disk faults. [NetworkFaults] injects network faults, and [DamageInjector]
+/// those that the cluster has to recover from by itself.
 final class ClusterFaultInjector {
   private static final Duration TERMINATION_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(8);
@@ -64,6 +65,7 @@ final class ClusterFaultInjector {
       case FAILING_SYNC -> failSync(pickVictim());
       case MOVE_LEADER -> moveLeader();
       case CLOCK_JUMP -> setClock(pickVictim());
+      default -> throw new IllegalArgumentException(kind + " is a damage");
     };
   }
 

@@ -15,6 +15,7 @@ import io.kvorum.e2e.history.ObservedKeyValue;
 import io.kvorum.e2e.history.Outcome.Completed;
 import io.kvorum.e2e.history.Request;
 import io.kvorum.proto.etcd.Compare.CompareResult;
+import io.kvorum.proto.etcd.DeleteRangeResponse;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.KeyValue;
@@ -158,12 +159,12 @@ final class KvWorker {
             name,
             new Request.Delete(key),
             () -> client.kv().delete(Delete.of(key)),
-            response -> {
-              long revision = response.getHeader().getRevision();
-              return response.getDeleted() > 0
-                  ? Completed.write(revision)
-                  : Completed.unchanged(revision);
-            });
+            KvWorker::deleteOutcome);
+  }
+
+  static Completed deleteOutcome(DeleteRangeResponse response) {
+    long revision = response.getHeader().getRevision();
+    return response.getDeleted() > 0 ? Completed.write(revision) : Completed.unchanged(revision);
   }
 
   private void read(Request.Range range) {

@@ -85,7 +85,7 @@ final class LeaderMonitor implements AutoCloseable {
         termsWithLeader.add(status.getRaftTerm());
       }
     } catch (StatusRuntimeException _) {
-      return; // an unresponsive member does not count as the leader
+      members.get(member).resetConnectBackoff(); // so that it is seen as soon as it returns
     }
   }
 

@@ -109,8 +109,8 @@ class LocksUnderFaultsIT {
           new Nemesis(
               cluster,
               new ClusterFaultInjector(cluster, leaderMonitor, membershipAdmin, random.split()),
-              KINDS,
-              new ArrayDeque<>(),
+              Optional.empty(),
+              new FaultQueue(KINDS, new ArrayDeque<>(), random.split()),
               this::totalAcquisitions,
               random.split());
       nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS));

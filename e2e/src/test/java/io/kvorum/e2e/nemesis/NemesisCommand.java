@@ -9,12 +9,15 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /// The `e2e/nemesis` command. Executes runs sequentially until one finds a violation.
 final class NemesisCommand {
@@ -22,7 +25,18 @@ final class NemesisCommand {
   private static final int EXIT_USAGE = 2;
   private static final String TLS = "tls";
   private static final List<String> OPTIONS =
-      List.of("seed", "base", "runs", "seconds", "members", "server", "ledger", "commit");
+      List.of(
+          "seed",
+          "base",
+          "runs",
+          "seconds",
+          "members",
+          "server",
+          "ledger",
+          "commit",
+          "faults",
+          "minutes",
+          "directory");
 
   private final Map<String, String> options;
 
@@ -60,16 +74,25 @@ final class NemesisCommand {
 
   private boolean run() throws IOException, InterruptedException {
     long seed = Long.decode(option("seed", option("base", "1")));
-    int runs = Integer.parseInt(option("runs", "1"));
+    boolean isTimed = options.containsKey("minutes");
+    int runs = isTimed ? Integer.MAX_VALUE : Integer.parseInt(option("runs", "1"));
+    long endNanos =
+        System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.parseLong(option("minutes", "0")));
+    Set<FaultKind> faults = FaultKind.select(option("faults", "all"));
     int members = Integer.parseInt(option("members", "3"));
     Duration duration = Duration.ofSeconds(Long.parseLong(option("seconds", "60")));
     ServerKind kind = ServerKind.valueOf(option("server", ServerKind.KVORUM.name()));
     Optional<Path> ledger = Optional.ofNullable(options.get("ledger")).map(Path::of);
-    Path parent = Path.of(System.getProperty("java.io.tmpdir"));
+    Path parent =
+        Files.createDirectories(Path.of(option("directory", System.getProperty("java.io.tmpdir"))))
+            .toRealPath();
     Deque<FaultKind> upcoming = new ArrayDeque<>();
-    for (int i = 0; i < runs; i++) {
+    List<Report> reports = new ArrayList<>();
+    boolean isClean = true;
+    for (int i = 0; isClean && i < runs && (!isTimed || System.nanoTime() < endNanos); i++) {
       NemesisRun.Settings settings =
-          new NemesisRun.Settings(kind, members, seed + i, duration, options.containsKey(TLS));
+          new NemesisRun.Settings(
+              kind, members, seed + i, duration, options.containsKey(TLS), faults);
       Report report = NemesisRun.run(settings, parent, upcoming);
       System.out.print(report.summary());
       if (ledger.isPresent()) {
@@ -80,11 +103,13 @@ final class NemesisCommand {
             StandardOpenOption.CREATE,
             StandardOpenOption.APPEND);
       }
-      if (!report.violations().isEmpty()) {
-        return false;
-      }
+      reports.add(report);
+      isClean = report.violations().isEmpty();
     }
-    return true;
+    if (reports.size() > 1) {
+      System.out.print(Report.total(reports));
+    }
+    return isClean;
   }
 
   private String option(String name, String defaultValue) {

@@ -14,6 +14,7 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -27,12 +28,20 @@ class NemesisIT {
   /// Long enough for every kind of fault to occur, with any seed.
   private static final int SECONDS_FOR_ALL_FAULTS = 180;
 
+  /// Added to the first run, which begins with two damages.
+  private static final int SECONDS_FOR_DAMAGES = 25;
+
+  private static final Set<FaultKind> TRANSIENT_FAULTS = FaultKind.select("transient");
+
   /// The directory of a failed run, with the members' output, is kept here.
   private final Path directory = Path.of(System.getProperty("java.io.tmpdir"));
 
   @Test
   void clustersUnderFaults_violateNoGuarantees() throws Exception {
-    assertNoViolations(run(ServerKind.KVORUM, RUNS, SECONDS));
+    List<Report> reports = run(ServerKind.KVORUM, RUNS, SECONDS, damages());
+
+    assertNoViolations(reports);
+    assertThat(reports.getFirst().healing().recoveries()).isNotEmpty();
   }
 
   /// The checks must not report violations for a correct server.
@@ -40,20 +49,35 @@ class NemesisIT {
   void etcdUnderFaults_passesAllChecks() throws Exception {
     assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
 
-    assertNoViolations(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20)));
+    assertNoViolations(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20), List.of()));
+  }
+
+  /// Chooses a damage that calls for a repair, and one that calls for a replacement.
+  private static List<FaultKind> damages() {
+    SplittableRandom random = new SplittableRandom(Seeds.current());
+    List<FaultKind> replacements =
+        List.of(FaultKind.WIPE_DISK, FaultKind.ROLL_BACK_WRITES, FaultKind.FLIP_LOG_BIT);
+    return List.of(
+        random.nextBoolean() ? FaultKind.FLIP_DATABASE_BIT : FaultKind.ALTER_VALUE,
+        replacements.get(random.nextInt(replacements.size())));
   }
 
   /// Alternates between three-member and five-member runs.
-  private List<Report> run(ServerKind kind, int runs, int seconds) throws Exception {
+  private List<Report> run(ServerKind kind, int runs, int seconds, List<FaultKind> damages)
+      throws Exception {
     List<Report> reports = new ArrayList<>();
-    Deque<FaultKind> upcoming = new ArrayDeque<>();
+    Deque<FaultKind> upcoming = new ArrayDeque<>(damages);
     for (int i = 0; i < runs; i++) {
       long seed = Seeds.current() + i;
       int members = i % 2 == 0 ? 3 : 5;
-      Duration duration = Duration.ofSeconds(seconds);
+      Duration duration =
+          Duration.ofSeconds(
+              i == 0 && !damages.isEmpty() ? seconds + SECONDS_FOR_DAMAGES : seconds);
       Report report =
           NemesisRun.run(
-              new NemesisRun.Settings(kind, members, seed, duration, false), directory, upcoming);
+              new NemesisRun.Settings(kind, members, seed, duration, false, TRANSIENT_FAULTS),
+              directory,
+              upcoming);
       System.out.print(report.summary());
       reports.add(report);
     }
@@ -77,7 +101,8 @@ class NemesisIT {
       seen.addAll(report.faults().keySet());
     }
     Report first = reports.getFirst();
-    if (reports.size() * first.settings().duration().toSeconds() >= SECONDS_FOR_ALL_FAULTS) {
+    if (reports.size() * reports.getLast().settings().duration().toSeconds()
+        >= SECONDS_FOR_ALL_FAULTS) {
       assertThat(seen).containsAll(first.supportedFaults());
     }
   }

@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 
 /// A single run. Starts a new cluster with clients and injects faults for a while, then waits for
 /// the members to converge and checks every response the clients received.
@@ -33,7 +32,10 @@ import java.util.stream.Stream;
 /// The seed determines the workload and the faults, but not process and thread timing.
 final class NemesisRun {
   private static final int DISK_MIB = 600;
-  private static final String SNAPSHOT_INSTALLED = "\"msg\":\"installed snapshot\"";
+
+  /// Several times what the workload needs, yet quick to fill.
+  private static final int QUOTA_BYTES = 32 << 20;
+
   private static final int[] SNAPSHOT_COUNTS = {100, 1_000, 10_000};
 
   /// With a small value, a member that was down for a while needs a snapshot.
@@ -45,7 +47,18 @@ final class NemesisRun {
   /// The settings of a run.
   ///
   /// @param usesTls whether members and clients use mutual TLS
-  record Settings(ServerKind kind, int members, long seed, Duration duration, boolean usesTls) {}
+  /// @param faults the kinds to inject, as far as the server and the machine support them
+  record Settings(
+      ServerKind kind,
+      int members,
+      long seed,
+      Duration duration,
+      boolean usesTls,
+      Set<FaultKind> faults) {
+    Settings {
+      faults = Set.copyOf(faults);
+    }
+  }
 
   private final Settings settings;
   private final Path directory;
@@ -77,11 +90,14 @@ final class NemesisRun {
     return report;
   }
 
-  /// Returns the kinds of faults supported by this server and machine. Per-member disks require
+  /// Returns the selected kinds that this server and machine support. Per-member disks require
   /// permission to mount. Fsync and clock faults require a C compiler and a server that uses the
   /// system libc.
   private Set<FaultKind> supportedFaults() {
-    Set<FaultKind> kinds = EnumSet.allOf(FaultKind.class);
+    Set<FaultKind> kinds = EnumSet.copyOf(settings.faults());
+    if (settings.kind() == ServerKind.ETCD) {
+      kinds.removeIf(FaultKind::isDamage);
+    }
     if (!hasDisks) {
       kinds.remove(FaultKind.FULL_DISK);
     }
@@ -90,6 +106,10 @@ final class NemesisRun {
       kinds.remove(FaultKind.SLOW_SYNC);
       kinds.remove(FaultKind.FAILING_SYNC);
       kinds.remove(FaultKind.CLOCK_JUMP);
+      kinds.remove(FaultKind.HANG_DISK);
+    }
+    if (kinds.isEmpty()) {
+      throw new IllegalArgumentException("none of the faults is supported here");
     }
     return kinds;
   }
@@ -105,8 +125,11 @@ final class NemesisRun {
     List<String> flags = new ArrayList<>();
     flags.add("--snapshot-count=" + oneOf(SNAPSHOT_COUNTS));
     int catchUpEntries = oneOf(CATCH_UP_ENTRIES);
-    if (settings.kind() == ServerKind.KVORUM) { // etcd 3.4 does not have this flag
+    if (settings.kind() == ServerKind.KVORUM) {
       flags.add("--snapshot-catchup-entries=" + catchUpEntries);
+      flags.add("--quota-backend-bytes=" + QUOTA_BYTES);
+      flags.add("--auto-replace");
+      flags.add("--scrub-interval=5s");
     }
     return flags;
   }
@@ -144,31 +167,46 @@ final class NemesisRun {
       throws IOException, InterruptedException {
     try (LeaderMonitor leaderMonitor = new LeaderMonitor(clusterConnector);
         MembershipAdmin membershipAdmin = new MembershipAdmin(clusterConnector);
+        ClusterProbe probe = new ClusterProbe(cluster, clusterConnector);
         NemesisWorkload nemesisWorkload =
             new NemesisWorkload(settings.kind(), clusterConnector, random.split())) {
       Set<FaultKind> kinds = supportedFaults();
       ClusterFaultInjector faults =
           new ClusterFaultInjector(cluster, leaderMonitor, membershipAdmin, random.split());
+      Optional<DamageTracker> damages =
+          settings.kind() == ServerKind.KVORUM
+              ? Optional.of(
+                  new DamageTracker(cluster, probe, nemesisWorkload.damageClient(), random.split()))
+              : Optional.empty();
+      FaultQueue queue = new FaultQueue(kinds, upcoming, random.split());
       Nemesis nemesis =
           new Nemesis(
-              cluster, faults, kinds, upcoming, nemesisWorkload.recorder()::writes, random.split());
+              cluster, faults, damages, queue, nemesisWorkload.recorder()::writes, random.split());
       long startNanos = System.nanoTime();
-      nemesis.run(startNanos + settings.duration().toNanos());
+      try {
+        nemesis.run(startNanos + settings.duration().toNanos());
+      } finally {
+        Files.write(directory.resolve("faults.log"), nemesis.timeline());
+      }
       nemesisWorkload.stop();
       long endNanos = System.nanoTime();
       ConvergenceCheck convergenceCheck =
           new ConvergenceCheck(cluster, clusterConnector, nemesisWorkload);
       convergenceCheck.await();
       nemesisWorkload.closeWatches();
-      List<String> violations = findViolations(nemesisWorkload, convergenceCheck.revision());
+      List<String> violations = new ArrayList<>(nemesis.violations());
+      violations.addAll(findViolations(nemesisWorkload, convergenceCheck.revision()));
       violations.addAll(convergenceCheck.violations());
-      violations.addAll(nemesis.violations());
       return new Report(
           settings,
           directory,
           nemesisWorkload.recorder().counts(),
           kinds,
           nemesis.counts(),
+          new Report.Healing(
+              nemesis.recoveries(),
+              MemberLogs.actions(cluster.members()),
+              nemesis.restartsAfterDamage()),
           faults.dataLoss(),
           leaderMonitor.terms(),
           snapshots(cluster),
@@ -182,9 +220,7 @@ final class NemesisRun {
   private static long snapshots(Cluster cluster) throws IOException {
     long installed = 0;
     for (ClusterMember member : cluster.members()) {
-      try (Stream<String> lines = Files.lines(member.logFile())) {
-        installed += lines.filter(line -> line.contains(SNAPSHOT_INSTALLED)).count();
-      }
+      installed += MemberLogs.installedSnapshots(member);
     }
     return installed;
   }

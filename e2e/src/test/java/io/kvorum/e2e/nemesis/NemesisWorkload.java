@@ -140,6 +140,11 @@ final class NemesisWorkload implements AutoCloseable {
     }
   }
 
+  /// Returns a new client for the writes that damages need.
+  DamageClient damageClient() {
+    return new DamageClient(clients.getFirst(), recorder, changeArchive);
+  }
+
   Recorder recorder() {
     return recorder;
   }

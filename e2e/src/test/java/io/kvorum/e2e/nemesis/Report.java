@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The results of a run.
 ///
@@ -23,12 +24,42 @@ record Report(
     Map<String, Long> calls,
     Set<FaultKind> supportedFaults,
     Map<FaultKind, Integer> faults,
+    Healing healing,
     PowerFailure.DataLoss dataLoss,
     int termsWithLeader,
     long snapshots,
     Unavailability unavailability,
     List<String> violations) {
   private static final int MAX_SHOWN_VIOLATIONS = 20;
+
+  /// What the cluster did by itself.
+  ///
+  /// @param actions the number of automatic actions by kind, from the members' logs
+  /// @param restarts how often a damaged member exited
+  record Healing(List<Recovery> recoveries, Map<String, Long> actions, int restarts) {
+    Healing {
+      recoveries = List.copyOf(recoveries);
+      actions = new TreeMap<>(actions);
+    }
+
+    Healing plus(Healing other) {
+      Map<String, Long> sums = new TreeMap<>(actions);
+      other.actions.forEach((action, count) -> sums.merge(action, count, Long::sum));
+      return new Healing(
+          Stream.concat(recoveries.stream(), other.recoveries.stream()).toList(),
+          sums,
+          restarts + other.restarts);
+    }
+
+    private String summary() {
+      return "automatic actions: %s%n  recoveries: %d, with %d exits of a damaged member%s"
+          .formatted(
+              actions.isEmpty() ? "none" : formatCounts(actions),
+              recoveries.size(),
+              restarts,
+              Recovery.summarize(recoveries));
+    }
+  }
 
   Report {
     calls = new TreeMap<>(calls);
@@ -59,6 +90,7 @@ record Report(
         %s%s, %d members, seed 0x%x, %d s
           calls: %s
           faults: %s
+          %s
           lost to power failures: %d sectors, %d bytes of growth
           elections: %d terms with a leader
           snapshots: %d installed
@@ -73,6 +105,7 @@ record Report(
             settings.duration().toSeconds(),
             formatCounts(calls),
             formatCounts(faults),
+            healing.summary(),
             dataLoss.sectors(),
             dataLoss.truncatedBytes(),
             termsWithLeader,
@@ -82,6 +115,26 @@ record Report(
             violations.isEmpty()
                 ? "none"
                 : violations.size() + ", see " + directory + formatViolations());
+  }
+
+  /// Returns a human-readable summary of one or more runs.
+  static String total(List<Report> reports) {
+    Map<FaultKind, Integer> faults = new TreeMap<>();
+    for (Report report : reports) {
+      report.faults.forEach((kind, count) -> faults.merge(kind, count, Integer::sum));
+    }
+    return """
+        total of %d runs: %d acknowledged writes, %d faults, %d violations
+          faults: %s
+          %s
+        """
+        .formatted(
+            reports.size(),
+            reports.stream().mapToLong(Report::acknowledgedWrites).sum(),
+            reports.stream().mapToInt(Report::faultCount).sum(),
+            reports.stream().mapToInt(report -> report.violations.size()).sum(),
+            formatCounts(faults),
+            reports.stream().map(Report::healing).reduce(Healing::plus).orElseThrow().summary());
   }
 
   private String tlsLabel() {
@@ -94,7 +147,7 @@ record Report(
         .collect(Collectors.joining(", "));
   }
 
-  private static String seconds(Duration duration) {
+  static String seconds(Duration duration) {
     return "%.1f s".formatted(duration.toMillis() / 1e3);
   }
 
