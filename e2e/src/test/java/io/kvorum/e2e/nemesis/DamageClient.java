@@ -9,9 +9,11 @@ import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.Outcome.Completed;
 import io.kvorum.e2e.history.Request;
 import io.kvorum.proto.etcd.AlarmType;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.concurrent.locks.Lock;
 
 /// An ordinary client that makes the writes that a [Damage] needs. They are recorded and checked
 /// like those of the workers.
@@ -22,13 +24,26 @@ final class DamageClient {
   private final RpcClient client;
   private final Recorder recorder;
   private final ChangeArchive archive;
+  private final Lock suspension;
   private final Deque<String> fillerKeys = new ArrayDeque<>();
   private int writes;
 
-  DamageClient(RpcClient client, Recorder recorder, ChangeArchive archive) {
+  /// @param suspension suspends the other clients while it is held
+  DamageClient(RpcClient client, Recorder recorder, ChangeArchive archive, Lock suspension) {
     this.client = client;
     this.recorder = recorder;
     this.archive = archive;
+    this.suspension = suspension;
+  }
+
+  /// Runs a step while the other clients make no new requests.
+  void withoutLoad(Damage.Step step) throws IOException, InterruptedException {
+    suspension.lock();
+    try {
+      step.run();
+    } finally {
+      suspension.unlock();
+    }
   }
 
   /// Writes a new canary, and waits until the archive has it. No watcher asks for it after that.

@@ -178,9 +178,8 @@ final class DamageInjector {
     return Damage.toFiles(
         victim,
         () -> {
-          victim.kill();
-          require(alter(victim, label) > 0, "no row contains " + label);
-          victim.start();
+          // Under load, the victim would fall behind, and a snapshot would undo the damage.
+          client.withoutLoad(() -> restartAltered(victim, label));
           if (random.nextBoolean()) {
             var _ = client.writeCanary(SMALL_VALUE_BYTES);
           }
@@ -192,12 +191,16 @@ final class DamageInjector {
             () -> Remedy.OVERWRITTEN.when(MemberLogs.installedSnapshots(victim) > snapshots)));
   }
 
-  private static int alter(ClusterMember victim, String label) throws IOException {
+  private static void restartAltered(ClusterMember victim, String label) throws IOException {
+    victim.kill();
     int rows = 0;
     for (Path database : MemberFiles.of(victim).databases()) {
       rows += StoreCorruptor.replace(database, label, label.replace('#', '!'));
     }
-    return rows;
+    require(rows > 0, "no row contains " + label);
+    long leaders = MemberLogs.leadersFound(victim);
+    victim.start();
+    eventually(victim.name() + " to rejoin").until(() -> MemberLogs.leadersFound(victim) > leaders);
   }
 
   /// Blocks every fsync, and waits until the other members lead and commit without the victim.

@@ -14,6 +14,8 @@ final class MemberLogs {
   static final String DISARM = "nospace_disarm";
 
   private static final Pattern ACTION = Pattern.compile("\"action\":\"(\\w+)\"");
+  private static final Pattern LEADER_FOUND =
+      Pattern.compile("\"raft status changed\".*\"leader\":\"\\p{XDigit}");
 
   private MemberLogs() {}
 
@@ -35,6 +37,11 @@ final class MemberLogs {
 
   static long installedSnapshots(ClusterMember member) throws IOException {
     return member.countLogLines("\"msg\":\"installed snapshot\"");
+  }
+
+  /// Returns how often the member has learned of a leader.
+  static long leadersFound(ClusterMember member) throws IOException {
+    return LEADER_FOUND.matcher(Files.readString(member.logFile())).results().count();
   }
 
   static long diskStalls(ClusterMember member) throws IOException {

@@ -11,6 +11,8 @@ import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /// All clients of a run: KV workers, lease holders, watchers, a compactor, a defragmenter, and the
 /// change archive.
@@ -41,6 +43,7 @@ final class NemesisWorkload implements AutoCloseable {
   private final Recorder recorder = new Recorder();
   private final ChangeArchive changeArchive;
   private final WatchWorkload watchers;
+  private final Lock suspension = new ReentrantLock();
   private volatile boolean isStopped;
 
   /// Starts all clients.
@@ -104,8 +107,14 @@ final class NemesisWorkload implements AutoCloseable {
                 }));
   }
 
+  /// Blocks while the load is suspended. Clients call this between their requests.
   private boolean isStopped() {
-    return isStopped;
+    suspension.lock();
+    try {
+      return isStopped;
+    } finally {
+      suspension.unlock();
+    }
   }
 
   private void compact(RpcClient client, SplittableRandom random) throws InterruptedException {
@@ -142,7 +151,7 @@ final class NemesisWorkload implements AutoCloseable {
 
   /// Returns a new client for the writes that damages need.
   DamageClient damageClient() {
-    return new DamageClient(clients.getFirst(), recorder, changeArchive);
+    return new DamageClient(clients.getFirst(), recorder, changeArchive, suspension);
   }
 
   Recorder recorder() {
