@@ -1,5 +1,7 @@
 package io.kvorum.raft.peer;
 
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -17,6 +19,7 @@ import java.util.function.Function;
 /// running member. Thread-safe.
 public final class StandbyServer implements AutoCloseable {
   private final EventLoopGroup group = PeerTransport.startEventLoop();
+  private final ChannelGroup channels = new DefaultChannelGroup(group.next(), true);
   private final PeerSockets sockets;
   private final PendingConnection.Limiter pendingLimiter;
   private final Function<String, Optional<String>> httpEndpoints;
@@ -48,6 +51,7 @@ public final class StandbyServer implements AutoCloseable {
         server.close();
         throw new IOException("cannot listen on " + address, bound.cause());
       }
+      server.channels.add(bound.channel());
     }
     return server;
   }
@@ -59,6 +63,7 @@ public final class StandbyServer implements AutoCloseable {
   }
 
   private void initChannel(Channel channel) {
+    channels.add(channel);
     PendingConnection connection =
         new PendingConnection(pendingLimiter, sockets, new PeerListener() {}, channel);
     channel
@@ -96,6 +101,7 @@ public final class StandbyServer implements AutoCloseable {
   /// Closes all connections, and returns once the addresses can be bound again.
   @Override
   public void close() {
+    channels.close().awaitUninterruptibly(); // an event loop can stop without closing its channels
     PeerTransport.stopEventLoop(group);
   }
 }
