@@ -74,7 +74,9 @@ class Lifecycle implements Thread.UncaughtExceptionHandler, AutoCloseable {
 
   @Override
   public void uncaughtException(Thread thread, Throwable error) {
-    log.atError().addKeyValue("thread", thread.getName()).log("uncaught exception");
+    if (!hasFailed()) {
+      log.atError().addKeyValue("thread", thread.getName()).log("uncaught exception");
+    }
     fail(error);
   }
 

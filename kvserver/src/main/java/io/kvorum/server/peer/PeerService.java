@@ -147,10 +147,14 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
   /// Records that a peer has stopped its Raft node to repair its store. If it was the leader, there
   /// is no need to wait for an election timeout.
-  public void onPeerRepairing(MemberId peer) {
-    if (connections.onRepairing(peer)) {
+  ///
+  /// @return whether this is news
+  public boolean onPeerRepairing(MemberId peer) {
+    boolean isNews = connections.onRepairing(peer);
+    if (isNews) {
       raft.reportPeerDown(peer);
     }
+    return isNews;
   }
 
   /// Returns the snapshot transport.

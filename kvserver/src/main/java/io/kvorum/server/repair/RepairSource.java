@@ -99,7 +99,10 @@ public final class RepairSource {
       return "it does not know this member";
     }
     MemberId peer = new MemberId(request.getMemberId());
-    peers.onPeerRepairing(peer);
+    if (peers.onPeerRepairing(peer)) {
+      // The result of an earlier repair is of no interest.
+      transfers.computeIfPresent(peer, (key, earlier) -> earlier.isDone() ? null : earlier);
+    }
     if (!request.getWantsSnapshot()) {
       return "";
     }

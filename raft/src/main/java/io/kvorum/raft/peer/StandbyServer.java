@@ -1,13 +1,13 @@
 package io.kvorum.raft.peer;
 
-import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.HttpServerCodec;
 import java.io.IOException;
 import java.util.List;
