@@ -42,8 +42,10 @@ public final class CheckpointView implements StateView, AutoCloseable {
   /// Opens the checkpoint in `directory` and checks that no SST file is truncated. Throws
   /// [StoreOpenException] on failure.
   ///
-  /// @param logDirectory the directory for RocksDB's info log
+  /// @param logDirectory the directory for RocksDB's info log, and for its native library if no
+  ///   database has been opened yet
   public static CheckpointView open(Path directory, Path logDirectory) {
+    NativeLibrary.load(logDirectory);
     RocksDbConfig config = new RocksDbConfig(new NativeMemory(MEMORY_BYTES));
     config
         .options()
