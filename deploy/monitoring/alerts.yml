@@ -92,7 +92,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The store of {{ $labels.instance }} is damaged, and has not been repaired yet.'
-          description: 'Its /readyz endpoint says what it is waiting for. See "Corrupted file" in docs/operate/troubleshooting.md.'
+          description: 'Its log says what it is waiting for. See "Corrupted file" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumRepairsStopped
         expr: kvorum_repair_limit_reached == 1

@@ -48,7 +48,6 @@ final class ClusterServices implements AutoCloseable {
   private final HealthReporter healthReporter;
   private final ClusterMonitor monitor;
   private final IntegrityChecks integrity;
-  private final RepairSource repairSource;
 
   ClusterServices(
       MemberConfig config,
@@ -144,14 +143,13 @@ final class ClusterServices implements AutoCloseable {
     this.integrity =
         lifecycle.add(
             new IntegrityChecks(config, replica, fanOut, diskSpace, nanoClock, lifecycle));
-    this.repairSource =
+    RepairSource repairSource =
         new RepairSource(
             replica.raft()::status,
             replica::clusterState,
             replica.peers(),
             replica.snapshots().sender(),
-            integrity.scrubber()::verifySource,
-            store::onCheckpointFailure);
+            integrity.scrubber()::verifySource);
     repairSource.register(fanOut);
     this.healthReporter =
         new HealthReporter(
@@ -224,7 +222,6 @@ final class ClusterServices implements AutoCloseable {
     lessor.tick(nowNanos);
     corruptionChecker.tick(nowNanos);
     integrity.tick(nowNanos);
-    repairSource.tick();
     versionMonitor.tick(nowNanos);
     replacementPromoter.tick(nowNanos);
     healthReporter.tick(nowNanos);

@@ -2,6 +2,7 @@ package io.kvorum.server;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.data.DiskSpaceMonitor;
+import io.kvorum.replica.integrity.CorruptionLatch;
 import io.kvorum.replica.integrity.DivergenceMonitor;
 import io.kvorum.replica.integrity.Scrubber;
 import io.kvorum.replica.maintenance.CorruptAlarm;
@@ -14,9 +15,11 @@ import io.kvorum.server.peer.AdminFanOut;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Connects a member's [DivergenceMonitor] and [Scrubber] to its replica and its peers.
 final class IntegrityChecks implements AutoCloseable {
@@ -31,16 +34,14 @@ final class IntegrityChecks implements AutoCloseable {
       DiskSpaceMonitor disks,
       LongSupplier nanoClock,
       Lifecycle lifecycle) {
+    Supplier<Set<MemberId>> voters =
+        () ->
+            ClusterState.toConfiguration(replica.clusterState().membership().getMembersList())
+                .voters();
     this.monitor =
         new DivergenceMonitor(
             new DivergenceMonitor.Sources(
-                replica.self(),
-                replica.applier()::stateHashes,
-                () ->
-                    ClusterState.toConfiguration(
-                            replica.clusterState().membership().getMembersList())
-                        .voters(),
-                this::poll),
+                replica.self(), replica.applier()::stateHashes, voters, this::poll),
             new DivergenceMonitor.Options(
                 config.checks().divergenceInterval(), config.storage().autoRepair()),
             new CorruptAlarm(replica::clusterState, replica.proposals()),
@@ -50,6 +51,11 @@ final class IntegrityChecks implements AutoCloseable {
         new Scrubber(
             replica.storage(),
             monitor,
+            new CorruptionLatch(
+                replica.self(),
+                voters,
+                replica.peers().connections()::isConnectedFor,
+                lifecycle::fail),
             config.checks().scrubInterval(),
             new Scrubber.Sources(
                 replica::clusterState,

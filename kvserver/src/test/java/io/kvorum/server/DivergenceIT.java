@@ -109,7 +109,7 @@ class DivergenceIT {
   }
 
   @Test
-  void activeLogSegmentDamaged_scrubbed_stopsTheMember() throws Exception {
+  void onlyMembersLogDamaged_scrubbed_reportsItAndKeepsServing() throws Exception {
     start(1, DivergenceIT::frequent);
     Path segment;
     try (Stream<Path> files = Files.list(nodes.getFirst().files().resolve("wal"))) {
@@ -121,8 +121,9 @@ class DivergenceIT {
       file.writeInt(-1);
     }
 
-    await().atMost(MINUTE).until(() -> !failures.isEmpty());
-    assertThat(failures.getFirst()).hasStackTraceContaining("the log is corrupt");
+    await().atMost(MINUTE).until(() -> nodes.getFirst().metric("kvorum_store_damaged") == 1);
+    put("key", "value");
+    assertThat(failures).isEmpty();
   }
 
   @Test

@@ -332,26 +332,25 @@ public final class ServerMetrics {
           "action",
           kind.label());
     }
-    registerRepair(meters, 0, 0);
     ProcessMetrics.register(meters);
   }
 
   /// Renders the only metrics of a member that is repairing its store.
   public static String scrapeDuringRepair(boolean isAtLimit) {
     Meters meters = new Meters();
-    registerRepair(meters, 1, isAtLimit ? 1 : 0);
+    registerRepair(meters, () -> true, isAtLimit);
     return meters.scrape();
   }
 
-  private static void registerRepair(Meters meters, int isDamaged, int isAtLimit) {
+  private static void registerRepair(Meters meters, BooleanSupplier isDamaged, boolean isAtLimit) {
     meters.gauge(
         "kvorum_store_damaged",
-        "1 if this member has stopped serving until its store is repaired.",
-        () -> isDamaged);
+        "1 if this member has found damage in its files that has not been repaired yet.",
+        () -> isDamaged.getAsBoolean() ? 1 : 0);
     meters.gauge(
         "kvorum_repair_limit_reached",
         "1 if the store is damaged, but has been repaired too often to be repaired again.",
-        () -> isAtLimit);
+        () -> isAtLimit ? 1 : 0);
   }
 
   /// Registers the metrics for the failure tolerance and for disk space.
@@ -391,6 +390,7 @@ public final class ServerMetrics {
 
   /// Registers the metrics for divergence checks and the scrub.
   public void register(DivergenceMonitor divergence, Scrubber scrubber) {
+    registerRepair(meters, scrubber::hasFoundCorruption, /* isAtLimit= */ false);
     meters.gauge(
         "kvorum_state_confirmed_index",
         "Highest index at which a majority has confirmed this member's state hash.",

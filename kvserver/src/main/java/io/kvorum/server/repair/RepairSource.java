@@ -15,40 +15,24 @@ import io.kvorum.server.peer.AdminFanOut;
 import io.kvorum.server.peer.PeerService;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Serves the peers whose stores are damaged: stops counting them as healthy, and sends a verified
 /// snapshot to one that asks for it.
 ///
-/// If the verification finds a corrupt file here too, this member stops only once the others have a
-/// quorum without it. Until then, it is needed to confirm another source, and the checksums keep it
-/// from serving wrong data.
-///
 /// Thread-safe.
 public final class RepairSource {
   static final String METHOD = "repair";
-
-  private static final Logger log = LoggerFactory.getLogger(RepairSource.class);
-
-  /// A peer that has just connected may be about to say that it is damaged.
-  private static final Duration SETTLING_TIME = Duration.ofSeconds(2);
 
   private final Supplier<RaftStatus> raft;
   private final Supplier<ClusterState> cluster;
   private final PeerService peers;
   private final SnapshotSender sender;
   private final Verifier verifier;
-  private final Consumer<RuntimeException> onCheckpointFailure;
-  private volatile Optional<RuntimeException> corruption = Optional.empty();
 
   /// At most one for each member. A finished transfer stays until its result has been reported.
   @GuardedBy("this")
@@ -58,26 +42,20 @@ public final class RepairSource {
   @FunctionalInterface
   public interface Verifier {
     /// Blocks until the checkpoint has been verified.
-    ///
-    /// @param onUnreadable receives the error if a file is corrupt or cannot be read
-    void verify(Path checkpoint, long index, Consumer<RuntimeException> onUnreadable)
-        throws IOException;
+    void verify(Path checkpoint, long index) throws IOException;
   }
 
-  /// @param onCheckpointFailure stops this member
   public RepairSource(
       Supplier<RaftStatus> raft,
       Supplier<ClusterState> cluster,
       PeerService peers,
       SnapshotSender sender,
-      Verifier verifier,
-      Consumer<RuntimeException> onCheckpointFailure) {
+      Verifier verifier) {
     this.raft = raft;
     this.cluster = cluster;
     this.peers = peers;
     this.sender = sender;
     this.verifier = verifier;
-    this.onCheckpointFailure = onCheckpointFailure;
   }
 
   /// Starts to serve the peers' requests.
@@ -122,9 +100,6 @@ public final class RepairSource {
   /// Refuses early if the verification, which reads the whole store, is bound to fail.
   @GuardedBy("this")
   private String start(MemberId peer, long minIndex, Set<MemberId> voters) {
-    if (corruption.isPresent()) {
-      return "it has a corrupt file too";
-    }
     RaftStatus status = raft.get();
     if (!RepairPolicy.isMajority(
         voters,
@@ -139,29 +114,8 @@ public final class RepairSource {
   }
 
   private long verify(Path checkpoint, long index) throws IOException {
-    verifier.verify(checkpoint, index, this::onUnreadable);
+    verifier.verify(checkpoint, index);
     return raft.get().term();
-  }
-
-  private void onUnreadable(RuntimeException failure) {
-    if (RepairPolicy.isDamage(failure)) {
-      log.atWarn()
-          .addKeyValue("error", failure)
-          .log("found a corrupt file; stopping as soon as the others have a quorum");
-      corruption = Optional.of(failure);
-    } else {
-      onCheckpointFailure.accept(failure);
-    }
-  }
-
-  /// Called a few times per second.
-  public void tick() {
-    if (corruption.isPresent()
-        && RepairPolicy.isMajority(
-            configuration().voters(),
-            voter -> peers.connections().isConnectedFor(voter, SETTLING_TIME))) {
-      onCheckpointFailure.accept(corruption.get());
-    }
   }
 
   private Configuration configuration() {

@@ -25,6 +25,7 @@ import io.kvorum.server.repair.RepairCluster.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -223,6 +224,22 @@ class RepairIT {
 
     a.awaitRepairs(1);
     source.awaitRepairs(1);
+    cluster.assertConsistent();
+  }
+
+  @Test
+  void flippedBitWhileAPeerIsDown_scrubbed_keepsTheQuorumUntilThePeerReturns() throws Exception {
+    a.stop();
+    a.launch(builder -> builder.scrubInterval(Duration.ofMillis(500)));
+    a.server();
+    c.stop();
+
+    flipBit(a);
+
+    eventually(() -> assertThat(a.get("/metrics")).contains("kvorum_store_damaged 1"));
+    cluster.awaitWrites();
+    c.launch();
+    a.awaitRepairs(1);
     cluster.assertConsistent();
   }
 

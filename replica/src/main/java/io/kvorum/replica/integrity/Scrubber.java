@@ -5,6 +5,7 @@ import io.kvorum.invariant.Threads;
 import io.kvorum.mvcc.CheckpointVerifier;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
+import io.kvorum.raft.log.UnusableLogException;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.StateHashes;
@@ -33,8 +34,8 @@ import org.slf4j.LoggerFactory;
 /// (decision 59).
 ///
 /// It reads a checkpoint, which shares the database's files but not its block cache. A corrupt file
-/// stops the member, as it would if a request had read it. Data that was altered without
-/// invalidating a checksum is reported to the [DivergenceMonitor].
+/// is reported to the [CorruptionLatch], and data that was altered without invalidating a checksum
+/// to the [DivergenceMonitor].
 ///
 /// Thread-safe, except that [#tick] must be called from a single thread.
 public final class Scrubber implements AutoCloseable {
@@ -47,6 +48,7 @@ public final class Scrubber implements AutoCloseable {
 
   private final MemberStorage storage;
   private final DivergenceMonitor monitor;
+  private final CorruptionLatch corruption;
   private final Duration interval;
   private final Sources sources;
   private final Consumer<Throwable> onFailure;
@@ -72,11 +74,13 @@ public final class Scrubber implements AutoCloseable {
   public Scrubber(
       MemberStorage storage,
       DivergenceMonitor monitor,
+      CorruptionLatch corruption,
       Duration interval,
       Sources sources,
       Consumer<Throwable> onFailure) {
     this.storage = storage;
     this.monitor = monitor;
+    this.corruption = corruption;
     this.interval = interval;
     this.sources = sources;
     this.onFailure = onFailure;
@@ -95,8 +99,14 @@ public final class Scrubber implements AutoCloseable {
     return lastSuccessMillis;
   }
 
+  /// Returns whether this member has a corrupt file, and runs only because the cluster needs it.
+  public boolean hasFoundCorruption() {
+    return corruption.isSet();
+  }
+
   /// Starts a scrub if one is due. Called a few times per second.
   public void tick() {
+    corruption.tick();
     List<Long> members =
         sources.cluster().get().membership().getMembersList().stream()
             .map(member -> member.getId())
@@ -126,6 +136,7 @@ public final class Scrubber implements AutoCloseable {
     long startNanos = sources.nanoClock().getAsLong();
     try {
       if (scrub()) {
+        corruption.clear();
         storage.directory().recordScrub(turnMillis);
         lastSuccessMillis = turnMillis;
         log.atInfo()
@@ -156,6 +167,9 @@ public final class Scrubber implements AutoCloseable {
         };
     try {
       storage.openedLog().log().verify(betweenSteps);
+    } catch (UnusableLogException e) {
+      corruption.set(e);
+      return false;
     } catch (IOException e) {
       checkOpen(); // an interrupt closes the file
       if (StorageException.kindOf(e) == StorageException.Kind.TOO_MANY_OPEN_FILES) {
@@ -169,18 +183,14 @@ public final class Scrubber implements AutoCloseable {
     try {
       FileOperations.deleteTree(checkpoint);
       storage.snapshots().checkpoint(checkpoint);
-      return verify(database, checkpoint, betweenSteps, storage.store()::onCheckpointFailure);
+      return verify(database, checkpoint, betweenSteps);
     } finally {
       FileOperations.deleteTree(checkpoint);
     }
   }
 
   /// Verifies a checkpoint of `database`, reports any damage, and returns whether it is intact.
-  private boolean verify(
-      StateHashes database,
-      Path checkpoint,
-      Runnable betweenSteps,
-      Consumer<RuntimeException> onUnreadable)
+  private boolean verify(StateHashes database, Path checkpoint, Runnable betweenSteps)
       throws IOException {
     try {
       Optional<String> alteration =
@@ -193,27 +203,35 @@ public final class Scrubber implements AutoCloseable {
       return alteration.isEmpty();
     } catch (StoreOpenException | StorageException e) {
       if (database.equals(monitor.database())) {
-        onUnreadable.accept(e);
+        onUnreadable(e);
       }
       throw new IOException(e);
     }
   }
 
+  private void onUnreadable(RuntimeException failure) {
+    if (StorageException.kindOf(failure) == StorageException.Kind.CORRUPTION) {
+      corruption.set(failure);
+    } else {
+      storage.store().onCheckpointFailure(failure);
+    }
+  }
+
   /// Checks that a checkpoint of this member is fit to repair another one (raft-S12): it is intact,
   /// and a majority of the voters has the same state hash at or after its index. Blocks for as long
-  /// as an unthrottled scrub takes. Altered data is reported as if a scrub had found it.
+  /// as an unthrottled scrub takes. Damage is reported as if a scrub had found it.
   ///
-  /// @param onUnreadable receives the error if a file is corrupt or cannot be read
   /// @throws IOException if the checkpoint must not be used
-  public void verifySource(
-      Path checkpoint, long appliedIndex, Consumer<RuntimeException> onUnreadable)
-      throws IOException {
+  public void verifySource(Path checkpoint, long appliedIndex) throws IOException {
+    if (corruption.isSet()) {
+      throw new IOException("this member has a corrupt file too");
+    }
     StateHashes database = monitor.database();
     if (database.startIndex() > appliedIndex) {
       throw new IOException("a snapshot has replaced this member's state");
     }
     try {
-      if (!verify(database, checkpoint, this::checkOpen, onUnreadable)) {
+      if (!verify(database, checkpoint, this::checkOpen)) {
         throw new IOException("this member's stored data has been altered");
       }
       for (int attempt = 0; attempt < CONFIRMATION_ATTEMPTS; attempt++) {
