@@ -82,12 +82,11 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
             Threads.factory("peer-http", FastThreadLocalThread::new),
             NioIoHandler.newFactory());
     boolean isTls = address.get().security() == PeerAddress.Security.TLS;
-    boolean isConnected = false;
+    Channel channel = null;
     try {
       ResponseHandler handler = new ResponseHandler();
       PeerAddress resolved = await(loop.submit(() -> address.get().resolve()), timeout);
-      Channel channel = connect(loop, resolved.socket(), handler, timeout);
-      isConnected = true;
+      channel = connect(loop, resolved.socket(), handler, timeout);
       if (isTls) {
         channel.pipeline().addFirst(Tls.peerClientHandler(tls, channel, address.get().host()));
       }
@@ -95,7 +94,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
       return Optional.of(await(handler.response, timeout));
     } catch (IOException | ExecutionException e) {
       Throwable error = e instanceof ExecutionException ? e.getCause() : e;
-      if (isTls && isConnected && !(error instanceof ReadTimeoutException)) {
+      if (isTls && channel != null && !(error instanceof ReadTimeoutException)) {
         log.atWarn()
             .addKeyValue("peer-url", url)
             .addKeyValue("error", error)
@@ -108,7 +107,10 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
       Thread.currentThread().interrupt();
       return Optional.empty();
     } finally {
-      var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS); // closes the connection
+      if (channel != null) {
+        var unused = channel.close(); // a loop that stops can leave its channels open
+      }
+      var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
 

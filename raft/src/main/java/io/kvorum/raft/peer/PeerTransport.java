@@ -71,7 +71,7 @@ public final class PeerTransport implements AutoCloseable {
         null, Threads.factory("peer", FastThreadLocalThread::new), handlers);
   }
 
-  /// Closes the loop's connections, and waits for its thread to finish.
+  /// Stops the loop, and waits for its thread to finish.
   static void stopEventLoop(EventLoopGroup group) {
     group.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
   }
