@@ -1,6 +1,7 @@
 package io.kvorum.server.replacement;
 
 import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.invariant.Invariant;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.log.LogOptions;
@@ -9,9 +10,8 @@ import io.kvorum.raft.peer.UnusableKnownPeersException;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.LockedDirectory;
-import io.kvorum.replica.data.LockedDirectory.Mark;
+import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.MemberStorage;
-import io.kvorum.replica.data.PeerUrlsFile;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.InitialCluster;
@@ -20,12 +20,12 @@ import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
-import io.kvorum.server.replacement.LocalMember.Doubt;
 import io.kvorum.server.replacement.LocalMember.Origin;
 import java.io.IOException;
 import java.util.Collections;
@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -52,16 +51,17 @@ import org.slf4j.LoggerFactory;
 public final class AutoReplace {
   private static final Logger log = LoggerFactory.getLogger(AutoReplace.class);
 
+  /// The index of the entry that all initial members start with (raft-M14).
+  private static final long BOOTSTRAP_INDEX = 1;
+
   private final MemberConfig config;
   private final AutomaticActions actions;
   private final LongSupplier nanoClock;
-  private final PeerUrlsFile peerUrlsFile;
 
   private AutoReplace(MemberConfig config, AutomaticActions actions, LongSupplier nanoClock) {
     this.config = config;
     this.actions = actions;
     this.nanoClock = nanoClock;
-    this.peerUrlsFile = new PeerUrlsFile(config.identity().dataDirectory());
   }
 
   /// Returns empty unless `--auto-replace` is on. `--force-new-cluster` turns it off, because the
@@ -93,7 +93,7 @@ public final class AutoReplace {
       Consumer<Throwable> onStale) {
     var directory =
         new LocalMember.Usable(
-            storage.directory().identity(), storage.identity().bootEpoch(), Doubt.NONE);
+            storage.directory().identity(), storage.identity().bootEpoch(), /* hasWitnesses= */ false);
     return new StalenessMonitor(
             config, localMember(config.identity(), directory), cluster, rejections, onStale)
         .start();
@@ -127,17 +127,15 @@ public final class AutoReplace {
   /// Prepares the next [#open] after a failure for which [#isStale] holds. The member must be
   /// closed.
   public void recover(Throwable failure) throws DataDirectoryException {
-    log.atWarn()
-        .addKeyValue("error", ErrorMessages.of(failure))
-        .log("the data directory is stale; this member has to be replaced");
     if (causes(failure).anyMatch(StalenessMonitor.RejectedException.class::isInstance)) {
+      logStale(failure);
       return; // the next start asks the peers again
     }
     withLock(
         directory -> {
           // Damaged files show at every start, but only the current leader knows of lost entries.
           if (causes(failure).anyMatch(LogRolledBackException.class::isInstance)) {
-            directory.add(Mark.ROLLED_BACK);
+            directory.markRolledBack();
           }
           discard(directory, failure);
         });
@@ -149,52 +147,54 @@ public final class AutoReplace {
     if (identity.isEmpty()) {
       return;
     }
-    if (directory.has(Mark.ROLLED_BACK)) {
-      discard(directory, new IOException("the log has been rolled back"));
-      return;
+    if (!directory.isMarkedRolledBack()) {
+      StartupLoop.Result result = askAbout(directory, identity.get());
+      if (result.outcome() instanceof StartupDecision.SetAside) {
+        setAside(directory);
+      } else if (result.outcome() instanceof StartupDecision.MarkRolledBack) {
+        directory.markRolledBack();
+      }
     }
-    StoreIdentity store = identity.get();
-    long bootEpoch = directory.bootEpoch(store);
+    if (directory.isMarkedRolledBack()) {
+      discard(directory, new IOException("a peer has reported that the volume was rolled back"));
+    }
+  }
+
+  private StartupLoop.Result askAbout(LockedDirectory directory, StoreIdentity store)
+      throws IOException, DataDirectoryException, InterruptedException {
+    boolean hasWitnesses =
+        lastMembers().stream().anyMatch(member -> !member.getLearner() && member.getId() != store.memberId().value());
+    var usable = new LocalMember.Usable(store, directory.bootEpoch(store), hasWitnesses);
     PeerReport report =
         PeerReports.newBuilder(store.clusterId(), store.memberId(), directory.knownPeers(store))
             .setState(State.CHECKING)
             .build();
-    Function<Doubt, LocalMember> local =
-        doubt -> localMember(config.identity(), new LocalMember.Usable(store, bootEpoch, doubt));
-    try (StartupLoop loop = new StartupLoop(config, seeds(config.identity()), nanoClock)) {
-      if (!directory.has(Mark.DISPUTED)) {
-        Doubt doubt = peerUrlsFile.read().size() > 1 ? Doubt.UNCHECKED : Doubt.NONE;
-        if (loop.run(local.apply(doubt), report).outcome() instanceof StartupDecision.Open) {
-          return;
-        }
-        directory.add(Mark.DISPUTED);
-      }
-      log.atWarn().log("a peer has rejected the data directory as rolled back or replaced");
-      StartupLoop.Result result = loop.run(local.apply(Doubt.DISPUTED), report);
-      if (result.outcome() instanceof StartupDecision.SetAside) {
-        setAside(directory, result.survey());
-      } else {
-        log.atWarn().log("using the rejected data directory, because no replacement is possible");
-      }
-    }
+    return StartupLoop.run(config, localMember(config.identity(), usable), seeds(config.identity()), report, nanoClock);
   }
 
   /// Has the member replaced, and sets its directory aside.
   private void discard(LockedDirectory directory, Throwable reason)
       throws IOException, DataDirectoryException, InterruptedException {
     Identity identity =
-        peerUrlsFile.read().isEmpty() && !(config.identity().discovery() instanceof Discovery.None)
+        lastMembers().isEmpty() && !(config.identity().discovery() instanceof Discovery.None)
             ? Bootstrapper.discover(config.identity())
             : config.identity();
     List<List<String>> seeds = seeds(identity);
     if (seeds.isEmpty() && identity.autoReplace().orElseThrow().endpoints().isEmpty()) {
       throw new DataDirectoryException("this member has no peers to recover from", reason);
     }
-    try (StartupLoop loop = new StartupLoop(config, seeds, nanoClock)) {
-      LocalMember local = localMember(identity, new LocalMember.Stale(readableIdentity(directory)));
-      PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
-      setAside(directory, loop.run(local, report).survey());
-    }
+    logStale(reason);
+    LocalMember local = localMember(identity, new LocalMember.Stale(readableIdentity(directory)));
+    PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
+    StartupDecision outcome = StartupLoop.run(config, local, seeds, report, nanoClock).outcome();
+    Invariant.check(outcome instanceof StartupDecision.SetAside, "%s with a stale directory", outcome);
+    setAside(directory);
+  }
+
+  private static void logStale(Throwable reason) {
+    log.atWarn()
+        .addKeyValue("error", ErrorMessages.of(reason))
+        .log("the data directory is stale; this member will replace itself");
   }
 
   private static Optional<StoreIdentity> readableIdentity(LockedDirectory directory)
@@ -209,8 +209,7 @@ public final class AutoReplace {
     }
   }
 
-  private void setAside(LockedDirectory directory, Survey survey) throws IOException {
-    peerUrlsFile.write(survey.latest().orElseThrow().getMembership().getMembersList());
+  private void setAside(LockedDirectory directory) throws IOException {
     String name = directory.setAside();
     actions.record(
         AutomaticActions.Kind.DIRECTORY_SET_ASIDE,
@@ -222,18 +221,15 @@ public final class AutoReplace {
       throws IOException, DataDirectoryException, InterruptedException {
     Identity identity = Bootstrapper.discover(config.identity());
     Origin origin = origin(identity);
-    StartupLoop.Result result;
-    try (StartupLoop loop = new StartupLoop(config, seeds(identity), nanoClock)) {
-      result =
-          loop.run(
-              localMember(identity, new LocalMember.Empty(origin)),
-              PeerReport.newBuilder().setState(State.EMPTY).build());
-    }
+    LocalMember local = localMember(identity, new LocalMember.Empty(origin));
+    PeerReport report = PeerReport.newBuilder().setState(State.EMPTY).build();
+    StartupLoop.Result result = StartupLoop.run(config, local, seeds(identity), report, nanoClock);
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
       return initialMember(identity);
     }
     PeerReport cluster = result.survey().latest().orElseThrow();
-    if (origin == Origin.NEW_CLUSTER) {
+    // Once the cluster has data, as after a restore, empty members must not elect one of their own.
+    if (origin == Origin.NEW_CLUSTER && cluster.getAppliedIndex() <= BOOTSTRAP_INDEX) {
       BootstrapInfo initial = initialMember(identity);
       if (initial.clusterId() == cluster.getClusterId() && initial.self().equals(self)) {
         return initial;
@@ -275,14 +271,18 @@ public final class AutoReplace {
   }
 
   /// Returns the peer URLs of the other initial members, and of those last seen in the cluster.
-  private List<List<String>> seeds(Identity identity) throws IOException {
+  private List<List<String>> seeds(Identity identity) {
     List<String> own = peerUrls(identity);
     return Stream.concat(
             identity.cluster().members().values().stream().map(MemberIds::sortedUrls),
-            peerUrlsFile.read().stream())
+            lastMembers().stream().map(member -> List.copyOf(member.getPeerUrlsList())))
         .filter(urls -> Collections.disjoint(urls, own))
         .distinct()
         .toList();
+  }
+
+  private List<Member> lastMembers() {
+    return MemberListFile.read(config.identity().dataDirectory());
   }
 
   private interface Step<T> {

@@ -29,7 +29,8 @@ record LocalMember(String name, List<String> peerUrls, Directory directory) {
   /// A directory in which the member itself has found nothing wrong.
   ///
   /// @param bootEpoch the latest epoch in which it was opened
-  record Usable(StoreIdentity store, long bootEpoch, Doubt doubt) implements Directory {
+  /// @param hasWitnesses whether there are other voters, which would know of a later one
+  record Usable(StoreIdentity store, long bootEpoch, boolean hasWitnesses) implements Directory {
     @Override
     public Optional<StoreIdentity> identity() {
       return Optional.of(store);
@@ -38,15 +39,6 @@ record LocalMember(String name, List<String> peerUrls, Directory directory) {
 
   /// A directory that has lost part of what its member has promised to keep.
   record Stale(Optional<StoreIdentity> identity) implements Directory {}
-
-  /// What speaks against opening a usable directory.
-  enum Doubt {
-    NONE,
-    /// There are other voters, which would know whether it was rolled back.
-    UNCHECKED,
-    /// A peer has rejected it since it was last opened.
-    DISPUTED
-  }
 
   /// What the configuration allows a member with an empty directory to do if no cluster knows it.
   enum Origin {

@@ -1,12 +1,8 @@
 package io.kvorum.server.replacement;
 
-import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.invariant.Threads;
-import io.kvorum.replica.data.PeerUrlsFile;
-import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -15,27 +11,22 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Stops a running member whose data directory turns out to be stale, because the peers that know
-/// better were unreachable when it started. It also keeps the [PeerUrlsFile] up to date.
+/// better were unreachable when it started.
 ///
 /// A rejection only prompts a survey. The member stops if [StartupPolicy] would replace it right
 /// away, and so never while the cluster needs it. Runs on the `staleness-monitor` thread.
 public final class StalenessMonitor implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(StalenessMonitor.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final MemberConfig config;
   private final LocalMember local;
   private final Supplier<ClusterState> cluster;
   private final Supplier<List<String>> rejections;
-  private final PeerUrlsFile peerUrlsFile;
   private final Consumer<Throwable> onStale;
   private final BlockingQueue<Runnable> removal = new ArrayBlockingQueue<>(1);
   private final Thread thread;
-  private List<Member> savedMembers = List.of();
 
   /// The failure with which the monitor stops a member.
   static final class RejectedException extends RuntimeException {
@@ -54,7 +45,6 @@ public final class StalenessMonitor implements AutoCloseable {
     this.local = local;
     this.cluster = cluster;
     this.rejections = rejections;
-    this.peerUrlsFile = new PeerUrlsFile(config.identity().dataDirectory());
     this.onStale = onStale;
     this.thread =
         Threads.withHandler(
@@ -77,9 +67,7 @@ public final class StalenessMonitor implements AutoCloseable {
     try {
       Optional<Runnable> leave = Optional.empty();
       while (true) {
-        List<Member> members = cluster.get().membership().getMembersList();
-        saveUrls(members);
-        if ((leave.isPresent() || !rejections.get().isEmpty()) && isStale(urlsOf(members))) {
+        if ((leave.isPresent() || !rejections.get().isEmpty()) && isStale()) {
           onStale.accept(new RejectedException());
           return;
         }
@@ -94,28 +82,11 @@ public final class StalenessMonitor implements AutoCloseable {
     }
   }
 
-  private boolean isStale(List<List<String>> seeds) throws InterruptedException {
+  private boolean isStale() throws InterruptedException {
+    List<List<String>> seeds = cluster.get().membership().getMembersList().stream().map(member -> List.copyOf(member.getPeerUrlsList())).toList();
     Survey survey =
         new Survey(seeds, Surveyor.collect(seeds, config.tls().peers()), Optional.empty());
     return StartupPolicy.shouldStop(local, survey, config.consensus().electionTimeout());
-  }
-
-  private void saveUrls(List<Member> members) {
-    if (members.equals(savedMembers)) {
-      return;
-    }
-    savedMembers = members;
-    try {
-      peerUrlsFile.write(members);
-    } catch (IOException e) {
-      if (!Thread.currentThread().isInterrupted()) {
-        log.atWarn().addKeyValue("error", ErrorMessages.of(e)).log("cannot save the peers' URLs");
-      }
-    }
-  }
-
-  private static List<List<String>> urlsOf(List<Member> members) {
-    return members.stream().map(member -> List.copyOf(member.getPeerUrlsList())).toList();
   }
 
   @Override

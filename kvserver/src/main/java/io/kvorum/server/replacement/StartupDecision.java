@@ -11,8 +11,8 @@ sealed interface StartupDecision {
   /// Opens the directory as it is.
   record Open() implements Outcome {}
 
-  /// Records that a peer has rejected the directory, and decides again on that basis.
-  record Dispute() implements Outcome {}
+  /// Records that the directory is stale, because a peer has seen a later start of its member.
+  record MarkRolledBack() implements Outcome {}
 
   /// Sets the directory aside, because the cluster no longer depends on it.
   record SetAside() implements Outcome {}

@@ -24,14 +24,13 @@ import org.slf4j.LoggerFactory;
 /// Surveys the peers and acts on [StartupPolicy]'s decision, until that is an [Outcome]. It keeps
 /// nothing on disk: after a crash, the same steps lead from wherever the cluster is to the same
 /// end.
-///
-/// Not thread-safe.
-final class StartupLoop implements AutoCloseable {
+final class StartupLoop {
   private static final Logger log = LoggerFactory.getLogger(StartupLoop.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
   private final MemberConfig config;
+  private final LocalMember local;
   private final List<List<String>> seeds;
   private final ClusterRequests requests;
   private final LongSupplier nanoClock;
@@ -44,21 +43,39 @@ final class StartupLoop implements AutoCloseable {
   /// An outcome, and the survey that led to it.
   record Result(Outcome outcome, Survey survey) {}
 
-  /// @param seeds the peer URLs of each other member that is known without asking
-  StartupLoop(MemberConfig config, List<List<String>> seeds, LongSupplier nanoClock)
-      throws IOException {
+  private StartupLoop(
+      MemberConfig config, LocalMember local, List<List<String>> seeds, LongSupplier nanoClock) {
     this.config = config;
+    this.local = local;
     this.seeds = new ArrayList<>(seeds);
     this.requests = new ClusterRequests(config.identity().autoReplace().orElseThrow(), nanoClock);
     this.nanoClock = nanoClock;
-    Tls.generateCertificate(config.tls().peers()); // concurrent requests would race to do it
   }
 
-  /// Blocks until the member can go on.
+  /// Blocks until the member can proceed, and returns with the peer port free.
   ///
+  /// @param seeds the peer URLs of each other member that is known without asking
   /// @param report what the member tells its peers in the meantime
   /// @throws DataDirectoryException if waiting is pointless
-  Result run(LocalMember local, PeerReport report)
+  static Result run(
+      MemberConfig config,
+      LocalMember local,
+      List<List<String>> seeds,
+      PeerReport report,
+      LongSupplier nanoClock)
+      throws IOException, DataDirectoryException, InterruptedException {
+    Tls.generateCertificate(config.tls().peers()); // concurrent requests would race to do it
+    StartupLoop loop = new StartupLoop(config, local, seeds, nanoClock);
+    try {
+      return loop.run(report);
+    } finally {
+      if (loop.standby != null) {
+        loop.standby.close();
+      }
+    }
+  }
+
+  private Result run(PeerReport report)
       throws IOException, DataDirectoryException, InterruptedException {
     while (true) {
       Survey survey = survey();
@@ -74,7 +91,7 @@ final class StartupLoop implements AutoCloseable {
       if (standby == null) {
         standby = StandbyPort.open(config, report);
       }
-      act(decision, local, survey);
+      act(decision, survey);
       Thread.sleep(INTERVAL);
     }
   }
@@ -99,7 +116,7 @@ final class StartupLoop implements AutoCloseable {
     return decision;
   }
 
-  private void act(StartupDecision decision, LocalMember local, Survey survey)
+  private void act(StartupDecision decision, Survey survey)
       throws DataDirectoryException, InterruptedException {
     String step = "the cluster to list its members";
     try {
@@ -111,7 +128,7 @@ final class StartupLoop implements AutoCloseable {
       } else if (decision instanceof Join) {
         step = "the cluster to add this member";
         requests.change(survey, client -> client.members().join(local.peerUrls()));
-      } else if (decision instanceof Wait(var waitingFor) && !findSeeds(local, survey)) {
+      } else if (decision instanceof Wait(var waitingFor) && !findSeeds(survey)) {
         logWaiting(waitingFor);
       }
     } catch (TransientException e) {
@@ -123,7 +140,7 @@ final class StartupLoop implements AutoCloseable {
   /// must not depend on them.
   ///
   /// @return whether there are new seeds
-  private boolean findSeeds(LocalMember local, Survey survey)
+  private boolean findSeeds(Survey survey)
       throws TransientException, DataDirectoryException, InterruptedException {
     if (survey.latest().isPresent()
         || local.directory() instanceof LocalMember.Usable
@@ -140,14 +157,6 @@ final class StartupLoop implements AutoCloseable {
       lastLogged = waitingFor;
       loggedNanos = nowNanos;
       log.atInfo().addKeyValue("waiting-for", waitingFor).log("startup is waiting");
-    }
-  }
-
-  /// Frees the peer port.
-  @Override
-  public void close() {
-    if (standby != null) {
-      standby.close();
     }
   }
 }

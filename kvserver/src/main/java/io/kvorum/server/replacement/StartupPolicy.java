@@ -7,15 +7,14 @@ import io.kvorum.replica.proto.peer.PeerReport.State;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.replacement.LocalMember.Doubt;
 import io.kvorum.server.replacement.LocalMember.Empty;
 import io.kvorum.server.replacement.LocalMember.Origin;
 import io.kvorum.server.replacement.LocalMember.Usable;
 import io.kvorum.server.replacement.StartupDecision.CreateCluster;
 import io.kvorum.server.replacement.StartupDecision.Defer;
-import io.kvorum.server.replacement.StartupDecision.Dispute;
 import io.kvorum.server.replacement.StartupDecision.Fail;
 import io.kvorum.server.replacement.StartupDecision.Join;
+import io.kvorum.server.replacement.StartupDecision.MarkRolledBack;
 import io.kvorum.server.replacement.StartupDecision.Open;
 import io.kvorum.server.replacement.StartupDecision.Replace;
 import io.kvorum.server.replacement.StartupDecision.SetAside;
@@ -26,16 +25,17 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongPredicate;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Decides what a starting member does, from its data directory and its peers' reports (decision
 /// 58). It is a pure function, and keeps three promises:
 ///
 /// * An empty directory gets an ID only if nobody can have relied on that ID before (raft-M12).
 /// * A directory is set aside only after the cluster has replaced its member.
-/// * A directory that a peer disputes is still used if the cluster has no quorum without it.
+/// * A running member stops only if the cluster has a quorum without it.
 ///
 /// Whether a member may be replaced is up to the leader (raft-M16).
 final class StartupPolicy {
@@ -54,86 +54,54 @@ final class StartupPolicy {
 
   private StartupPolicy(LocalMember local, Survey survey, Duration electionTimeout) {
     this.local = local;
-    this.survey = survey;
-    this.settlingTime = electionTimeout.multipliedBy(SETTLING_ELECTION_TIMEOUTS);
-  }
-
-  static StartupDecision decide(LocalMember local, Survey survey, Duration electionTimeout) {
-    Survey ownCluster =
+    this.survey =
         local
             .directory()
             .identity()
             .map(store -> survey.filter(report -> report.getClusterId() == store.clusterId()))
             .orElse(survey);
-    StartupPolicy policy = new StartupPolicy(local, ownCluster, electionTimeout);
+    this.settlingTime = electionTimeout.multipliedBy(SETTLING_ELECTION_TIMEOUTS);
+  }
+
+  static StartupDecision decide(LocalMember local, Survey survey, Duration electionTimeout) {
+    StartupPolicy policy = new StartupPolicy(local, survey, electionTimeout);
     return local.directory() instanceof Usable usable
         ? policy.decideWithData(usable)
         : policy.decideWithoutData();
   }
 
-  /// Returns whether a running member should stop, because the next start would replace it at once.
+  /// Returns whether a running member should stop, because its directory is stale and the cluster
+  /// can replace it right away.
   static boolean shouldStop(LocalMember running, Survey survey, Duration electionTimeout) {
-    if (!(running.directory() instanceof Usable usable)) {
-      return false;
-    }
-    Survey others =
-        survey.filter(report -> report.getMemberId() != usable.store().memberId().value());
-    LocalMember disputed =
-        new LocalMember(
-            running.name(),
-            running.peerUrls(),
-            new Usable(usable.store(), usable.bootEpoch(), Doubt.DISPUTED));
-    StartupDecision next = decide(disputed, others, electionTimeout);
-    return decide(running, others, electionTimeout) instanceof Dispute
-        && (next instanceof Replace || next instanceof SetAside);
+    MemberId self = running.directory().identity().orElseThrow().memberId();
+    Survey others = survey.filter(report -> report.getMemberId() != self.value());
+    StartupPolicy policy = new StartupPolicy(running, others, electionTimeout);
+    StartupDecision replacement = policy.decideWithoutData();
+    return (replacement instanceof Replace || replacement instanceof SetAside)
+        && (policy.isRemoved(self) || policy.hasQuorumWithout(self))
+        && !(decide(running, others, electionTimeout) instanceof Open);
   }
 
   private StartupDecision decideWithData(Usable directory) {
     MemberId self = directory.store().memberId();
-    if (isRemoved(self) && findByUrls().isEmpty()) {
-      return new Open(); // an operator has removed it, so it exits as soon as it connects
+    if (isRemoved(self)) {
+      // Without a successor, an operator has removed it, and it exits as soon as it connects.
+      return findByUrls().isPresent() ? decideWithoutData() : new Open();
     }
-    if (directory.doubt() == Doubt.DISPUTED) {
-      return isRemoved(self) || hasQuorumWithout(self)
-          ? decideWithoutData()
-          : awaitQuorum(directory);
+    String storeUuid = directory.store().storeUuid().toString();
+    if (recordsOf(self.value()).anyMatch(known -> !known.getStoreUuid().equals(storeUuid))) {
+      return decideWithoutData();
     }
-    if (isRemoved(self)
-        || survey.reports().values().stream().anyMatch(report -> rejects(report, directory))) {
-      return new Dispute();
+    // The handshake has the advanced epoch, and so misses a directory that is one start behind.
+    if (recordsOf(self.value()).anyMatch(known -> known.getBootEpoch() > directory.bootEpoch())) {
+      return new MarkRolledBack();
     }
-    if (directory.doubt() == Doubt.UNCHECKED && survey.reports().isEmpty()) {
+    if (directory.hasWitnesses() && survey.reports().isEmpty()) {
       // A peer that dials but does not report is of an older version, or reachable only one way.
       Duration delay = survey.dialer().isPresent() ? DIAL_TIME : MAX_CHECK_TIME;
       return new Defer("a peer to check the data directory against", delay, new Open());
     }
     return new Open();
-  }
-
-  private StartupDecision awaitQuorum(Usable directory) {
-    MemberId self = directory.store().memberId();
-    String waitingFor =
-        "the other voters to elect a leader, because a peer has rejected this data directory";
-    boolean isNeeded =
-        isQuorum(
-            voter ->
-                voter == self.value()
-                    || survey.reports().values().stream()
-                        .anyMatch(
-                            report ->
-                                report.getMemberId() == voter && !rejects(report, directory)));
-    return isNeeded ? new Defer(waitingFor, settlingTime, new Open()) : new Wait(waitingFor);
-  }
-
-  /// Unlike the handshake, this compares the epoch before it advances, and so notices a directory
-  /// that is only one start behind.
-  private static boolean rejects(PeerReport report, Usable directory) {
-    return report.getKnownPeersList().stream()
-        .filter(peer -> peer.getMemberId() == directory.store().memberId().value())
-        .anyMatch(
-            peer ->
-                !peer.getStoreUuid().equals(directory.store().storeUuid().toString())
-                    || peer.getBootEpoch() > directory.bootEpoch());
   }
 
   private StartupDecision decideWithoutData() {
@@ -229,9 +197,14 @@ final class StartupPolicy {
   private boolean hasStarted(Member member) {
     return member.getClientUrlsCount() > 0
         || ownId().filter(own -> own.value() == member.getId()).isPresent()
-        || survey.reports().values().stream()
-            .flatMap(report -> report.getKnownPeersList().stream())
-            .anyMatch(peer -> peer.getMemberId() == member.getId());
+        || recordsOf(member.getId()).findAny().isPresent();
+  }
+
+  /// Returns what the peers remember of a member's connections.
+  private Stream<PeerReport.KnownPeer> recordsOf(long member) {
+    return survey.reports().values().stream()
+        .flatMap(report -> report.getKnownPeersList().stream())
+        .filter(known -> known.getMemberId() == member);
   }
 
   /// Returns whether `member` has responded, and would remember every peer that it has met.
@@ -244,24 +217,23 @@ final class StartupPolicy {
         .isPresent();
   }
 
-  /// Returns whether a quorum of the other voters follows a leader other than `self`.
+  /// Returns whether a quorum of voters follows one leader, and `self` is neither.
   private boolean hasQuorumWithout(MemberId self) {
-    List<PeerReport> others =
-        survey.running().filter(r -> r.getMemberId() != self.value()).toList();
-    return others.stream()
-        .map(PeerReport::getLeaderId)
-        .filter(leader -> leader != 0 && leader != self.value())
+    Set<MemberId> voters = ClusterState.toConfiguration(members()).voters();
+    return voters.stream()
+        .filter(leader -> !leader.equals(self))
         .anyMatch(
             leader ->
-                isQuorum(
-                    voter ->
-                        others.stream()
-                            .anyMatch(r -> r.getMemberId() == voter && r.getLeaderId() == leader)));
+                voters.stream().filter(voter -> !voter.equals(self) && follows(voter, leader)).count()
+                    > voters.size() / 2);
   }
 
-  private boolean isQuorum(LongPredicate counts) {
-    List<Member> voters = members().stream().filter(member -> !member.getLearner()).toList();
-    return voters.stream().mapToLong(Member::getId).filter(counts).count() > voters.size() / 2;
+  private boolean follows(MemberId member, MemberId leader) {
+    return survey
+        .running()
+        .anyMatch(
+            report ->
+                report.getMemberId() == member.value() && report.getLeaderId() == leader.value());
   }
 
   private Optional<Member> findByUrls() {

@@ -9,16 +9,15 @@ import io.kvorum.replica.proto.peer.PeerReport.State;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.server.replacement.LocalMember.Directory;
-import io.kvorum.server.replacement.LocalMember.Doubt;
 import io.kvorum.server.replacement.LocalMember.Empty;
 import io.kvorum.server.replacement.LocalMember.Origin;
 import io.kvorum.server.replacement.LocalMember.Stale;
 import io.kvorum.server.replacement.LocalMember.Usable;
 import io.kvorum.server.replacement.StartupDecision.CreateCluster;
 import io.kvorum.server.replacement.StartupDecision.Defer;
-import io.kvorum.server.replacement.StartupDecision.Dispute;
 import io.kvorum.server.replacement.StartupDecision.Fail;
 import io.kvorum.server.replacement.StartupDecision.Join;
+import io.kvorum.server.replacement.StartupDecision.MarkRolledBack;
 import io.kvorum.server.replacement.StartupDecision.Open;
 import io.kvorum.server.replacement.StartupDecision.Replace;
 import io.kvorum.server.replacement.StartupDecision.SetAside;
@@ -49,8 +48,7 @@ class StartupPolicyTest {
 
   private static final Directory EMPTY = new Empty(Origin.NEW_CLUSTER);
   private static final Directory CORRUPT = new Stale(Optional.of(STORE));
-  private static final Directory UNCHECKED = new Usable(STORE, EPOCH, Doubt.UNCHECKED);
-  private static final Directory DISPUTED = new Usable(STORE, EPOCH, Doubt.DISPUTED);
+  private static final Directory USABLE = new Usable(STORE, EPOCH, true);
   private static final Replace REPLACE_A = new Replace(new MemberId(A));
 
   private final NavigableMap<String, PeerReport.Builder> reports = new TreeMap<>();
@@ -179,8 +177,8 @@ class StartupPolicyTest {
     membership = cluster(unstarted(SUCCESSOR, "a").setLearner(true)).addRemoved(A).build();
     running("c", C, B).setAppliedIndex(9);
 
-    assertThat(decide(UNCHECKED)).isEqualTo(new Dispute());
-    assertThat(decide(DISPUTED)).isEqualTo(new SetAside());
+    assertThat(shouldStop()).isTrue();
+    assertThat(decide(USABLE)).isEqualTo(new SetAside());
     assertThat(decide(new Stale(Optional.empty()))).isEqualTo(new SetAside());
     assertThat(decide(EMPTY)).isEqualTo(new TakeOver(new MemberId(SUCCESSOR)));
   }
@@ -199,7 +197,7 @@ class StartupPolicyTest {
     membership = cluster(started(SUCCESSOR, "a")).addRemoved(A).build();
     running("b", B, B);
 
-    assertThat(decide(DISPUTED)).isEqualTo(new Replace(new MemberId(SUCCESSOR)));
+    assertThat(decide(USABLE)).isEqualTo(new Replace(new MemberId(SUCCESSOR)));
   }
 
   @Test
@@ -207,7 +205,7 @@ class StartupPolicyTest {
     membership = cluster(started(SUCCESSOR, "a").setPeerUrls(0, "http://z")).addRemoved(A).build();
     running("b", B, B);
 
-    assertThat(decide(UNCHECKED)).isEqualTo(new Open());
+    assertThat(decide(USABLE)).isEqualTo(new Open());
     assertWaits(decide(CORRUPT), "an operator");
     assertThat(decide(EMPTY)).isEqualTo(new Replace(new MemberId(SUCCESSOR)));
   }
@@ -217,8 +215,8 @@ class StartupPolicyTest {
     membership = cluster(started(A, "a")).removeMembers(0).addRemoved(A).build();
     running("b", B, B);
 
-    assertThat(decide(UNCHECKED)).isEqualTo(new Open());
-    assertThat(decide(DISPUTED)).isEqualTo(new Open());
+    assertThat(decide(USABLE)).isEqualTo(new Open());
+    assertThat(shouldStop()).isFalse();
     assertWaits(decide(CORRUPT), "an operator");
     assertWaits(decide(EMPTY), "an operator");
     assertThat(decide(new Empty(Origin.JOIN))).isEqualTo(new Join()); // which the cluster refuses
@@ -261,56 +259,54 @@ class StartupPolicyTest {
     remembers(running("b", B, B), STORE.storeUuid(), EPOCH);
     remembers(running("c", C, C).setClusterId(CLUSTER + 1), new UUID(3, 4), EPOCH);
 
-    assertThat(decide(UNCHECKED)).isEqualTo(new Open());
+    assertThat(decide(USABLE)).isEqualTo(new Open());
   }
 
   @Test
-  void usableDirectory_oneStartBehindOrAnotherStore_isDisputed() {
-    remembers(running("b", B, B), STORE.storeUuid(), EPOCH + 1);
-    assertThat(decide(UNCHECKED)).isEqualTo(new Dispute());
+  void usableDirectory_oneStartBehind_isMarkedEvenWithoutQuorum() {
+    remembers(running("b", B, 0), STORE.storeUuid(), EPOCH + 1);
 
-    remembers(running("b", B, B), new UUID(3, 4), 1);
-    assertThat(decide(UNCHECKED)).isEqualTo(new Dispute());
+    assertThat(decide(USABLE)).isEqualTo(new MarkRolledBack());
+  }
+
+  @Test
+  void usableDirectory_peerKnowsAnotherStore_isReplacedOnlyWithALeader() {
+    remembers(running("b", B, 0), new UUID(3, 4), EPOCH + 1);
+    assertWaits(decide(USABLE), "a quorum");
+
+    running("c", C, C);
+    assertThat(decide(USABLE)).isEqualTo(REPLACE_A);
   }
 
   @Test
   void usableDirectory_noPeerResponds_opensAfterALimitedWait() {
-    assertThat(decide(new Usable(STORE, EPOCH, Doubt.NONE))).isEqualTo(new Open());
-    assertDeferred(decide(UNCHECKED), StartupPolicy.MAX_CHECK_TIME, new Open());
+    assertThat(decide(new Usable(STORE, EPOCH, false))).isEqualTo(new Open());
+    assertDeferred(decide(USABLE), StartupPolicy.MAX_CHECK_TIME, new Open());
 
     dialer = Optional.of(new MemberId(B));
-    assertDeferred(decide(UNCHECKED), StartupPolicy.DIAL_TIME, new Open());
+    assertDeferred(decide(USABLE), StartupPolicy.DIAL_TIME, new Open());
 
     waiting("b", State.CHECKING).setClusterId(CLUSTER).setMemberId(B);
-    assertThat(decide(UNCHECKED)).isEqualTo(new Open());
+    assertThat(decide(USABLE)).isEqualTo(new Open());
   }
 
   @Test
-  void disputedDirectory_othersHaveQuorum_isReplaced() {
+  void rejectedRunningMember_othersHaveQuorum_stops() {
     remembers(running("b", B, C), STORE.storeUuid(), EPOCH + 1);
     running("c", C, C);
     running("a", A, C);
+
     assertThat(shouldStop()).isTrue();
-
-    reports.remove("http://a");
-    assertThat(decide(DISPUTED)).isEqualTo(REPLACE_A);
   }
 
   @Test
-  void disputedDirectory_neededForQuorum_staysInUse() {
+  void rejectedRunningMember_neededForQuorum_keepsRunning() {
     remembers(running("b", B, 0), STORE.storeUuid(), EPOCH + 1);
+    running("a", A, C);
     running("c", C, C);
-
     assertThat(shouldStop()).isFalse();
-    assertDeferred(decide(DISPUTED), SETTLING_TIME, new Open());
-  }
 
-  @Test
-  void disputedDirectory_noPeerAcceptsIt_neverOpens() {
-    assertWaits(decide(DISPUTED), "elect a leader");
-
-    remembers(running("b", B, 0), STORE.storeUuid(), EPOCH + 1);
-    assertWaits(decide(DISPUTED), "elect a leader");
+    remembers(running("b", B, B), STORE.storeUuid(), EPOCH + 1);
     assertThat(shouldStop()).isFalse();
   }
 
@@ -328,7 +324,7 @@ class StartupPolicyTest {
 
   private boolean shouldStop() {
     return StartupPolicy.shouldStop(
-        local(new Usable(STORE, EPOCH, Doubt.NONE)), survey(), ELECTION_TIMEOUT);
+        local(new Usable(STORE, EPOCH, false)), survey(), ELECTION_TIMEOUT);
   }
 
   private static LocalMember local(Directory directory) {

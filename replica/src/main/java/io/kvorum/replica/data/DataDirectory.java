@@ -150,7 +150,7 @@ public final class DataDirectory implements AutoCloseable {
       requireDirectories(wal, memberDirectory);
       requireLogAndDatabase(directory);
     }
-    LockedDirectory.clearMarks(memberDirectory);
+    LockedDirectory.clearMark(memberDirectory);
     FileOperations.deleteTree(directory.tempDirectory());
     PrivateFiles.createDirectories(directory.tempDirectory());
     directory.createEtcdGuardFile(wal);

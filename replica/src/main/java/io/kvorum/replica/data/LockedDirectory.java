@@ -16,24 +16,11 @@ import java.util.Optional;
 /// may use it (decision 58). Opening the log would advance the boot epoch, and with it destroy the
 /// evidence of a rollback.
 public final class LockedDirectory implements AutoCloseable {
+  private static final String ROLLED_BACK_FILE = "rolled-back";
+
   private final Path memberDirectory;
   private final Path wal;
   private final FileChannel lockFile;
-
-  /// An empty file that keeps a suspicion alive across restarts, until the directory is set aside
-  /// or [opened][DataDirectory#open].
-  public enum Mark {
-    /// A peer has recorded another store or a later boot epoch for this member.
-    DISPUTED("disputed"),
-    /// The log lacks entries that this member has acknowledged.
-    ROLLED_BACK("rolled-back");
-
-    private final String fileName;
-
-    Mark(String fileName) {
-      this.fileName = fileName;
-    }
-  }
 
   private LockedDirectory(Path memberDirectory, Path wal, FileChannel lockFile) {
     this.memberDirectory = memberDirectory;
@@ -78,22 +65,21 @@ public final class LockedDirectory implements AutoCloseable {
     return KnownPeers.open(DirectoryFiles.openDirectory(memberDirectory), identity.storeUuid());
   }
 
-  public boolean has(Mark mark) {
-    return Files.exists(memberDirectory.resolve(mark.fileName));
+  public boolean isMarkedRolledBack() {
+    return Files.exists(memberDirectory.resolve(ROLLED_BACK_FILE));
   }
 
-  /// Durably adds a mark.
-  public void add(Mark mark) throws IOException {
-    Path file = memberDirectory.resolve(mark.fileName);
+  /// Durably records a rollback, because the only peer that knows of it can go down. The mark stays
+  /// until the directory is set aside or [opened][DataDirectory#open].
+  public void markRolledBack() throws IOException {
+    Path file = memberDirectory.resolve(ROLLED_BACK_FILE);
     PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
     FileOperations.syncDirectory(memberDirectory);
   }
 
-  static void clearMarks(Path memberDirectory) throws IOException {
-    for (Mark mark : Mark.values()) {
-      if (Files.deleteIfExists(memberDirectory.resolve(mark.fileName))) {
-        FileOperations.syncDirectory(memberDirectory);
-      }
+  static void clearMark(Path memberDirectory) throws IOException {
+    if (Files.deleteIfExists(memberDirectory.resolve(ROLLED_BACK_FILE))) {
+      FileOperations.syncDirectory(memberDirectory);
     }
   }
 

@@ -111,7 +111,6 @@ public record MemberStorage(
           loadClusterState(storeAndLog.store(), options),
           options.forceNewCluster().orElseThrow());
     }
-    new PeerUrlsFile(directory.path()).delete();
   }
 
   private static MemberStorage openFiles(

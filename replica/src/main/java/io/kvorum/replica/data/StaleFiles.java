@@ -30,7 +30,7 @@ final class StaleFiles {
           DataDirectory.LOCK,
           DataDirectory.ETCD_GUARD_FILE,
           DataDirectory.LOST_AND_FOUND,
-          PeerUrlsFile.NAME);
+          MemberListFile.NAME);
 
   private final Path memberDirectory;
   private final Path wal;

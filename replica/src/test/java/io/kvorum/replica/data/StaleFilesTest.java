@@ -35,7 +35,7 @@ class StaleFilesTest {
 
   @Test
   void files_setAsideTwice_areAllKept() throws IOException {
-    Files.writeString(member.resolve(PeerUrlsFile.NAME), "http://b\n");
+    Files.writeString(member.resolve(MemberListFile.NAME), "[{\"id\":7}]");
     StaleFiles files = new StaleFiles(member, wal);
 
     assertThat(files.setAside()).isEqualTo("stale-1");
@@ -44,7 +44,7 @@ class StaleFilesTest {
 
     assertAllSetAside();
     assertThat(member.resolve("stale-2/identity")).hasContent("second");
-    assertThat(new PeerUrlsFile(data).read()).containsExactly(List.of("http://b"));
+    assertThat(MemberListFile.read(data)).hasSize(1);
   }
 
   @ParameterizedTest
