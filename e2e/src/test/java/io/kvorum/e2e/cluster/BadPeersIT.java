@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.LogAssertions;
-import io.kvorum.e2e.Polling;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.raft.proto.Handshake;
 import io.kvorum.raft.proto.HandshakeReply;
@@ -18,13 +17,11 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -322,31 +319,6 @@ class BadPeersIT {
     @Override
     public void close() throws IOException {
       socket.close();
-    }
-  }
-
-  /// A server's log from a given offset.
-  private record LogTail(Path file, long offset) {
-    static LogTail of(ClusterMember member) throws IOException {
-      Path file = member.logFile();
-      return new LogTail(file, Files.exists(file) ? Files.size(file) : 0);
-    }
-
-    LogTail fromStart() {
-      return new LogTail(file, 0);
-    }
-
-    /// Waits for a line that contains all the given strings.
-    void await(String... fragments) {
-      Polling.await("a log line with " + List.of(fragments))
-          .until(
-              this::read,
-              log -> log.lines().anyMatch(line -> Stream.of(fragments).allMatch(line::contains)));
-    }
-
-    private String read() throws IOException {
-      byte[] all = Files.readAllBytes(file);
-      return new String(all, (int) offset, all.length - (int) offset, StandardCharsets.UTF_8);
     }
   }
 }
