@@ -33,7 +33,8 @@ class SelfReplacementIT {
 
   private void start(ClusterBuilder builder) throws IOException {
     cluster = builder.flags(AUTO_REPLACE).start();
-    client = RpcClient.builder(cluster.endpoints().toArray(String[]::new)).callTimeout(TIMEOUT).build();
+    client =
+        RpcClient.builder(cluster.endpoints().toArray(String[]::new)).callTimeout(TIMEOUT).build();
     client.kv().put("key", "value").join();
   }
 
@@ -81,7 +82,8 @@ class SelfReplacementIT {
     startAndAwait(wiped, NO_QUORUM);
     wiped.forEach(member -> assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS));
     cluster.member(2).kill();
-    startAndAwait(wiped, "\"" + cluster.member(2).peerUrl() + " to confirm that the cluster is new");
+    startAndAwait(
+        wiped, "\"" + cluster.member(2).peerUrl() + " to confirm that the cluster is new");
 
     await("that neither bootstraps")
         .during(Duration.ofSeconds(8))
@@ -134,7 +136,10 @@ class SelfReplacementIT {
 
     awaitPromoted(member, oldId);
     assertThat(member.countLogLines("has lost entries that it acknowledged")).isPositive();
-    assertThat(member.process().metric("kvorum_automatic_actions_total{action=\"directory_set_aside\"}"))
+    assertThat(
+            member
+                .process()
+                .metric("kvorum_automatic_actions_total{action=\"directory_set_aside\"}"))
         .isEqualTo(1);
   }
 

@@ -93,7 +93,9 @@ public final class AutoReplace {
       Consumer<Throwable> onStale) {
     var directory =
         new LocalMember.Usable(
-            storage.directory().identity(), storage.identity().bootEpoch(), /* hasWitnesses= */ false);
+            storage.directory().identity(),
+            storage.identity().bootEpoch(),
+            /* hasWitnesses= */ false);
     return new StalenessMonitor(
             config, localMember(config.identity(), directory), cluster, rejections, onStale)
         .start();
@@ -163,13 +165,19 @@ public final class AutoReplace {
   private StartupLoop.Result askAbout(LockedDirectory directory, StoreIdentity store)
       throws IOException, DataDirectoryException, InterruptedException {
     boolean hasWitnesses =
-        lastMembers().stream().anyMatch(member -> !member.getLearner() && member.getId() != store.memberId().value());
+        lastMembers().stream()
+            .anyMatch(member -> !member.getLearner() && member.getId() != store.memberId().value());
     var usable = new LocalMember.Usable(store, directory.bootEpoch(store), hasWitnesses);
     PeerReport report =
         PeerReports.newBuilder(store.clusterId(), store.memberId(), directory.knownPeers(store))
             .setState(State.CHECKING)
             .build();
-    return StartupLoop.run(config, localMember(config.identity(), usable), seeds(config.identity()), report, nanoClock);
+    return StartupLoop.run(
+        config,
+        localMember(config.identity(), usable),
+        seeds(config.identity()),
+        report,
+        nanoClock);
   }
 
   /// Has the member replaced, and sets its directory aside.
@@ -187,7 +195,8 @@ public final class AutoReplace {
     LocalMember local = localMember(identity, new LocalMember.Stale(readableIdentity(directory)));
     PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
     StartupDecision outcome = StartupLoop.run(config, local, seeds, report, nanoClock).outcome();
-    Invariant.check(outcome instanceof StartupDecision.SetAside, "%s with a stale directory", outcome);
+    Invariant.check(
+        outcome instanceof StartupDecision.SetAside, "%s with a stale directory", outcome);
     setAside(directory);
   }
 

@@ -83,7 +83,10 @@ public final class StalenessMonitor implements AutoCloseable {
   }
 
   private boolean isStale() throws InterruptedException {
-    List<List<String>> seeds = cluster.get().membership().getMembersList().stream().map(member -> List.copyOf(member.getPeerUrlsList())).toList();
+    List<List<String>> seeds =
+        cluster.get().membership().getMembersList().stream()
+            .map(member -> List.copyOf(member.getPeerUrlsList()))
+            .toList();
     Survey survey =
         new Survey(seeds, Surveyor.collect(seeds, config.tls().peers()), Optional.empty());
     return StartupPolicy.shouldStop(local, survey, config.consensus().electionTimeout());

@@ -224,7 +224,9 @@ final class StartupPolicy {
         .filter(leader -> !leader.equals(self))
         .anyMatch(
             leader ->
-                voters.stream().filter(voter -> !voter.equals(self) && follows(voter, leader)).count()
+                voters.stream()
+                        .filter(voter -> !voter.equals(self) && follows(voter, leader))
+                        .count()
                     > voters.size() / 2);
   }
 
