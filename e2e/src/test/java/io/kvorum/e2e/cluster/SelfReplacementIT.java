@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Takes the data of real processes that run with `--auto-replace` (decision 58).
 @Tag("soak")
+@SuppressWarnings("NullAway.Init") // each test starts the cluster that it needs
 class SelfReplacementIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int SIGTERM_STATUS = 143;
@@ -163,7 +164,7 @@ class SelfReplacementIT {
     cluster.start();
 
     awaitPromoted(member, secondId);
-    assertThat(member.countLogLines("have a quorum without it")).isPositive();
+    assertThat(member.countLogLines("no longer need it")).isPositive();
   }
 
   @Test

@@ -31,7 +31,7 @@ public final class StalenessMonitor implements AutoCloseable {
   /// The failure with which the monitor stops a member.
   static final class RejectedException extends RuntimeException {
     private RejectedException() {
-      super("the peers have rejected the data directory, and have a quorum without it");
+      super("the peers have rejected the data directory, and no longer need it");
     }
   }
 
@@ -65,17 +65,16 @@ public final class StalenessMonitor implements AutoCloseable {
 
   private void run() {
     try {
-      Optional<Runnable> leave = Optional.empty();
       while (true) {
-        if ((leave.isPresent() || !rejections.get().isEmpty()) && isStale()) {
+        Runnable leave = removal.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        if ((leave != null || !rejections.get().isEmpty()) && isStale()) {
           onStale.accept(new RejectedException());
           return;
         }
-        if (leave.isPresent()) {
-          leave.get().run();
+        if (leave != null) {
+          leave.run();
           return;
         }
-        leave = Optional.ofNullable(removal.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
       }
     } catch (InterruptedException e) {
       // The member is closing.
@@ -87,8 +86,8 @@ public final class StalenessMonitor implements AutoCloseable {
         cluster.get().membership().getMembersList().stream()
             .map(member -> List.copyOf(member.getPeerUrlsList()))
             .toList();
-    Survey survey =
-        new Survey(seeds, Surveyor.collect(seeds, config.tls().peers()), Optional.empty());
+    Surveyor surveyor = new Surveyor(config.tls().peers(), Surveyor.LONG_TIMEOUT);
+    Survey survey = new Survey(seeds, surveyor.collect(seeds), Optional.empty());
     return StartupPolicy.shouldStop(local, survey, config.consensus().electionTimeout());
   }
 

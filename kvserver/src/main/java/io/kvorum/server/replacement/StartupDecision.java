@@ -34,7 +34,7 @@ sealed interface StartupDecision {
   /// @param waitingFor completes "waiting for"
   record Wait(String waitingFor) implements StartupDecision {}
 
-  /// Waits, and acts on `then` once this has been the decision throughout `delay`.
+  /// Waits, and acts on `then` if this is the decision again after `delay`.
   record Defer(String waitingFor, Duration delay, StartupDecision then)
       implements StartupDecision {}
 

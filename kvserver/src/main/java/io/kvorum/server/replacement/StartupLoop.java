@@ -32,11 +32,12 @@ final class StartupLoop {
   private final MemberConfig config;
   private final LocalMember local;
   private final List<List<String>> seeds;
+  private final Surveyor surveyor;
   private final ClusterRequests requests;
   private final LongSupplier nanoClock;
   private @Nullable StandbyPort standby; // null until the member has to wait
-  private @Nullable StartupDecision lastDecision;
-  private long decidedSinceNanos;
+  private @Nullable Defer lastDeferral;
+  private long deferredSinceNanos;
   private String lastLogged = "";
   private long loggedNanos;
 
@@ -48,6 +49,12 @@ final class StartupLoop {
     this.config = config;
     this.local = local;
     this.seeds = new ArrayList<>(seeds);
+    this.surveyor =
+        new Surveyor(
+            config.tls().peers(),
+            local.directory() instanceof LocalMember.Usable
+                ? Surveyor.SHORT_TIMEOUT
+                : Surveyor.LONG_TIMEOUT);
     this.requests = new ClusterRequests(config.identity().autoReplace().orElseThrow(), nanoClock);
     this.nanoClock = nanoClock;
   }
@@ -99,21 +106,22 @@ final class StartupLoop {
   private Survey survey() throws InterruptedException {
     return new Survey(
         seeds,
-        Surveyor.collect(seeds, config.tls().peers()),
+        surveyor.collect(seeds),
         Optional.ofNullable(standby).flatMap(StandbyPort::lastDialer));
   }
 
   private StartupDecision resolveDeferral(StartupDecision decision) {
+    if (!(decision instanceof Defer deferral)) {
+      return decision;
+    }
     long nowNanos = nanoClock.getAsLong();
-    if (!decision.equals(lastDecision)) {
-      lastDecision = decision;
-      decidedSinceNanos = nowNanos;
-      requests.reset();
+    if (!deferral.equals(lastDeferral)) {
+      lastDeferral = deferral;
+      deferredSinceNanos = nowNanos;
     }
-    if (decision instanceof Defer(var waitingFor, var delay, var then)) {
-      return nowNanos - decidedSinceNanos >= delay.toNanos() ? then : new Wait(waitingFor);
-    }
-    return decision;
+    return nowNanos - deferredSinceNanos >= deferral.delay().toNanos()
+        ? deferral.then()
+        : new Wait(deferral.waitingFor());
   }
 
   private void act(StartupDecision decision, Survey survey)
@@ -128,8 +136,11 @@ final class StartupLoop {
       } else if (decision instanceof Join) {
         step = "the cluster to add this member";
         requests.change(survey, client -> client.members().join(local.peerUrls()));
-      } else if (decision instanceof Wait(var waitingFor) && !findSeeds(survey)) {
-        logWaiting(waitingFor);
+      } else if (decision instanceof Wait(var waitingFor)) {
+        requests.reset();
+        if (!findSeeds(survey)) {
+          logWaiting(waitingFor);
+        }
       }
     } catch (TransientException e) {
       logWaiting(step + ": " + e.getMessage());

@@ -71,15 +71,16 @@ final class StartupPolicy {
   }
 
   /// Returns whether a running member should stop, because its directory is stale and the cluster
-  /// can replace it right away.
+  /// has replaced it, or can do so right away.
   static boolean shouldStop(LocalMember running, Survey survey, Duration electionTimeout) {
     MemberId self = running.directory().identity().orElseThrow().memberId();
     Survey others = survey.filter(report -> report.getMemberId() != self.value());
     StartupPolicy policy = new StartupPolicy(running, others, electionTimeout);
-    StartupDecision replacement = policy.decideWithoutData();
-    return (replacement instanceof Replace || replacement instanceof SetAside)
-        && (policy.isRemoved(self) || policy.hasQuorumWithout(self))
-        && !(decide(running, others, electionTimeout) instanceof Open);
+    if (decide(running, others, electionTimeout) instanceof Open) {
+      return false;
+    }
+    return policy.isRemoved(self)
+        || (policy.hasQuorumWithout(self) && policy.decideWithoutData() instanceof Replace);
   }
 
   private StartupDecision decideWithData(Usable directory) {

@@ -18,37 +18,38 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /// Collects the reports of a member's peers from their peer ports.
-final class Surveyor {
-  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+///
+/// @param tls the peer TLS settings, whose certificate must exist
+/// @param timeout see [PeerHttpResponse#get]
+record Surveyor(TlsConfig tls, Duration timeout) {
+  /// For a member that can start without a response, which a dead host should not hold up.
+  static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
+
+  /// Allows for a busy peer's first TLS handshake.
+  static final Duration LONG_TIMEOUT = Duration.ofSeconds(5);
 
   /// Far more than any cluster has. Further URLs count as not responding.
   private static final int MAX_URLS = 64;
 
-  private Surveyor() {}
-
   /// Asks `seeds`, and then any other members that those list, because the seeds can be out of
   /// date.
   ///
-  /// @param tls the peer TLS settings, whose certificate must exist
   /// @return the reports by URL
-  static NavigableMap<String, PeerReport> collect(List<List<String>> seeds, TlsConfig tls)
-      throws InterruptedException {
+  NavigableMap<String, PeerReport> collect(List<List<String>> seeds) throws InterruptedException {
     NavigableMap<String, PeerReport> reports = new ConcurrentSkipListMap<>();
     List<String> seedUrls = seeds.stream().flatMap(List::stream).toList();
-    askAll(seedUrls, tls, reports);
+    askAll(seedUrls, reports);
     askAll(
         reports.values().stream()
             .flatMap(report -> report.getMembership().getMembersList().stream())
             .flatMap(member -> member.getPeerUrlsList().stream())
             .filter(url -> !seedUrls.contains(url))
             .toList(),
-        tls,
         reports);
     return reports;
   }
 
-  private static void askAll(
-      Collection<String> urls, TlsConfig tls, NavigableMap<String, PeerReport> reports)
+  private void askAll(Collection<String> urls, NavigableMap<String, PeerReport> reports)
       throws InterruptedException {
     List<Callable<Object>> requests =
         urls.stream()
@@ -57,7 +58,7 @@ final class Surveyor {
             .map(
                 url ->
                     Executors.callable(
-                        () -> ask(url, tls).ifPresent(report -> reports.put(url, report))))
+                        () -> ask(url).ifPresent(report -> reports.put(url, report))))
             .toList();
     ExecutorService executor = Executors.newThreadPerTaskExecutor(Threads.factory("peer-request"));
     try {
@@ -71,8 +72,8 @@ final class Surveyor {
     }
   }
 
-  private static Optional<PeerReport> ask(String url, TlsConfig tls) {
-    return PeerHttpResponse.get(url, PeerReports.PATH, TIMEOUT, tls)
+  private Optional<PeerReport> ask(String url) {
+    return PeerHttpResponse.get(url, PeerReports.PATH, timeout, tls)
         .filter(response -> response.status() == 200)
         .flatMap(response -> PeerReports.decode(response.body()));
   }

@@ -201,6 +201,14 @@ class StartupPolicyTest {
   }
 
   @Test
+  void runningUnderAReplacedId_noLeader_stopsInsteadOfLeaving() {
+    membership = cluster(started(SUCCESSOR, "a")).addRemoved(A).build();
+    running("b", B, 0);
+
+    assertThat(shouldStop()).isTrue();
+  }
+
+  @Test
   void nameMovedToOtherUrls_oldMachineReturns_onlyAnEmptyDirectoryClaimsIt() {
     membership = cluster(started(SUCCESSOR, "a").setPeerUrls(0, "http://z")).addRemoved(A).build();
     running("b", B, B);
