@@ -181,7 +181,11 @@ final class Member implements AutoCloseable {
     var monitor =
         lifecycle.add(
             replacement.watch(
-                storage, replica::clusterState, replica.peers()::rejections, lifecycle::fail));
+                storage.directory().identity(),
+                storage.identity().bootEpoch(),
+                () -> replica.clusterState().membership().getMembersList(),
+                replica.peers()::rejections,
+                lifecycle::fail));
     lifecycle.setRemovalFilter(monitor::onRemoved);
   }
 

@@ -107,7 +107,7 @@ final class Supervisor {
   }
 
   /// Runs a recovery. If it fails in a way that calls for another one, that runs next: a repair can
-  /// find that the log is damaged too.
+  /// find that the log is damaged too, or that the peers reject the directory.
   private void recover(Recovery recovery, Throwable cause) throws StartupException {
     try {
       recovery.run(cause);

@@ -26,6 +26,8 @@ import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.ServerHooks;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.peer.PeerService;
+import io.kvorum.server.replacement.AutoReplace;
+import io.kvorum.server.replacement.StalenessMonitor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,6 +60,7 @@ final class SnapshotFetcher implements AutoCloseable {
   private final PeerTransport transport;
   private final PeerRpc rpc;
   private final SnapshotReceiver receiver;
+  private final Optional<StalenessMonitor> staleness;
   private final BlockingQueue<Envelope> delivered = new ArrayBlockingQueue<>(1);
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
   private final CompletableFuture<Void> removal = new CompletableFuture<>();
@@ -69,11 +72,13 @@ final class SnapshotFetcher implements AutoCloseable {
   /// A request to the source. Its response is empty if there was none.
   private record Call(MemberId source, CompletableFuture<Optional<RepairResponse>> response) {}
 
+  /// @param autoReplace if present, ends the repair of a directory that has to be replaced instead
   SnapshotFetcher(
       DamagedStorage storage,
       List<Member> members,
       PeerTlsProvider tls,
       ServerHooks hooks,
+      Optional<AutoReplace> autoReplace,
       LongSupplier nanoClock) {
     MemberId self = storage.identity().member();
     this.storage = storage;
@@ -99,6 +104,15 @@ final class SnapshotFetcher implements AutoCloseable {
             delivered::offer,
             SnapshotTransferListener.NONE,
             nanoClock);
+    this.staleness =
+        autoReplace.map(
+            replacement ->
+                replacement.watch(
+                    storage.storeIdentity(),
+                    storage.identity().bootEpoch(),
+                    () -> members,
+                    () -> List.copyOf(rejections.values()),
+                    failure::complete));
   }
 
   /// Opens the peer port and dials the peers.
@@ -131,7 +145,7 @@ final class SnapshotFetcher implements AutoCloseable {
   /// Asks for a snapshot, and waits briefly for it.
   ///
   /// @return the offer of a snapshot that is complete, verified and durable
-  /// @throws ExecutionException if the disk or the transport has failed
+  /// @throws ExecutionException if the disk or the transport has failed, or the directory is stale
   Optional<Envelope> poll() throws InterruptedException, ExecutionException {
     announce();
     request();
@@ -230,6 +244,7 @@ final class SnapshotFetcher implements AutoCloseable {
   public void close() {
     try (transport;
         rpc) {
+      staleness.ifPresent(StalenessMonitor::close);
       receiver.close();
     }
   }
@@ -237,7 +252,8 @@ final class SnapshotFetcher implements AutoCloseable {
   private final class Callbacks implements PeerListener, SnapshotTarget {
     @Override
     public void onRemoved(MemberId peer, Set<MemberId> voters) {
-      removal.complete(null);
+      Runnable leave = () -> removal.complete(null);
+      staleness.ifPresentOrElse(monitor -> monitor.onRemoved(leave), leave);
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.ServerHooks;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.replacement.AutoReplace;
 import io.kvorum.server.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,7 +87,14 @@ public final class StoreRepair {
             DamagedStorage.open(dataDirectory, config.identity().logDirectory(), logOptions);
         StatusServer status = new StatusServer();
         PeerTls tls = PeerTls.start(config.tls().peers(), certificates -> {});
-        SnapshotFetcher fetcher = new SnapshotFetcher(storage, members, tls, hooks, nanoClock)) {
+        SnapshotFetcher fetcher =
+            new SnapshotFetcher(
+                storage,
+                members,
+                tls,
+                hooks,
+                AutoReplace.of(config, actions, nanoClock),
+                nanoClock)) {
       status.listen(config, hooks);
       fetcher.connect(config);
       while (!fetcher.isRemoved() && RepairPolicy.isAtLimit(marker.repairs(), clock.instant())) {

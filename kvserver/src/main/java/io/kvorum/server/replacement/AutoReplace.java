@@ -21,7 +21,6 @@ import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
@@ -82,22 +81,20 @@ public final class AutoReplace {
     return Bootstrapper.open(config, logOptions, () -> translate(this::bootstrap));
   }
 
-  /// Starts watching a running member, until the returned handle is closed.
+  /// Starts watching a member that is running or being repaired, until the returned handle is
+  /// closed.
   ///
   /// @param rejections supplies the peers' current reasons for rejecting the member
   /// @param onStale receives a failure for [#recover] if the member has to be replaced
   public StalenessMonitor watch(
-      MemberStorage storage,
-      Supplier<ClusterState> cluster,
+      StoreIdentity store,
+      long bootEpoch,
+      Supplier<List<Member>> members,
       Supplier<List<String>> rejections,
       Consumer<Throwable> onStale) {
-    var directory =
-        new LocalMember.Usable(
-            storage.directory().identity(),
-            storage.identity().bootEpoch(),
-            /* hasWitnesses= */ false);
+    var directory = new LocalMember.Usable(store, bootEpoch, /* hasWitnesses= */ false);
     return new StalenessMonitor(
-            config, localMember(config.identity(), directory), cluster, rejections, onStale)
+            config, localMember(config.identity(), directory), members, rejections, onStale)
         .start();
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.server.replacement;
 
 import io.kvorum.invariant.Threads;
-import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
 import java.time.Duration;
 import java.util.List;
@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Stops a running member whose data directory turns out to be stale, because the peers that know
-/// better were unreachable when it started.
+/// Stops a member whose data directory turns out to be stale, because the peers that know better
+/// were unreachable when it started.
 ///
 /// A rejection only prompts a survey. The member stops if [StartupPolicy] would replace it right
 /// away, and so never while the cluster needs it. Runs on the `staleness-monitor` thread.
@@ -22,7 +22,7 @@ public final class StalenessMonitor implements AutoCloseable {
 
   private final MemberConfig config;
   private final LocalMember local;
-  private final Supplier<ClusterState> cluster;
+  private final Supplier<List<Member>> members;
   private final Supplier<List<String>> rejections;
   private final Consumer<Throwable> onStale;
   private final BlockingQueue<Runnable> removal = new ArrayBlockingQueue<>(1);
@@ -38,12 +38,12 @@ public final class StalenessMonitor implements AutoCloseable {
   StalenessMonitor(
       MemberConfig config,
       LocalMember local,
-      Supplier<ClusterState> cluster,
+      Supplier<List<Member>> members,
       Supplier<List<String>> rejections,
       Consumer<Throwable> onStale) {
     this.config = config;
     this.local = local;
-    this.cluster = cluster;
+    this.members = members;
     this.rejections = rejections;
     this.onStale = onStale;
     this.thread =
@@ -83,9 +83,7 @@ public final class StalenessMonitor implements AutoCloseable {
 
   private boolean isStale() throws InterruptedException {
     List<List<String>> seeds =
-        cluster.get().membership().getMembersList().stream()
-            .map(member -> List.copyOf(member.getPeerUrlsList()))
-            .toList();
+        members.get().stream().map(member -> List.copyOf(member.getPeerUrlsList())).toList();
     Surveyor surveyor = new Surveyor(config.tls().peers(), Surveyor.LONG_TIMEOUT);
     Survey survey = new Survey(seeds, surveyor.collect(seeds), Optional.empty());
     return StartupPolicy.shouldStop(local, survey, config.consensus().electionTimeout());

@@ -14,6 +14,7 @@ import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.Finding;
+import io.kvorum.proto.admin.JoinRequest;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.MemberRemoveRequest;
@@ -21,12 +22,15 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.server.ServerAdmin;
+import io.kvorum.server.ServerHooks;
 import io.kvorum.server.repair.RepairCluster.Node;
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -189,6 +193,34 @@ class RepairIT {
           }
           assertThat(a.member.exitCodes()).containsExactly(0);
         });
+  }
+
+  @Test
+  void repairingMember_replacedWhileUnreachable_takesOverItsSuccessor() throws Exception {
+    AtomicBoolean isIsolated = new AtomicBoolean();
+    ServerHooks partition =
+        new ServerHooks() {
+          @Override
+          public void onPeerChannel(Channel channel) {
+            if (isIsolated.get()) {
+              var _ = channel.close();
+            }
+          }
+        };
+    a.stop();
+    a.launch(builder -> builder.autoReplace(true).hooks(partition));
+    long id = a.id();
+    JoinRequest request =
+        JoinRequest.newBuilder().setReplacedId(id).addPeerUrls(a.member.peerUrl()).build();
+    isIsolated.set(true);
+    reportDamage(a);
+    eventually(() -> AdminGrpc.newBlockingStub(b.channel).join(request));
+
+    isIsolated.set(false);
+
+    eventually(() -> assertThat(a.id()).isNotEqualTo(id));
+    assertThat(a.file("stale-1").resolve("damaged")).isDirectory();
+    assertThat(a.member.exitCodes()).isEmpty();
   }
 
   @Test

@@ -70,6 +70,10 @@ public final class DamagedStorage implements AutoCloseable {
         OptionalLong.empty());
   }
 
+  public StoreIdentity storeIdentity() {
+    return directory.identity();
+  }
+
   public KnownPeers knownPeers() {
     return knownPeers;
   }
