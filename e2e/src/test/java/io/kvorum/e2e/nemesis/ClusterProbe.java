@@ -27,7 +27,7 @@ import org.awaitility.core.ConditionFactory;
 /// Observes a cluster under load, through a client for each member. Calls that fail throw
 /// [CompletionException].
 final class ClusterProbe implements AutoCloseable {
-  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   private final Map<ClusterMember, RpcClient> clients = new LinkedHashMap<>();

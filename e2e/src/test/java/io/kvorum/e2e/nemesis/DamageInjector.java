@@ -139,7 +139,9 @@ final class DamageInjector {
         victim,
         () -> {
           victim.kill();
-          for (Path manifest : MemberFiles.of(victim).manifests()) {
+          List<Path> manifests = MemberFiles.of(victim).manifests();
+          require(!manifests.isEmpty(), "there is no manifest");
+          for (Path manifest : manifests) {
             MemberFiles.flipBit(manifest, FIRST_MANIFEST_RECORD_OFFSET, random);
           }
           victim.start();

@@ -22,7 +22,7 @@ record MemberFiles(Path dataDirectory) {
 
   /// Returns the database directories. There are two while a snapshot is being installed.
   List<Path> databases() throws IOException {
-    return list(dataDirectory.resolve("member"), "db(-\\d+)?");
+    return list(dataDirectory.resolve("member"), "db(-\\p{XDigit}+)?");
   }
 
   /// Returns the files that hold the database's keys and values.
