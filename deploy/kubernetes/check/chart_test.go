@@ -220,6 +220,7 @@ func TestRefusals(t *testing.T) {
 		reason string
 	}{
 		{nil, values{"replicas": 2}, "2 replicas are fewer than the 3 initial members"},
+		{nil, values{"replicas": 3, "initialMembers": 1}, "fewer than 3 initial members cannot grow"},
 		{seven, values{"replicas": 3}, "3 of 7 members are no majority"},
 		{seven, values{"replicas": 7, "initialMembers": 5}, "the cluster was bootstrapped with 3 members, not 5"},
 		{seven, values{"replicas": 7, "peerTlsSecret": "new"}, "peerTlsSecret cannot be added to or removed from a running cluster"},

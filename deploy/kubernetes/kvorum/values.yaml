@@ -1,7 +1,7 @@
 # The number of members. A quorum must survive a scale-down: remove at most two of five members at a time.
 replicas: 3
 
-# The number of members that bootstrap the cluster. Never change it after installation.
+# The number of members that bootstrap the cluster. Never change it after installation. With fewer than 3, the cluster cannot grow.
 initialMembers: 3
 
 image: kvorum:0.1.0

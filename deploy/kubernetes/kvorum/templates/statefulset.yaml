@@ -8,6 +8,9 @@
 {{- if lt $replicas $initialMembers }}
 {{- fail (printf "%d replicas are fewer than the %d initial members, which could return with empty disks and bootstrap a second cluster" $replicas $initialMembers) }}
 {{- end }}
+{{- if and (lt $initialMembers 3) (gt $replicas $initialMembers) }}
+{{- fail "a cluster with fewer than 3 initial members cannot grow: if those lost their volumes, they could bootstrap a second cluster" }}
+{{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- if ne .metadata.annotations.initialMembers (toString $initialMembers) }}
 {{- fail (printf "the cluster was bootstrapped with %s members, not %d: set initialMembers=%s" .metadata.annotations.initialMembers $initialMembers .metadata.annotations.initialMembers) }}
