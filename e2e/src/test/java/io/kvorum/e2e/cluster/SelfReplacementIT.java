@@ -226,6 +226,20 @@ class SelfReplacementIT {
   }
 
   @Test
+  void initialMemberWiped_laterMemberIsStillStarting_formsNoSecondCluster() throws Exception {
+    start(Cluster.builder(directory).size(1).discovery());
+    ClusterMember first = cluster.member(0);
+    ClusterMember second = join("n2", first);
+    second.kill();
+    first.wipe();
+    startAndAwait(List.of(second), "a peer to check the data directory against");
+
+    startAndAwait(List.of(first), "a way to reach the existing cluster");
+
+    assertThat(file(first, "identity")).doesNotExist();
+  }
+
+  @Test
   void wipedMember_peersAdvertiseUnreachableClientUrls_failsClearly() throws Exception {
     start(Cluster.builder(directory).flags("--advertise-client-urls=http://localhost:1"));
     ClusterMember member = cluster.member(0);

@@ -244,7 +244,8 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     return switch (path) {
       case "/members" -> Optional.of(MemberListJson.write(cluster.membership().getMembersList()));
       case "/version" -> Optional.of(VersionJson.forPeers(config.reportedVersion(), cluster));
-      case PeerReports.PATH -> Optional.of(PeerReports.encode(report(knownPeers, cluster)));
+      case PeerReports.PATH, PeerReports.MEMBER_PATH ->
+          Optional.of(PeerReports.encode(report(knownPeers, cluster)));
       default -> Optional.empty();
     };
   }

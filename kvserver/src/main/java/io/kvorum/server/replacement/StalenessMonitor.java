@@ -1,11 +1,11 @@
 package io.kvorum.server.replacement;
 
 import io.kvorum.invariant.Threads;
+import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -84,8 +84,9 @@ public final class StalenessMonitor implements AutoCloseable {
   private boolean isStale() throws InterruptedException {
     List<List<String>> seeds =
         members.get().stream().map(member -> List.copyOf(member.getPeerUrlsList())).toList();
-    Surveyor surveyor = new Surveyor(config.tls().peers(), Surveyor.LONG_TIMEOUT);
-    Survey survey = new Survey(seeds, surveyor.collect(seeds), Optional.empty());
+    Surveyor surveyor =
+        new Surveyor(config.tls().peers(), PeerReports.MEMBER_PATH, Surveyor.LONG_TIMEOUT);
+    Survey survey = new Survey(seeds, surveyor.collect(seeds), /* isContacted= */ false);
     return StartupPolicy.shouldStop(local, survey, config.consensus().electionTimeout());
   }
 

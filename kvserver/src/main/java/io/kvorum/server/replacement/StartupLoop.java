@@ -1,6 +1,7 @@
 package io.kvorum.server.replacement;
 
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.replacement.ClusterRequests.TransientException;
@@ -15,7 +16,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +52,9 @@ final class StartupLoop {
     this.surveyor =
         new Surveyor(
             config.tls().peers(),
+            local.directory() instanceof LocalMember.Empty
+                ? PeerReports.PATH
+                : PeerReports.MEMBER_PATH,
             local.directory() instanceof LocalMember.Usable
                 ? Surveyor.SHORT_TIMEOUT
                 : Surveyor.LONG_TIMEOUT);
@@ -104,10 +107,7 @@ final class StartupLoop {
   }
 
   private Survey survey() throws InterruptedException {
-    return new Survey(
-        seeds,
-        surveyor.collect(seeds),
-        Optional.ofNullable(standby).flatMap(StandbyPort::lastDialer));
+    return new Survey(seeds, surveyor.collect(seeds), standby != null && standby.isContacted());
   }
 
   private StartupDecision resolveDeferral(StartupDecision decision) {

@@ -90,8 +90,20 @@ final class StartupPolicy {
       return findByUrls().isPresent() ? decideWithoutData() : new Open();
     }
     String storeUuid = directory.store().storeUuid().toString();
-    if (recordsOf(self.value()).anyMatch(known -> !known.getStoreUuid().equals(storeUuid))) {
-      return decideWithoutData();
+    Predicate<PeerReport.KnownPeer> isOtherStore =
+        known -> known.getMemberId() == self.value() && !known.getStoreUuid().equals(storeUuid);
+    Set<String> rejecting =
+        survey
+            .filter(report -> report.getKnownPeersList().stream().anyMatch(isOtherStore))
+            .reports()
+            .keySet();
+    if (!rejecting.isEmpty()) {
+      StartupDecision next = decideWithoutData();
+      return next instanceof Wait(var waitingFor)
+          ? new Wait(
+              "%s; %s knew it with another data directory"
+                  .formatted(waitingFor, String.join(", ", rejecting)))
+          : next;
     }
     // The handshake has the advanced epoch, and so misses a directory that is one start behind.
     if (recordsOf(self.value()).anyMatch(known -> known.getBootEpoch() > directory.bootEpoch())) {
@@ -99,7 +111,7 @@ final class StartupPolicy {
     }
     if (directory.hasWitnesses() && survey.reports().isEmpty()) {
       // A peer that dials but does not report is of an older version, or reachable only one way.
-      Duration delay = survey.dialer().isPresent() ? DIAL_TIME : MAX_CHECK_TIME;
+      Duration delay = survey.isContacted() ? DIAL_TIME : MAX_CHECK_TIME;
       return new Defer("a peer to check the data directory against", delay, new Open());
     }
     return new Open();
@@ -132,11 +144,10 @@ final class StartupPolicy {
     if (!unconfirmed.isEmpty()) {
       return new Wait(format(unconfirmed) + " to confirm that the cluster is new");
     }
-    if (survey.dialer().isPresent()) {
+    if (survey.isContacted()) {
       return new Wait(
-          "a way to reach the existing cluster of member "
-              + survey.dialer().get()
-              + ", which has tried to connect; add it to --initial-cluster, or use --join");
+          "a way to reach the existing cluster, because one of its members has tried to connect;"
+              + " add that member to --initial-cluster, or use --join");
     }
     return new Defer(
         "any member of an existing cluster to connect", DIAL_TIME, new CreateCluster());

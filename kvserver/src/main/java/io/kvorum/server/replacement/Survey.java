@@ -1,6 +1,5 @@
 package io.kvorum.server.replacement;
 
-import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
 import java.util.Collections;
@@ -16,9 +15,9 @@ import java.util.stream.Stream;
 ///
 /// @param seeds the peer URLs of each other member that the configuration or the directory names
 /// @param reports by peer URL; a URL that did not respond is absent
-/// @param dialer a member that has tried to connect to this one since it began to wait
+/// @param isContacted whether a member has tried to connect to this one since it began to wait
 record Survey(
-    List<List<String>> seeds, NavigableMap<String, PeerReport> reports, Optional<MemberId> dialer) {
+    List<List<String>> seeds, NavigableMap<String, PeerReport> reports, boolean isContacted) {
   Survey {
     seeds = List.copyOf(seeds);
     reports = Collections.unmodifiableNavigableMap(new TreeMap<>(reports));
@@ -43,6 +42,6 @@ record Survey(
   Survey filter(Predicate<PeerReport> isKept) {
     NavigableMap<String, PeerReport> kept = new TreeMap<>(reports);
     kept.values().removeIf(isKept.negate());
-    return new Survey(seeds, kept, dialer);
+    return new Survey(seeds, kept, isContacted);
   }
 }

@@ -20,8 +20,9 @@ import java.util.concurrent.Future;
 /// Collects the reports of a member's peers from their peer ports.
 ///
 /// @param tls the peer TLS settings, whose certificate must exist
+/// @param path one of the paths of [PeerReports]
 /// @param timeout see [PeerHttpResponse#get]
-record Surveyor(TlsConfig tls, Duration timeout) {
+record Surveyor(TlsConfig tls, String path, Duration timeout) {
   /// For a member that can start without a response, which a dead host should not hold up.
   static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -73,7 +74,7 @@ record Surveyor(TlsConfig tls, Duration timeout) {
   }
 
   private Optional<PeerReport> ask(String url) {
-    return PeerHttpResponse.get(url, PeerReports.PATH, timeout, tls)
+    return PeerHttpResponse.get(url, path, timeout, tls)
         .filter(response -> response.status() == 200)
         .flatMap(response -> PeerReports.decode(response.body()));
   }

@@ -53,7 +53,7 @@ class StartupPolicyTest {
 
   private final NavigableMap<String, PeerReport.Builder> reports = new TreeMap<>();
   private Membership membership = cluster(started(A, "a")).build();
-  private Optional<MemberId> dialer = Optional.empty();
+  private boolean isContacted;
 
   @Test
   void emptyDirectory_allInitialMembersEmpty_createsClusterAfterListening() {
@@ -91,9 +91,9 @@ class StartupPolicyTest {
   void allInitialMembersWiped_laterMemberDials_createsNoCluster() {
     waiting("b", State.EMPTY);
     waiting("c", State.EMPTY);
-    dialer = Optional.of(new MemberId(0xd));
+    isContacted = true;
 
-    assertWaits(decide(EMPTY), "existing cluster of member d");
+    assertWaits(decide(EMPTY), "the existing cluster");
   }
 
   @Test
@@ -281,6 +281,7 @@ class StartupPolicyTest {
   void usableDirectory_peerKnowsAnotherStore_isReplacedOnlyWithALeader() {
     remembers(running("b", B, 0), new UUID(3, 4), EPOCH + 1);
     assertWaits(decide(USABLE), "a quorum");
+    assertWaits(decide(USABLE), "http://b knew it with another data directory");
 
     running("c", C, C);
     assertThat(decide(USABLE)).isEqualTo(REPLACE_A);
@@ -291,7 +292,7 @@ class StartupPolicyTest {
     assertThat(decide(new Usable(STORE, EPOCH, false))).isEqualTo(new Open());
     assertDeferred(decide(USABLE), StartupPolicy.MAX_CHECK_TIME, new Open());
 
-    dialer = Optional.of(new MemberId(B));
+    isContacted = true;
     assertDeferred(decide(USABLE), StartupPolicy.DIAL_TIME, new Open());
 
     waiting("b", State.CHECKING).setClusterId(CLUSTER).setMemberId(B);
@@ -342,7 +343,7 @@ class StartupPolicyTest {
   private Survey survey() {
     NavigableMap<String, PeerReport> built = new TreeMap<>();
     reports.forEach((url, report) -> built.put(url, report.build()));
-    return new Survey(List.of(List.of("http://b"), List.of("http://c")), built, dialer);
+    return new Survey(List.of(List.of("http://b"), List.of("http://c")), built, isContacted);
   }
 
   private PeerReport.Builder waiting(String host, State state) {

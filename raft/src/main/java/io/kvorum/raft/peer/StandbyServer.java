@@ -23,7 +23,7 @@ public final class StandbyServer implements AutoCloseable {
   private final PeerSockets sockets;
   private final PendingConnection.Limiter pendingLimiter;
   private final Function<String, Optional<String>> httpEndpoints;
-  private volatile Optional<PeerIdentity> lastDialer = Optional.empty();
+  private volatile boolean isDialed;
 
   private StandbyServer(
       PeerTlsProvider tlsProvider, Function<String, Optional<String>> httpEndpoints) {
@@ -56,10 +56,10 @@ public final class StandbyServer implements AutoCloseable {
     return server;
   }
 
-  /// Returns the last member that tried to connect, whose cluster thus has a member at this
+  /// Returns whether a member has tried to connect, whose cluster thus has a member at this
   /// address.
-  public Optional<PeerIdentity> lastDialer() {
-    return lastDialer;
+  public boolean isDialed() {
+    return isDialed;
   }
 
   private void initChannel(Channel channel) {
@@ -79,9 +79,9 @@ public final class StandbyServer implements AutoCloseable {
         new ChannelInboundHandlerAdapter() {
           @Override
           public void channelRead(ChannelHandlerContext context, Object message) {
-            if (message instanceof byte[] frame) {
-              HandshakeCodec.decodeRequest(frame)
-                  .ifPresent(request -> lastDialer = Optional.of(request.sender()));
+            if (message instanceof byte[] frame
+                && HandshakeCodec.decodeRequest(frame).isPresent()) {
+              isDialed = true;
             }
             connection.rejectSilently("this member has not started");
           }

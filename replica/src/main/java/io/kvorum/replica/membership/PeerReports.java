@@ -12,6 +12,10 @@ import java.util.Optional;
 public final class PeerReports {
   public static final String PATH = "/report";
 
+  /// The same endpoint, for a requester that has data. The request thus shows that a cluster
+  /// exists.
+  public static final String MEMBER_PATH = "/report/for-member";
+
   private PeerReports() {}
 
   /// Starts the report of a member whose data directory is readable.
