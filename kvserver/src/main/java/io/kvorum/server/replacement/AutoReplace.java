@@ -92,14 +92,14 @@ public final class AutoReplace {
       Supplier<List<Member>> members,
       Supplier<List<String>> rejections,
       Consumer<Throwable> onStale) {
-    var directory = new LocalMember.Usable(store, bootEpoch, /* hasWitnesses= */ false);
+    var directory = new LocalMember.Usable(store, bootEpoch, /* hasOtherVoters= */ false);
     return new StalenessMonitor(
             config, localMember(config.identity(), directory), members, rejections, onStale)
         .start();
   }
 
   /// Returns whether `failure` shows that the data directory is stale. Errors that say nothing
-  /// about its contents do not, and neither does a directory that is not this member's to judge.
+  /// about its contents do not, and neither does a directory that belongs to another member.
   public static boolean isStale(Throwable failure) {
     return causes(failure)
         .anyMatch(
@@ -161,10 +161,10 @@ public final class AutoReplace {
 
   private StartupLoop.Result askAbout(LockedDirectory directory, StoreIdentity store)
       throws IOException, DataDirectoryException, InterruptedException {
-    boolean hasWitnesses =
+    boolean hasOtherVoters =
         lastMembers().stream()
             .anyMatch(member -> !member.getLearner() && member.getId() != store.memberId().value());
-    var usable = new LocalMember.Usable(store, directory.bootEpoch(store), hasWitnesses);
+    var usable = new LocalMember.Usable(store, directory.bootEpoch(store), hasOtherVoters);
     PeerReport report =
         PeerReports.newBuilder(store.clusterId(), store.memberId(), directory.knownPeers(store))
             .setState(State.CHECKING)
@@ -233,7 +233,7 @@ public final class AutoReplace {
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
       return initialMember(identity);
     }
-    PeerReport cluster = result.survey().latest().orElseThrow();
+    PeerReport cluster = result.view().latest().orElseThrow();
     // Once the cluster has data, as after a restore, empty members must not elect one of their own.
     if (origin == Origin.NEW_CLUSTER && cluster.getAppliedIndex() <= BOOTSTRAP_INDEX) {
       BootstrapInfo initial = initialMember(identity);

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 
 /// Makes a starting member's calls to the client API of its cluster. Not thread-safe.
 final class ClusterRequests {
-  /// A peer that has just started answers on its peer port before it opens its client port.
+  /// A peer that has just started responds on its peer port before it opens its client port.
   private static final Duration MAX_UNREACHABLE_TIME = Duration.ofSeconds(30);
 
   private final ClientConfig config;
@@ -46,14 +46,14 @@ final class ClusterRequests {
     }
   }
 
-  /// Requests a membership change from the cluster that `survey` has found.
+  /// Requests a membership change from the cluster in `view`.
   ///
   /// @throws DataDirectoryException if the credentials are not accepted, or if the cluster's client
   ///   URLs have been unreachable for too long
-  void change(Survey survey, Function<RpcClient, CompletableFuture<?>> request)
+  void change(ClusterView view, Function<RpcClient, CompletableFuture<?>> request)
       throws TransientException, DataDirectoryException, InterruptedException {
-    PeerReport cluster = survey.latest().orElseThrow();
-    List<String> endpoints = config.endpoints().isEmpty() ? clientUrls(survey) : config.endpoints();
+    PeerReport cluster = view.latest().orElseThrow();
+    List<String> endpoints = config.endpoints().isEmpty() ? clientUrls(view) : config.endpoints();
     if (endpoints.isEmpty()) {
       throw new TransientException("no running voter has published its client URLs");
     }
@@ -61,7 +61,7 @@ final class ClusterRequests {
       try {
         checkReaches(client, cluster.getClusterId());
       } catch (TransientException e) {
-        checkPatience(endpoints, e);
+        checkDeadline(endpoints, e);
         throw e;
       }
       unreachableSinceNanos = OptionalLong.empty();
@@ -74,10 +74,10 @@ final class ClusterRequests {
     unreachableSinceNanos = OptionalLong.empty();
   }
 
-  private static List<String> clientUrls(Survey survey) {
-    return survey.latest().orElseThrow().getMembership().getMembersList().stream()
+  private static List<String> clientUrls(ClusterView view) {
+    return view.latest().orElseThrow().getMembership().getMembersList().stream()
         .filter(member -> !member.getLearner())
-        .filter(member -> survey.running().anyMatch(peer -> peer.getMemberId() == member.getId()))
+        .filter(member -> view.running().anyMatch(peer -> peer.getMemberId() == member.getId()))
         .flatMap(member -> member.getClientUrlsList().stream())
         .distinct()
         .toList();
@@ -92,7 +92,7 @@ final class ClusterRequests {
     }
   }
 
-  private void checkPatience(List<String> endpoints, TransientException failure)
+  private void checkDeadline(List<String> endpoints, TransientException failure)
       throws DataDirectoryException {
     long nowNanos = nanoClock.getAsLong();
     long sinceNanos = unreachableSinceNanos.orElse(nowNanos);

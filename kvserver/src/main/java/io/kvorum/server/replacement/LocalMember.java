@@ -29,8 +29,8 @@ record LocalMember(String name, List<String> peerUrls, Directory directory) {
   /// A directory in which the member itself has found nothing wrong.
   ///
   /// @param bootEpoch the latest epoch in which it was opened
-  /// @param hasWitnesses whether there are other voters, which would know of a later one
-  record Usable(StoreIdentity store, long bootEpoch, boolean hasWitnesses) implements Directory {
+  /// @param hasOtherVoters whether there are other voters, which would know of a later one
+  record Usable(StoreIdentity store, long bootEpoch, boolean hasOtherVoters) implements Directory {
     @Override
     public Optional<StoreIdentity> identity() {
       return Optional.of(store);

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 /// Stops a member whose data directory turns out to be stale, because the peers that know better
 /// were unreachable when it started.
 ///
-/// A rejection only prompts a survey. The member stops if [StartupPolicy] would replace it right
-/// away, and so never while the cluster needs it. Runs on the `staleness-monitor` thread.
+/// A rejection only makes it poll the peers. The member stops if [StartupPolicy] would replace it
+/// right away, and so never while the cluster needs it. Runs on the `staleness-monitor` thread.
 public final class StalenessMonitor implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -84,10 +84,11 @@ public final class StalenessMonitor implements AutoCloseable {
   private boolean isStale() throws InterruptedException {
     List<List<String>> seeds =
         members.get().stream().map(member -> List.copyOf(member.getPeerUrlsList())).toList();
-    Surveyor surveyor =
-        new Surveyor(config.tls().peers(), PeerReports.MEMBER_PATH, Surveyor.LONG_TIMEOUT);
-    Survey survey = new Survey(seeds, surveyor.collect(seeds), /* isContacted= */ false);
-    return StartupPolicy.shouldStop(local, survey, config.consensus().electionTimeout());
+    ReportCollector collector =
+        new ReportCollector(
+            config.tls().peers(), PeerReports.MEMBER_PATH, ReportCollector.LONG_TIMEOUT);
+    ClusterView view = new ClusterView(seeds, collector.collect(seeds), /* isContacted= */ false);
+    return StartupPolicy.shouldStop(local, view, config.consensus().electionTimeout());
   }
 
   @Override

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Surveys the peers and acts on [StartupPolicy]'s decision, until that is an [Outcome]. It keeps
+/// Polls the peers and acts on [StartupPolicy]'s decision, until that is an [Outcome]. It keeps
 /// nothing on disk: after a crash, the same steps lead from wherever the cluster is to the same
 /// end.
 final class StartupLoop {
@@ -32,7 +32,7 @@ final class StartupLoop {
   private final MemberConfig config;
   private final LocalMember local;
   private final List<List<String>> seeds;
-  private final Surveyor surveyor;
+  private final ReportCollector collector;
   private final ClusterRequests requests;
   private final LongSupplier nanoClock;
   private @Nullable StandbyPort standby; // null until the member has to wait
@@ -41,23 +41,23 @@ final class StartupLoop {
   private String lastLogged = "";
   private long loggedNanos;
 
-  /// An outcome, and the survey that led to it.
-  record Result(Outcome outcome, Survey survey) {}
+  /// An outcome, and the reports that led to it.
+  record Result(Outcome outcome, ClusterView view) {}
 
   private StartupLoop(
       MemberConfig config, LocalMember local, List<List<String>> seeds, LongSupplier nanoClock) {
     this.config = config;
     this.local = local;
     this.seeds = new ArrayList<>(seeds);
-    this.surveyor =
-        new Surveyor(
+    this.collector =
+        new ReportCollector(
             config.tls().peers(),
             local.directory() instanceof LocalMember.Empty
                 ? PeerReports.PATH
                 : PeerReports.MEMBER_PATH,
             local.directory() instanceof LocalMember.Usable
-                ? Surveyor.SHORT_TIMEOUT
-                : Surveyor.LONG_TIMEOUT);
+                ? ReportCollector.SHORT_TIMEOUT
+                : ReportCollector.LONG_TIMEOUT);
     this.requests = new ClusterRequests(config.identity().autoReplace().orElseThrow(), nanoClock);
     this.nanoClock = nanoClock;
   }
@@ -88,12 +88,11 @@ final class StartupLoop {
   private Result run(PeerReport report)
       throws IOException, DataDirectoryException, InterruptedException {
     while (true) {
-      Survey survey = survey();
+      ClusterView view = poll();
       StartupDecision decision =
-          resolveDeferral(
-              StartupPolicy.decide(local, survey, config.consensus().electionTimeout()));
+          resolveDeferral(StartupPolicy.decide(local, view, config.consensus().electionTimeout()));
       if (decision instanceof Outcome outcome) {
-        return new Result(outcome, survey);
+        return new Result(outcome, view);
       }
       if (decision instanceof Fail(var message)) {
         throw new DataDirectoryException(message);
@@ -101,13 +100,14 @@ final class StartupLoop {
       if (standby == null) {
         standby = StandbyPort.open(config, report);
       }
-      act(decision, survey);
+      act(decision, view);
       Thread.sleep(INTERVAL);
     }
   }
 
-  private Survey survey() throws InterruptedException {
-    return new Survey(seeds, surveyor.collect(seeds), standby != null && standby.isContacted());
+  private ClusterView poll() throws InterruptedException {
+    return new ClusterView(
+        seeds, collector.collect(seeds), standby != null && standby.isContacted());
   }
 
   private StartupDecision resolveDeferral(StartupDecision decision) {
@@ -124,21 +124,20 @@ final class StartupLoop {
         : new Wait(deferral.waitingFor());
   }
 
-  private void act(StartupDecision decision, Survey survey)
+  private void act(StartupDecision decision, ClusterView view)
       throws DataDirectoryException, InterruptedException {
     String step = "the cluster to list its members";
     try {
       if (decision instanceof Replace(var member)) {
         step = "the cluster to replace member " + member;
-        requests.change(
-            survey, client -> client.members().replace(member.value(), local.peerUrls()));
+        requests.change(view, client -> client.members().replace(member.value(), local.peerUrls()));
         log.atInfo().addKeyValue("member-id", member).log("the cluster has replaced this member");
       } else if (decision instanceof Join) {
         step = "the cluster to add this member";
-        requests.change(survey, client -> client.members().join(local.peerUrls()));
+        requests.change(view, client -> client.members().join(local.peerUrls()));
       } else if (decision instanceof Wait(var waitingFor)) {
         requests.reset();
-        if (!findSeeds(survey)) {
+        if (!findSeeds(view)) {
           logWaiting(waitingFor);
         }
       }
@@ -151,9 +150,9 @@ final class StartupLoop {
   /// must not depend on them.
   ///
   /// @return whether there are new seeds
-  private boolean findSeeds(Survey survey)
+  private boolean findSeeds(ClusterView view)
       throws TransientException, DataDirectoryException, InterruptedException {
-    if (survey.latest().isPresent()
+    if (view.latest().isPresent()
         || local.directory() instanceof LocalMember.Usable
         || config.identity().autoReplace().orElseThrow().endpoints().isEmpty()) {
       return false;

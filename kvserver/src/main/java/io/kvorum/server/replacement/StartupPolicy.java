@@ -49,22 +49,22 @@ final class StartupPolicy {
   private static final int SETTLING_ELECTION_TIMEOUTS = 10;
 
   private final LocalMember local;
-  private final Survey survey;
+  private final ClusterView view;
   private final Duration settlingTime;
 
-  private StartupPolicy(LocalMember local, Survey survey, Duration electionTimeout) {
+  private StartupPolicy(LocalMember local, ClusterView view, Duration electionTimeout) {
     this.local = local;
-    this.survey =
+    this.view =
         local
             .directory()
             .identity()
-            .map(store -> survey.filter(report -> report.getClusterId() == store.clusterId()))
-            .orElse(survey);
+            .map(store -> view.filter(report -> report.getClusterId() == store.clusterId()))
+            .orElse(view);
     this.settlingTime = electionTimeout.multipliedBy(SETTLING_ELECTION_TIMEOUTS);
   }
 
-  static StartupDecision decide(LocalMember local, Survey survey, Duration electionTimeout) {
-    StartupPolicy policy = new StartupPolicy(local, survey, electionTimeout);
+  static StartupDecision decide(LocalMember local, ClusterView view, Duration electionTimeout) {
+    StartupPolicy policy = new StartupPolicy(local, view, electionTimeout);
     return local.directory() instanceof Usable usable
         ? policy.decideWithData(usable)
         : policy.decideWithoutData();
@@ -72,9 +72,9 @@ final class StartupPolicy {
 
   /// Returns whether a running member should stop, because its directory is stale and the cluster
   /// has replaced it, or can do so right away.
-  static boolean shouldStop(LocalMember running, Survey survey, Duration electionTimeout) {
+  static boolean shouldStop(LocalMember running, ClusterView view, Duration electionTimeout) {
     MemberId self = running.directory().identity().orElseThrow().memberId();
-    Survey others = survey.filter(report -> report.getMemberId() != self.value());
+    ClusterView others = view.filter(report -> report.getMemberId() != self.value());
     StartupPolicy policy = new StartupPolicy(running, others, electionTimeout);
     if (decide(running, others, electionTimeout) instanceof Open) {
       return false;
@@ -93,8 +93,7 @@ final class StartupPolicy {
     Predicate<PeerReport.KnownPeer> isOtherStore =
         known -> known.getMemberId() == self.value() && !known.getStoreUuid().equals(storeUuid);
     Set<String> rejecting =
-        survey
-            .filter(report -> report.getKnownPeersList().stream().anyMatch(isOtherStore))
+        view.filter(report -> report.getKnownPeersList().stream().anyMatch(isOtherStore))
             .reports()
             .keySet();
     if (!rejecting.isEmpty()) {
@@ -109,19 +108,19 @@ final class StartupPolicy {
     if (recordsOf(self.value()).anyMatch(known -> known.getBootEpoch() > directory.bootEpoch())) {
       return new MarkRolledBack();
     }
-    if (directory.hasWitnesses() && survey.reports().isEmpty()) {
+    if (directory.hasOtherVoters() && view.reports().isEmpty()) {
       // A peer that dials but does not report is of an older version, or reachable only one way.
-      Duration delay = survey.isContacted() ? DIAL_TIME : MAX_CHECK_TIME;
+      Duration delay = view.isContacted() ? DIAL_TIME : MAX_CHECK_TIME;
       return new Defer("a peer to check the data directory against", delay, new Open());
     }
     return new Open();
   }
 
   private StartupDecision decideWithoutData() {
-    if (survey.latest().isEmpty()) {
+    if (view.latest().isEmpty()) {
       return decideWithoutCluster();
     }
-    if (survey.running().map(PeerReport::getClusterId).distinct().count() > 1) {
+    if (view.running().map(PeerReport::getClusterId).distinct().count() > 1) {
       return new Wait("the peers to agree on a cluster ID, because they are in different clusters");
     }
     Optional<Member> former = findByUrls().or(this::findByName);
@@ -135,16 +134,16 @@ final class StartupPolicy {
 
   private StartupDecision decideWithoutCluster() {
     if (!isEmptyAnd(Origin.NEW_CLUSTER)) {
-      return new Wait("a running member of its cluster at " + format(survey.seeds()));
+      return new Wait("a running member of its cluster at " + format(view.seeds()));
     }
     List<List<String>> unconfirmed =
-        survey.seeds().stream()
-            .filter(urls -> survey.reportFrom(urls).filter(StartupPolicy::isEmpty).isEmpty())
+        view.seeds().stream()
+            .filter(urls -> view.reportFrom(urls).filter(StartupPolicy::isEmpty).isEmpty())
             .toList();
     if (!unconfirmed.isEmpty()) {
       return new Wait(format(unconfirmed) + " to confirm that the cluster is new");
     }
-    if (survey.isContacted()) {
+    if (view.isContacted()) {
       return new Wait(
           "a way to reach the existing cluster, because one of its members has tried to connect;"
               + " add that member to --initial-cluster, or use --join");
@@ -157,7 +156,7 @@ final class StartupPolicy {
   private Optional<StartupDecision> findConflict(Member former) {
     MemberId id = new MemberId(former.getId());
     Optional<String> runningAt =
-        survey.reports().entrySet().stream()
+        view.reports().entrySet().stream()
             .filter(entry -> entry.getValue().getMemberId() == former.getId())
             .map(Map.Entry::getKey)
             .findFirst();
@@ -181,7 +180,7 @@ final class StartupPolicy {
   private StartupDecision succeed(Member former) {
     MemberId id = new MemberId(former.getId());
     boolean hasLeader =
-        survey.running().map(PeerReport::getLeaderId).anyMatch(by -> by != 0 && by != id.value());
+        view.running().map(PeerReport::getLeaderId).anyMatch(by -> by != 0 && by != id.value());
     Wait noLeader = new Wait("a quorum of the other voters, to take the place of member " + id);
     if (hasStarted(former) || !sortedUrls(former).equals(local.peerUrls())) {
       return hasLeader ? new Replace(id) : noLeader;
@@ -214,15 +213,14 @@ final class StartupPolicy {
 
   /// Returns what the peers remember of a member's connections.
   private Stream<PeerReport.KnownPeer> recordsOf(long member) {
-    return survey.reports().values().stream()
+    return view.reports().values().stream()
         .flatMap(report -> report.getKnownPeersList().stream())
         .filter(known -> known.getMemberId() == member);
   }
 
   /// Returns whether `member` has responded, and would remember every peer that it has met.
   private boolean hasMemory(Member member) {
-    return survey
-        .reportFrom(member.getPeerUrlsList())
+    return view.reportFrom(member.getPeerUrlsList())
         .filter(
             report ->
                 isEmpty(report) ? !hasStarted(member) : report.getMemberId() == member.getId())
@@ -243,8 +241,7 @@ final class StartupPolicy {
   }
 
   private boolean follows(MemberId member, MemberId leader) {
-    return survey
-        .running()
+    return view.running()
         .anyMatch(
             report ->
                 report.getMemberId() == member.value() && report.getLeaderId() == leader.value());
@@ -278,7 +275,7 @@ final class StartupPolicy {
   }
 
   private Membership membership() {
-    return survey.latest().orElse(PeerReport.getDefaultInstance()).getMembership();
+    return view.latest().orElse(PeerReport.getDefaultInstance()).getMembership();
   }
 
   private Optional<MemberId> ownId() {

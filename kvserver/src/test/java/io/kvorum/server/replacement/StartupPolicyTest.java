@@ -328,22 +328,22 @@ class StartupPolicyTest {
   }
 
   private StartupDecision decide(Directory directory) {
-    return StartupPolicy.decide(local(directory), survey(), ELECTION_TIMEOUT);
+    return StartupPolicy.decide(local(directory), view(), ELECTION_TIMEOUT);
   }
 
   private boolean shouldStop() {
     return StartupPolicy.shouldStop(
-        local(new Usable(STORE, EPOCH, false)), survey(), ELECTION_TIMEOUT);
+        local(new Usable(STORE, EPOCH, false)), view(), ELECTION_TIMEOUT);
   }
 
   private static LocalMember local(Directory directory) {
     return new LocalMember("a", List.of("http://a"), directory);
   }
 
-  private Survey survey() {
+  private ClusterView view() {
     NavigableMap<String, PeerReport> built = new TreeMap<>();
     reports.forEach((url, report) -> built.put(url, report.build()));
-    return new Survey(List.of(List.of("http://b"), List.of("http://c")), built, isContacted);
+    return new ClusterView(List.of(List.of("http://b"), List.of("http://c")), built, isContacted);
   }
 
   private PeerReport.Builder waiting(String host, State state) {

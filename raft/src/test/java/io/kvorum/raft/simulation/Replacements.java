@@ -137,8 +137,8 @@ final class Replacements {
     }
   }
 
-  /// Doubt counts against the request: the target is up unless it has long been silent to this
-  /// leader, and any other member only if it has just been heard.
+  /// The check is conservative: the target is up unless it has long been silent to this leader, and
+  /// any other member only if it has just been heard.
   private Set<MemberId> findUpMembers(MemberProcess leader, MemberId target) {
     long downSinceMicros = world.nowMicros() - DOWN_TIMEOUTS * timeoutMicros;
     Set<MemberId> up = new TreeSet<>(leader.state().configuration().members());

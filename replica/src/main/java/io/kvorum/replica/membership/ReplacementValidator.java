@@ -60,8 +60,8 @@ public final class ReplacementValidator {
   }
 
   /// Returns the reason why this member, as the leader, must not propose to replace `target`, if
-  /// any. Doubt counts against the request: the target is up unless it is known to be down, and any
-  /// other member is up only while it is connected.
+  /// any. The check is conservative: the target is up unless it is known to be down, and any other
+  /// member is up only while it is connected.
   public Optional<MembershipError> validate(MemberId target) {
     RaftStatus leader = status.get();
     boolean isTargetDown =

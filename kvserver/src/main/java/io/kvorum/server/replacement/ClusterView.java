@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 /// @param seeds the peer URLs of each other member that the configuration or the directory names
 /// @param reports by peer URL; a URL that did not respond is absent
 /// @param isContacted whether a member has tried to connect to this one since it began to wait
-record Survey(
+record ClusterView(
     List<List<String>> seeds, NavigableMap<String, PeerReport> reports, boolean isContacted) {
-  Survey {
+  ClusterView {
     seeds = List.copyOf(seeds);
     reports = Collections.unmodifiableNavigableMap(new TreeMap<>(reports));
   }
@@ -39,9 +39,9 @@ record Survey(
   }
 
   /// Returns a copy with only the reports that match.
-  Survey filter(Predicate<PeerReport> isKept) {
+  ClusterView filter(Predicate<PeerReport> isKept) {
     NavigableMap<String, PeerReport> kept = new TreeMap<>(reports);
     kept.values().removeIf(isKept.negate());
-    return new Survey(seeds, kept, isContacted);
+    return new ClusterView(seeds, kept, isContacted);
   }
 }

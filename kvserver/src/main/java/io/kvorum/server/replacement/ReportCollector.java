@@ -22,7 +22,7 @@ import java.util.concurrent.Future;
 /// @param tls the peer TLS settings, whose certificate must exist
 /// @param path one of the paths of [PeerReports]
 /// @param timeout see [PeerHttpResponse#get]
-record Surveyor(TlsConfig tls, String path, Duration timeout) {
+record ReportCollector(TlsConfig tls, String path, Duration timeout) {
   /// For a member that can start without a response, which a dead host should not hold up.
   static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
