@@ -65,7 +65,7 @@ class SelfReplacementIT {
     member.wipe();
 
     member.start();
-    assertFails(member, "cannot join the cluster");
+    assertFails(member, "set --join-user");
     assertThat(idOf(member)).isEqualTo(oldId);
 
     member.start("--join-user=root:secret");

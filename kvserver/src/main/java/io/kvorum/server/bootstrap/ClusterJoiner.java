@@ -26,6 +26,9 @@ final class ClusterJoiner {
   private static final Logger log = LoggerFactory.getLogger(ClusterJoiner.class);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
+  /// The error for a client certificate whose common name is not a user.
+  private static final String UNKNOWN_USER = "etcdserver: user name not found";
+
   private final List<String> localUrls;
   private final TlsConfig tls;
   private final RpcClient client;
@@ -124,7 +127,7 @@ final class ClusterJoiner {
 
   private static String describe(RpcException failure) {
     String reason = String.valueOf(failure.getMessage());
-    return reason.equals("etcdserver: user name is empty")
+    return reason.equals("etcdserver: user name is empty") || reason.equals(UNKNOWN_USER)
         ? "authentication is enabled; set --join-user and --join-password"
         : reason;
   }
@@ -136,7 +139,8 @@ final class ClusterJoiner {
     return code == Status.Code.INVALID_ARGUMENT
         || code == Status.Code.PERMISSION_DENIED
         || code == Status.Code.UNAUTHENTICATED
-        || code == Status.Code.UNIMPLEMENTED;
+        || code == Status.Code.UNIMPLEMENTED
+        || UNKNOWN_USER.equals(failure.getMessage());
   }
 
   private static void sleepBeforeRetry() throws DiscoveryException {
