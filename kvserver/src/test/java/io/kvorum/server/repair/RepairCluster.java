@@ -210,6 +210,14 @@ final class RepairCluster implements AutoCloseable {
       }
     }
 
+    double metric(String name) throws IOException {
+      return get("/metrics")
+          .lines()
+          .filter(line -> line.startsWith(name + " "))
+          .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+          .sum();
+    }
+
     /// Waits until the member serves again after exactly `count` repairs in this run.
     void awaitRepairs(int count) {
       eventually(

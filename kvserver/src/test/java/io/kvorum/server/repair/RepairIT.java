@@ -166,7 +166,7 @@ class RepairIT {
 
     reportDamage(a);
 
-    eventually(() -> assertThat(a.get("/metrics")).contains("kvorum_repair_limit_reached 1"));
+    eventually(() -> assertThat(a.metric("kvorum_repair_limit_reached")).isEqualTo(1));
     a.stop();
     a.launch();
     eventually(() -> assertThat(a.get("/readyz")).startsWith("503").contains("repaired 3 times"));
@@ -268,8 +268,11 @@ class RepairIT {
 
     flipBit(a);
 
-    eventually(() -> assertThat(a.get("/metrics")).contains("kvorum_store_damaged 1"));
+    eventually(() -> assertThat(a.metric("kvorum_store_damaged")).isEqualTo(1));
+    // The confirmation takes several ticks, on each of which the member could have stopped.
     cluster.awaitWrites();
+    long index = a.server().admin().status().appliedIndex();
+    eventually(() -> assertThat(a.metric("kvorum_state_confirmed_index")).isGreaterThan(index));
     c.launch();
     a.awaitRepairs(1);
     cluster.assertConsistent();
