@@ -193,7 +193,8 @@ class CheckpointInstallTest {
     Files.delete(truncated.resolve(table)); // a hard link shared with the live store
     Files.write(truncated.resolve(table), Arrays.copyOf(original, original.length - 1));
     assertThatThrownBy(() -> CheckpointMetadata.inspect(truncated, directory))
-        .isInstanceOf(StoreOpenException.class);
+        .isInstanceOf(StoreOpenException.class)
+        .matches(e -> StorageException.kindOf(e) == StorageException.Kind.CORRUPTION);
   }
 
   private static Map<String, Long> fileSizes(Path checkpointDir) throws IOException {

@@ -72,6 +72,12 @@ public final class CheckpointView implements StateView, AutoCloseable {
     } catch (IOException e) {
       view.close();
       throw DbDirectory.toUnreadableException(directory, e);
+    } catch (StorageException e) {
+      view.close();
+      throw new StoreOpenException(
+          StoreOpenException.Reason.UNREADABLE,
+          "cannot use " + directory + ": " + e.getMessage(),
+          e);
     }
   }
 
@@ -81,7 +87,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
       Path path = directory.resolve(file.fileName().substring(1)); // strip the leading slash
       long size = Files.size(path);
       if (size != file.size()) {
-        throw new IOException(path + " has " + size + " bytes, expected " + file.size());
+        throw StorageException.corruption("%s has %d bytes, expected %d", path, size, file.size());
       }
     }
   }

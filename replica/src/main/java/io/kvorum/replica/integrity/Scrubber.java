@@ -182,8 +182,11 @@ public final class Scrubber implements AutoCloseable {
     Path checkpoint = storage.tempDirectory().resolve("scrub");
     try {
       FileOperations.deleteTree(checkpoint);
-      storage.snapshots().checkpoint(checkpoint);
+      storage.store().checkpoint(checkpoint);
       return verify(database, checkpoint, betweenSteps);
+    } catch (StoreOpenException | StorageException e) {
+      onUnreadable(e);
+      throw new IOException(e);
     } finally {
       FileOperations.deleteTree(checkpoint);
     }
