@@ -26,10 +26,13 @@ import io.kvorum.server.ServerHooks;
 import io.kvorum.server.repair.RepairCluster.Node;
 import io.netty.channel.Channel;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -260,18 +263,25 @@ class RepairIT {
   }
 
   @Test
-  void flippedBitWhileAPeerIsDown_scrubbed_keepsTheQuorumUntilThePeerReturns() throws Exception {
+  void blobDamagedWhileAPeerIsDown_scrubbed_keepsTheQuorumUntilThePeerReturns() throws Exception {
+    // Unlike an SST file, a blob file is not read by the compactions that follow the scrubs.
+    b.put("large", new BigInteger(20_000, new Random(1)).toString());
+    cluster.assertConsistent();
     a.stop();
+    Path blob = files(a.database(), ".*\\.blob").getFirst();
     a.launch(builder -> builder.scrubInterval(Duration.ofMillis(500)));
     a.server();
     c.stop();
 
-    flipBit(a);
+    try (RandomAccessFile file = new RandomAccessFile(blob.toFile(), "rw")) {
+      file.seek(file.length() / 2);
+      file.writeLong(-1);
+    }
 
     eventually(() -> assertThat(a.metric("kvorum_store_damaged")).isEqualTo(1));
     // The confirmation takes several ticks, on each of which the member could have stopped.
     cluster.awaitWrites();
-    long index = a.server().admin().status().appliedIndex();
+    double index = (double) a.server().admin().status().appliedIndex();
     eventually(() -> assertThat(a.metric("kvorum_state_confirmed_index")).isGreaterThan(index));
     c.launch();
     a.awaitRepairs(1);
