@@ -234,6 +234,10 @@ final class LivenessPhase {
       if (process.state().appliedIndex() != leader.get().core.lastIndex()) {
         return member + " has not applied everything";
       }
+      // A repaired member can be up to date although the leader is still sending it a snapshot.
+      if (world.streams().isOpen(leader.get(), member)) {
+        return member + " is receiving a snapshot";
+      }
     }
     return "";
   }

@@ -2,6 +2,7 @@ package io.kvorum.raft.simulation;
 
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
+import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Set;
@@ -32,8 +33,12 @@ final class ReplacementChecker {
     return standIns.contains(member);
   }
 
+  /// A snapshot is no sign of life: its transfer can end long after its sender has died.
   void onReceived(Envelope envelope) {
-    receivedMicros[(int) envelope.to().value()][(int) envelope.from().value()] = world.nowMicros();
+    if (!(envelope.message() instanceof RaftMessage.SnapshotOffer)) {
+      receivedMicros[(int) envelope.to().value()][(int) envelope.from().value()] =
+          world.nowMicros();
+    }
   }
 
   /// A leader has decided to replace `target`.

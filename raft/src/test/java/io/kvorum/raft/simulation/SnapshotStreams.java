@@ -4,6 +4,7 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.membership.MemberId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,9 +49,14 @@ final class SnapshotStreams {
     SnapshotStream stream = new SnapshotStream(sender, receiver, offer, snapshot);
     open.add(stream);
     world.coverage().hit(CoveragePoint.SNAPSHOT_SENT);
-    long mean = world.profile().has(Fault.SLOW_STREAM) ? 40 : 2;
+    long mean = world.profile().has(Fault.SLOW_STREAM) && !world.isLivenessPhase() ? 40 : 2;
     world.schedule(
         World.exponential(random, mean * Profile.TICK_MICROS), new Event.StreamEnd(stream));
+  }
+
+  boolean isOpen(MemberProcess sender, MemberId receiver) {
+    return open.stream()
+        .anyMatch(stream -> stream.sender().equals(sender) && stream.offer().to().equals(receiver));
   }
 
   /// The lowest index that the sender's log must keep for its outgoing snapshots.
