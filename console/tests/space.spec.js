@@ -41,6 +41,7 @@ test("the treemap is in proportion, and leads down into a prefix and back", asyn
   await saveScreenshots(page, "space");
 
   await tile(page, "v1/").click();
+  await expect(rows(page)).toHaveCount(1);
   await expect(rows(page).getByRole("link")).toHaveAttribute("href", "#/keys?key=blobs/v1/data");
   await page.getByRole("link", { name: "All keys" }).click();
   await page.getByRole("button", { name: "By key count" }).click();
