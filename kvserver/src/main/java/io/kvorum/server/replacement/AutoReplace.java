@@ -197,9 +197,10 @@ public final class AutoReplace {
     setAside(directory);
   }
 
+  /// Omits the error's advice, because a member that an operator removes does not return by itself.
   private static void logStale(Throwable reason) {
     log.atWarn()
-        .addKeyValue("error", ErrorMessages.of(reason))
+        .addKeyValue("error", ErrorMessages.of(reason).replaceFirst("; remove this member .*", ""))
         .log("the data directory is stale; this member will replace itself");
   }
 
