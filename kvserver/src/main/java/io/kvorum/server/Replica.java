@@ -276,6 +276,11 @@ final class Replica implements ServingState {
     return clusterState().isLearner(self());
   }
 
+  @Override
+  public boolean isDiskHung() {
+    return disk.checkLiveness().isPresent();
+  }
+
   PeerService peers() {
     return peers;
   }

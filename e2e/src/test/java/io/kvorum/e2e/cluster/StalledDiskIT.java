@@ -7,11 +7,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kvorum.client.core.KeepAlive;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.client.core.WatchObserver;
+import io.kvorum.client.core.WatchSpec;
 import io.kvorum.e2e.Processes;
+import io.kvorum.proto.mvcc.Event;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +32,7 @@ class StalledDiskIT {
   private static final String ELECTION_TIMEOUT = "--election-timeout=3000";
 
   @Test
-  void leader_fsyncHangs_transfersLeadershipAndLeasesSurvive(@TempDir Path directory)
+  void leader_fsyncHangs_transfersLeadershipAndLeasesAndWatchesSurvive(@TempDir Path directory)
       throws Exception {
     Optional<Path> compiler = Processes.find("gcc");
     assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
@@ -40,9 +46,12 @@ class StalledDiskIT {
       ClusterMember follower = cluster.followers().getFirst();
       SyncFaults syncs = stalled.processFaults().orElseThrow().syncs();
       try (RpcClient client =
-          RpcClient.builder("http://" + follower.endpoint()).callTimeout(TIMEOUT).build()) {
+              RpcClient.builder("http://" + follower.endpoint()).callTimeout(TIMEOUT).build();
+          RpcClient watching =
+              RpcClient.of("http://" + stalled.endpoint(), "http://" + follower.endpoint())) {
         long lease = client.lease().grant(TTL).get().getID();
         KeepAlive keepAlive = client.lease().keepAlive(lease, TTL);
+        CompletableFuture<List<Event>> events = firstEvents(watching, "leased");
 
         syncs.delay(Duration.ofMinutes(10));
         client.kv().put(Put.of("leased", "v").lease(lease)).get();
@@ -57,6 +66,7 @@ class StalledDiskIT {
         await("a healthy follower")
             .until(() -> follower.process().get("/readyz/disk").equals("ok\n"));
         assertThat(Files.readString(stalled.logFile())).contains("disk is stalled");
+        assertThat(events).as("the watch resumes on the follower").succeedsWithin(TIMEOUT);
       }
 
       syncs.heal();
@@ -65,5 +75,25 @@ class StalledDiskIT {
       await("the log line")
           .until(() -> Files.readString(stalled.logFile()).contains("disk has recovered"));
     }
+  }
+
+  private static CompletableFuture<List<Event>> firstEvents(RpcClient client, String key) {
+    CompletableFuture<List<Event>> first = new CompletableFuture<>();
+    client
+        .watch()
+        .watch(
+            WatchSpec.of(key).from(1),
+            new WatchObserver() {
+              @Override
+              public void onEvents(List<Event> events) {
+                first.complete(events);
+              }
+
+              @Override
+              public void onError(RpcException error) {
+                first.completeExceptionally(error);
+              }
+            });
+    return first;
   }
 }

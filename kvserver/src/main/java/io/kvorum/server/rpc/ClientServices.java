@@ -39,7 +39,7 @@ public final class ClientServices {
       CallRecorder recorder,
       Optional<AuditLog> auditLog) {
     EventLoops loops = context.loops();
-    this.leaderStreams = new LeaderRequiredStreams(context.servingState()::hasLeader, loops);
+    this.leaderStreams = new LeaderRequiredStreams(context.servingState(), loops);
     this.access = context.access();
     this.decoder =
         new RequestDecoder(

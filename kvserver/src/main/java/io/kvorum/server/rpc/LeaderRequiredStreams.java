@@ -4,29 +4,33 @@ import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.net.EventLoops;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 
 /// Tracks open streams that require a leader (`hasleader` metadata on watches, keep-alives and
 /// election observers). After three consecutive election timeouts without a leader, it closes them
 /// with `no leader` so that clients fail over to another member (spec/api.md §8 case 68).
+///
+/// A member whose disk hangs still hears from the leader, but applies nothing. It closes the
+/// streams that would otherwise fall silent, which are all but the keep-alives.
 ///
 /// Each stream is confined to its event loop. A single timer calls [#onElectionTimeout].
 final class LeaderRequiredStreams {
   /// Same as etcd.
   private static final int MAX_TIMEOUTS_WITHOUT_LEADER = 3;
 
-  private final BooleanSupplier hasLeader;
+  private final ServingState state;
   private final EventLoops loops;
   private final Set<OpenStream<?, ?>> openStreams = ConcurrentHashMap.newKeySet();
   private int timeoutsWithoutLeader;
 
-  LeaderRequiredStreams(BooleanSupplier hasLeader, EventLoops loops) {
-    this.hasLeader = hasLeader;
+  LeaderRequiredStreams(ServingState state, EventLoops loops) {
+    this.state = state;
     this.loops = loops;
   }
 
@@ -42,9 +46,11 @@ final class LeaderRequiredStreams {
 
   /// Must be called once per election timeout, from a single thread.
   void onElectionTimeout() {
-    timeoutsWithoutLeader = hasLeader.getAsBoolean() ? 0 : timeoutsWithoutLeader + 1;
+    timeoutsWithoutLeader = state.hasLeader() ? 0 : timeoutsWithoutLeader + 1;
     if (timeoutsWithoutLeader >= MAX_TIMEOUTS_WITHOUT_LEADER) {
-      openStreams.forEach(stream -> stream.loop.execute(stream::onLeaderLost));
+      openStreams.forEach(OpenStream::closeOnLoop);
+    } else if (state.isDiskHung()) {
+      openStreams.stream().filter(OpenStream::deliversEvents).forEach(OpenStream::closeOnLoop);
     }
   }
 
@@ -62,7 +68,15 @@ final class LeaderRequiredStreams {
       this.loop = loop;
     }
 
-    void onLeaderLost() {
+    boolean deliversEvents() {
+      return !LeaseGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
+    }
+
+    void closeOnLoop() {
+      loop.execute(this::close);
+    }
+
+    private void close() {
       if (openStreams.remove(this)) {
         call.abort(GrpcErrors.NO_LEADER);
         super.onCancel();

@@ -104,6 +104,7 @@ public final class ApiServerFixture implements AutoCloseable {
   final FakeCallRecorder meters = new FakeCallRecorder();
   final LeaderRequiredStreams streams;
   public volatile boolean leaderKnown = true;
+  volatile boolean diskHung;
   public volatile boolean learner;
   public volatile RoleKind role = RoleKind.FOLLOWER;
   private final ServingState servingState = new FakeServingState();
@@ -327,6 +328,11 @@ public final class ApiServerFixture implements AutoCloseable {
     @Override
     public boolean isLearner() {
       return learner;
+    }
+
+    @Override
+    public boolean isDiskHung() {
+      return diskHung;
     }
   }
 

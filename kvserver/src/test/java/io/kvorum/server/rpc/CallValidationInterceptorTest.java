@@ -27,7 +27,7 @@ class CallValidationInterceptorTest {
   private final CallValidationInterceptor interceptor =
       new CallValidationInterceptor(
           new FixedServingState(true, false),
-          new LeaderRequiredStreams(() -> true, () -> Runnable::run),
+          new LeaderRequiredStreams(new FixedServingState(true, false), () -> Runnable::run),
           new CallValidationInterceptor.HandlerStarter() {
             @Override
             public <ReqT, RespT> ServerCall.Listener<ReqT> start(

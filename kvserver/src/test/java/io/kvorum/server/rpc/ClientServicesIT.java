@@ -190,6 +190,17 @@ class ClientServicesIT {
   }
 
   @Test
+  void diskHung_electionTimeoutPasses_keepAliveStaysOpen() throws Exception {
+    KeepAliveClient stream = new KeepAliveClient("true");
+    fixture.diskHung = true;
+
+    fixture.streams.onElectionTimeout();
+
+    stream.requests.onCompleted();
+    assertThat(stream.end.get(20, TimeUnit.SECONDS).isOk()).isTrue();
+  }
+
+  @Test
   void leaderReturnsInTime_electionTimeoutsPass_counterIsReset() {
     KeepAliveClient stream = new KeepAliveClient("true");
     fixture.leaderKnown = false;

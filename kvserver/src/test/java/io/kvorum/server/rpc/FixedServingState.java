@@ -2,5 +2,10 @@ package io.kvorum.server.rpc;
 
 import io.kvorum.replica.state.ServingState;
 
-/// A constant serving state.
-public record FixedServingState(boolean hasLeader, boolean isLearner) implements ServingState {}
+/// The constant serving state of a member with a working disk.
+public record FixedServingState(boolean hasLeader, boolean isLearner) implements ServingState {
+  @Override
+  public boolean isDiskHung() {
+    return false;
+  }
+}
