@@ -217,6 +217,14 @@ public final class Cluster implements AutoCloseable {
 
   /// Removes a member from the membership without stopping its process or deleting its data.
   public void removeMember(ClusterMember member) {
+    // As with an addition, the members must have been connected for a few seconds.
+    await(member.name() + " to be removed")
+        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .untilAsserted(() -> removeIfListed(member));
+    members.remove(member);
+  }
+
+  private void removeIfListed(ClusterMember member) {
     ClusterMember leader = leader();
     for (Member memberInfo :
         leader.cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersList()) {
@@ -226,7 +234,6 @@ public final class Cluster implements AutoCloseable {
         var _ = leader.cluster().memberRemove(request);
       }
     }
-    members.remove(member);
   }
 
   @Override

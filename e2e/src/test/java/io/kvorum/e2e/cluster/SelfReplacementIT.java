@@ -192,7 +192,7 @@ class SelfReplacementIT {
   void removedMember_restarted_returnsOnlyOnceAddedAgain() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.followers().getFirst();
-    client.members().remove(idOf(member)).join();
+    cluster.removeMember(member);
     assertThat(member.process().awaitExit(TIMEOUT)).isZero();
 
     member.start();
