@@ -219,7 +219,7 @@ public final class Cluster implements AutoCloseable {
   public void removeMember(ClusterMember member) {
     // As with an addition, the members must have been connected for a few seconds.
     await(member.name() + " to be removed")
-        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+        .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).endsWith("unhealthy cluster"))
         .untilAsserted(() -> removeIfListed(member));
     members.remove(member);
   }

@@ -8,6 +8,6 @@ import org.junit.jupiter.api.Tag;
 @Tag("soak")
 class CorruptBlobIT extends CorruptFileScenarios {
   CorruptBlobIT() {
-    super(Values.MIN_BLOB_BYTES, "(checksum mismatch in value|Blob CRC mismatch)");
+    super(Values.MIN_BLOB_BYTES, "checksum mismatch in value", "Blob CRC mismatch");
   }
 }

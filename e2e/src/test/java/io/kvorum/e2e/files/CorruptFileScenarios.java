@@ -45,7 +45,8 @@ abstract class CorruptFileScenarios {
   private static final String VALUE = "this value gets damaged";
 
   private final int paddingBytes;
-  private final String errorPattern;
+  private final String readErrorPattern;
+  private final String snapshotErrorPattern;
 
   @TempDir private Path directory;
 
@@ -53,9 +54,10 @@ abstract class CorruptFileScenarios {
   private ManagedChannel channel;
 
   /// @param paddingBytes how much to append to the value, which decides where it is stored
-  CorruptFileScenarios(int paddingBytes, String errorPattern) {
+  CorruptFileScenarios(int paddingBytes, String readErrorPattern, String snapshotErrorPattern) {
     this.paddingBytes = paddingBytes;
-    this.errorPattern = errorPattern;
+    this.readErrorPattern = readErrorPattern;
+    this.snapshotErrorPattern = snapshotErrorPattern;
   }
 
   /// Starts a member that has compacted its log and has none of the corrupt blocks cached.
@@ -105,7 +107,7 @@ abstract class CorruptFileScenarios {
     member.close();
   }
 
-  private void assertExitsWithCauseAndHint() throws Exception {
+  private void assertExitsWithCauseAndHint(String errorPattern) throws Exception {
     assertThat(member.awaitExit(TIMEOUT)).isEqualTo(74);
     assertThat(Files.readAllLines(member.logFile()))
         .filteredOn(line -> line.contains("storage failure; stopping member"))
@@ -123,7 +125,7 @@ abstract class CorruptFileScenarios {
         CompletableFuture.supplyAsync(
             () -> KVGrpc.newBlockingStub(channel).range(get), Thread::startVirtualThread);
 
-    assertExitsWithCauseAndHint();
+    assertExitsWithCauseAndHint(readErrorPattern);
     assertThatThrownBy(result::get).hasCauseInstanceOf(StatusRuntimeException.class);
   }
 
@@ -134,7 +136,7 @@ abstract class CorruptFileScenarios {
 
     assertThatThrownBy(backup::hasNext).isInstanceOf(StatusRuntimeException.class);
 
-    assertExitsWithCauseAndHint();
+    assertExitsWithCauseAndHint(readErrorPattern);
   }
 
   @Test
@@ -162,7 +164,7 @@ abstract class CorruptFileScenarios {
 
     try (ServerProcess joiner =
         ServerProcess.spawn(ServerKind.KVORUM, home, Map.of(), port, flags)) {
-      assertExitsWithCauseAndHint();
+      assertExitsWithCauseAndHint(snapshotErrorPattern);
 
       Path received = home.resolve("data/member/snap");
       await().atMost(TIMEOUT).until(() -> hasDiscardedSnapshot(joiner, received));

@@ -2,7 +2,9 @@ package io.kvorum.e2e.files;
 
 /// Corrupts a value that is small enough to be stored in SST files.
 class CorruptSstIT extends CorruptFileScenarios {
+  private static final String FILE_NAME = "\\d+\\.sst";
+
   CorruptSstIT() {
-    super(0, "\\d+\\.sst");
+    super(0, FILE_NAME, FILE_NAME);
   }
 }
