@@ -72,6 +72,7 @@ nav:
       - operate/upgrades.md
       - operate/incidents.md
       - operate/troubleshooting.md
+      - operate/manual-recovery.md
   - Reference:
       - reference/etcd.md
       - reference/flags.md

@@ -76,7 +76,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has diverged from the other members.'
-          description: 'The cluster rejects writes. Start any members that are down, so that a majority can repair the one that differs, or else replace it (see "Corrupt cluster" in docs/operate/troubleshooting.md). Then run "kvorum ctl alarm disarm".'
+          description: 'The cluster rejects writes. Start any members that are down, so that a majority can repair the one that differs, or else replace it (see "The CORRUPT alarm is raised" in docs/operate/manual-recovery.md). Then run "kvorum ctl alarm disarm".'
 
       - alert: KvorumScrubOverdue
         expr: time() - kvorum_scrub_last_success_timestamp_seconds > 3 * (kvorum_scrub_interval_seconds > 0)
@@ -92,14 +92,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The store of {{ $labels.instance }} is damaged, and has not been repaired yet.'
-          description: 'Its log says what it is waiting for. See "Corrupted file" in docs/operate/troubleshooting.md.'
+          description: 'Its log says what it is waiting for. See "A member is not repaired" in docs/operate/manual-recovery.md.'
 
       - alert: KvorumRepairsStopped
         expr: kvorum_repair_limit_reached == 1
         labels: {severity: critical}
         annotations:
           summary: 'The store of {{ $labels.instance }} keeps getting damaged, and the member has stopped repairing it.'
-          description: 'Its disk is probably failing. See "Corrupted file" in docs/operate/troubleshooting.md.'
+          description: 'Its disk is probably failing. See "A member is not repaired" in docs/operate/manual-recovery.md.'
 
   - name: kvorum-requests
     rules:
