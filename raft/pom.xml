@@ -128,6 +128,24 @@
   </build>
 
   <profiles>
+    <!-- Test fixtures of other modules, which are not built when tests are skipped. -->
+    <profile>
+      <id>test-fixtures</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-invariant</artifactId>
+          <scope>test</scope>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+        </dependency>
+      </dependencies>
+    </profile>
     <profile>
       <id>soak</id>
       <build>
