@@ -1,11 +1,9 @@
 package io.kvorum.client;
 
 import static java.util.Objects.requireNonNull;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.embedded.Kvorum;
 import java.net.URI;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -43,7 +41,6 @@ final class ContractExtension implements TestTemplateInvocationContextProvider {
   }
 
   private static URI etcd(ExtensionContext.Store servers) {
-    assumeTrue(Files.isExecutable(EtcdProcess.binary("etcd")), "requires etcd; run e2e/etcd/build");
     return servers
         .computeIfAbsent("etcd", key -> EtcdProcess.start(), EtcdProcess.class)
         .endpoint();

@@ -1,5 +1,7 @@
 package io.kvorum.client;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -18,7 +20,7 @@ final class EtcdProcess implements AutoCloseable {
   private final Path directory;
   private final URI endpoint;
 
-  private EtcdProcess() throws IOException {
+  private EtcdProcess(Path binary) throws IOException {
     directory = Files.createTempDirectory("etcd-");
     String peerUrl;
     try (ServerSocket client = freePort();
@@ -28,7 +30,7 @@ final class EtcdProcess implements AutoCloseable {
     }
     process =
         new ProcessBuilder(
-                binary("etcd").toString(),
+                binary.toString(),
                 "--data-dir=" + directory.resolve("data"),
                 "--listen-client-urls=" + endpoint,
                 "--advertise-client-urls=" + endpoint,
@@ -42,19 +44,22 @@ final class EtcdProcess implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
   }
 
-  /// Returns where `e2e/etcd/build` puts `etcd` or `etcdctl`, unless `-Dkvorum.etcd` overrides the
-  /// directory.
-  static Path binary(String name) {
+  /// Returns the etcd that `e2e/etcd/build` has built, unless `-Dkvorum.etcd` overrides the
+  /// directory. Skips the test if it is missing.
+  private static Path requireBinary() {
     String override = System.getProperty("kvorum.etcd", "");
-    return override.isEmpty()
-        ? Path.of(System.getProperty("kvorum.root", "."), "target", "etcd", name)
-        : Path.of(override, name);
+    Path binary =
+        override.isEmpty()
+            ? Path.of(System.getProperty("kvorum.root", "."), "target", "etcd", "etcd")
+            : Path.of(override, "etcd");
+    assumeTrue(Files.isExecutable(binary), "requires etcd: run e2e/etcd/build");
+    return binary;
   }
 
-  /// Starts etcd, and returns once it serves reads.
+  /// Starts etcd, and returns once it serves reads. Skips the test if etcd has not been built.
   static EtcdProcess start() {
     try {
-      EtcdProcess etcd = new EtcdProcess();
+      EtcdProcess etcd = new EtcdProcess(requireBinary());
       try (KvorumClient client =
           KvorumClient.builder(List.of(etcd.endpoint)).timeout(Duration.ofSeconds(60)).build()) {
         client.get("ready");

@@ -2,13 +2,8 @@ package io.kvorum.e2e;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /// Starts and kills child processes. Any that are still running when the JVM exits are killed,
 /// along with their descendants.
@@ -19,14 +14,6 @@ public final class Processes {
   }
 
   private Processes() {}
-
-  /// Finds an executable on the `PATH`.
-  public static Optional<Path> find(String name) {
-    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-        .map(directory -> Path.of(directory, name))
-        .filter(Files::isExecutable)
-        .findFirst();
-  }
 
   /// Starts a process that will not outlive the JVM.
   public static Process start(ProcessBuilder builder) throws IOException {

@@ -12,25 +12,21 @@ public enum ServerKind {
   /// override those in the jar. If `-Dkvorum.launcher` is set, that script starts the server, as in
   /// production.
   KVORUM,
-  /// The etcd binary located by [EtcdBinaries].
+  /// The etcd binary located by [OptionalProgram#ETCD].
   ETCD;
 
   private static final String PATCH_DIRECTORY = System.getProperty("kvorum.server.patch", "");
 
   /// Returns the command that starts the server, without flags.
   ///
-  /// @throws IOException if the server has not been built or installed
+  /// @throws IOException if Kvorum has not been built
   public List<String> command() throws IOException {
     return switch (this) {
       case KVORUM -> {
         String launcher = System.getProperty("kvorum.launcher", "");
         yield launcher.isEmpty() ? packagedKvorum() : List.of(launcher, "server");
       }
-      case ETCD ->
-          List.of(
-              EtcdBinaries.find("etcd")
-                  .orElseThrow(() -> new IOException(EtcdBinaries.SKIP_REASON))
-                  .toString());
+      case ETCD -> List.of(OptionalProgram.ETCD.require().toString());
     };
   }
 

@@ -125,9 +125,9 @@ class LauncherIT {
 
   /// Makes a system tool available to the launcher.
   private void exposeTool(String tool) throws IOException {
-    var found = Processes.find(tool);
-    if (found.isPresent()) {
-      script(tools.resolve(tool), "#!/bin/sh\nexec " + found.get() + " \"$@\"\n");
+    var found = OptionalProgram.onPath(tool, "install it");
+    if (found.isInstalled()) {
+      script(tools.resolve(tool), "#!/bin/sh\nexec " + found.require() + " \"$@\"\n");
     }
   }
 

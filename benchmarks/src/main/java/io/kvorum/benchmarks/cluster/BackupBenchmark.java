@@ -11,7 +11,7 @@ import io.kvorum.benchmarks.load.ProgressBar;
 import io.kvorum.benchmarks.load.PutWorkload;
 import io.kvorum.benchmarks.load.ValueGenerator;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.cluster.Cluster;
@@ -93,10 +93,8 @@ public final class BackupBenchmark {
     System.exit(0);
   }
 
-  private static String findBinary(String name) throws IOException {
-    return EtcdBinaries.find(name)
-        .orElseThrow(() -> new IOException(EtcdBinaries.SKIP_REASON))
-        .toString();
+  private static String findBinary(String name) {
+    return OptionalProgram.ofEtcdRelease(name).require().toString();
   }
 
   private void add(ServerKind kind, List<String> restore, Path directory) throws IOException {

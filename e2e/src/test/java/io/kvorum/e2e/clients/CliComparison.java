@@ -1,9 +1,8 @@
 package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.clients.ExternalProgram.CapturedOutput;
@@ -92,8 +91,9 @@ final class CliComparison implements AutoCloseable {
 
   CliComparison(Kind kind, Path directory) throws IOException {
     this.kind = kind;
-    assumeTrue(
-        kind == Kind.CLIENTS || EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    if (kind != Kind.CLIENTS) {
+      OptionalProgram.ETCD.require();
+    }
     reference =
         new Target(
             CliClient.ETCDCTL, kind.referenceServer, Files.createDirectory(directory.resolve("a")));

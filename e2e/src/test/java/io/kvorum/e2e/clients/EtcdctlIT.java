@@ -1,9 +1,8 @@
 package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.io.BufferedReader;
@@ -52,9 +51,9 @@ class EtcdctlIT {
   @BeforeParameterizedClassInvocation
   static void start(ServerKind kind, CliClient cliClient, @TempDir Path directory)
       throws Exception {
-    assumeTrue(
-        kind == ServerKind.KVORUM || EtcdBinaries.find("etcd").isPresent(),
-        EtcdBinaries.SKIP_REASON);
+    if (kind != ServerKind.KVORUM) {
+      OptionalProgram.ETCD.require();
+    }
     ExternalProgram program = cliClient.locate(directory);
     server = ServerProcess.start(kind.command(), directory);
     etcdctl = program.with("ETCDCTL_ENDPOINTS", server.endpoint());

@@ -1,10 +1,8 @@
 package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdBinaries;
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,16 +31,12 @@ record ExternalProgram(List<String> command, Path directory, Map<String, String>
 
   /// Finds the program `name`, or skips the test with installation instructions.
   static ExternalProgram required(String name, String installHint, Path directory) {
-    var found = Processes.find(name);
-    assumeTrue(found.isPresent(), "needs " + name + ": " + installHint);
-    return of(found.orElseThrow(), directory);
+    return of(OptionalProgram.onPath(name, installHint).require(), directory);
   }
 
   /// Finds the current etcdctl, or skips the test.
   static ExternalProgram etcdctl(Path directory) {
-    var found = EtcdBinaries.find("etcdctl");
-    assumeTrue(found.isPresent(), EtcdBinaries.SKIP_REASON);
-    return of(found.orElseThrow(), directory);
+    return of(OptionalProgram.ETCDCTL.require(), directory);
   }
 
   /// Returns the packaged `kvorum ctl` of this checkout.

@@ -1,9 +1,8 @@
 package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.lock.LockRequest;
@@ -26,7 +25,7 @@ class GatewayParityIT {
 
   @Test
   void everyMethod_calledWithJson_matchesEtcd() throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
     try (GatewayComparison comparison = new GatewayComparison(directory)) {
       keysAndWatches(comparison);
       leases(comparison);

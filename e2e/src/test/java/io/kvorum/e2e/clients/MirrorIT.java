@@ -9,7 +9,7 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.e2e.CertificateFiles;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -52,7 +52,7 @@ class MirrorIT {
 
   @BeforeEach
   void start() throws IOException {
-    ServerKind kind = EtcdBinaries.find("etcd").isPresent() ? ServerKind.ETCD : ServerKind.KVORUM;
+    ServerKind kind = OptionalProgram.ETCD.isInstalled() ? ServerKind.ETCD : ServerKind.KVORUM;
     source =
         ServerProcess.start(kind.command(), Files.createDirectory(directory.resolve("source")));
     destination = ServerProcess.kvorum(Files.createDirectory(directory.resolve("copy")));

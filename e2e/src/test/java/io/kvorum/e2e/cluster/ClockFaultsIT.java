@@ -2,15 +2,13 @@ package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,9 +27,8 @@ class ClockFaultsIT {
 
   @Test
   void clock_shifted_isOffByRequestedAmount() throws Exception {
-    Optional<Path> compiler = Processes.find("gcc");
-    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
-    ClockFaults jumps = ClockFaults.prepare(compiler.orElseThrow(), directory);
+    Path compiler = OptionalProgram.GCC.require();
+    ClockFaults jumps = ClockFaults.prepare(compiler, directory);
     assertThat(time(jumps)).isCloseTo(Instant.now(), within(1, ChronoUnit.MINUTES));
 
     for (Duration ahead : new Duration[] {Duration.ofDays(400), Duration.ofMillis(-7_200_500)}) {

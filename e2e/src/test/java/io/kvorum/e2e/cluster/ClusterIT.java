@@ -2,11 +2,10 @@ package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerKind;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +28,7 @@ class ClusterIT {
 
   @BeforeEach
   void start() throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
     cluster = Cluster.builder(directory).server(ServerKind.ETCD).proxied().start();
   }
 

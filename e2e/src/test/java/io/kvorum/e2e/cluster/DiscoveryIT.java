@@ -1,10 +1,9 @@
 package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.cluster.NameServer.Target;
@@ -126,8 +125,9 @@ class DiscoveryIT {
   @Tag("soak")
   void discoveryService_bootstrapsInitialMembers_andRejectsExtraOnes(ServerKind kind)
       throws Exception {
-    assumeTrue(
-        kind != ServerKind.ETCD || EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    if (kind == ServerKind.ETCD) {
+      OptionalProgram.ETCD.require();
+    }
     Path home = Files.createDirectory(directory.resolve("service"));
     try (ServerProcess service = ServerProcess.start(kind.command(), home)) {
       putSize(service, "unused", "3");

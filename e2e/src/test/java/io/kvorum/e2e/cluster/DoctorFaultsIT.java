@@ -2,10 +2,9 @@ package io.kvorum.e2e.cluster;
 
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
@@ -14,7 +13,6 @@ import io.kvorum.proto.etcd.PutRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,10 +47,8 @@ class DoctorFaultsIT {
   @Test
   void learner_diskSlowsThenHangsThenProcessFreezes_eachCauseIsNamed(@TempDir Path directory)
       throws Exception {
-    Optional<Path> compiler = Processes.find("gcc");
-    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
-    try (Cluster cluster =
-        Cluster.builder(directory).size(1).processFaults(compiler.get()).start()) {
+    Path compiler = OptionalProgram.GCC.require();
+    try (Cluster cluster = Cluster.builder(directory).size(1).processFaults(compiler).start()) {
       ClusterMember leader = cluster.leader();
       ClusterMember learner = cluster.addLearner("sick");
       learner.start();

@@ -2,7 +2,6 @@ package io.kvorum.e2e.cluster;
 
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.KeepAlive;
 import io.kvorum.client.core.Put;
@@ -10,13 +9,12 @@ import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.mvcc.Event;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,12 +32,11 @@ class StalledDiskIT {
   @Test
   void leader_fsyncHangs_transfersLeadershipAndLeasesAndWatchesSurvive(@TempDir Path directory)
       throws Exception {
-    Optional<Path> compiler = Processes.find("gcc");
-    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
+    Path compiler = OptionalProgram.GCC.require();
     try (Cluster cluster =
         Cluster.builder(directory)
             .proxied()
-            .processFaults(compiler.get())
+            .processFaults(compiler)
             .flags(ELECTION_TIMEOUT)
             .start()) {
       ClusterMember stalled = cluster.leader();

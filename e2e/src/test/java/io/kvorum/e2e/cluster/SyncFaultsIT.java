@@ -1,13 +1,11 @@
 package io.kvorum.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,9 +24,8 @@ class SyncFaultsIT {
 
   @Test
   void fsync_failsOrIsDelayed_untilHealed() throws Exception {
-    Optional<Path> compiler = Processes.find("gcc");
-    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
-    SyncFaults faults = SyncFaults.prepare(compiler.orElseThrow(), directory);
+    Path compiler = OptionalProgram.GCC.require();
+    SyncFaults faults = SyncFaults.prepare(compiler, directory);
     assertThat(sync(faults)).isZero();
 
     faults.fail();

@@ -2,11 +2,10 @@ package io.kvorum.e2e.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.ManagedChannel;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.PowerFailure;
-import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.Values;
@@ -62,10 +61,9 @@ class CrashIT {
 
   @Test
   void serverUnderLoad_killedRepeatedly_losesNoAcknowledgedWrite() throws Exception {
-    var compiler = Processes.find("gcc");
-    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
+    Path compiler = OptionalProgram.GCC.require();
     Path data = Files.createDirectory(directory.resolve("data"));
-    PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), directory, data);
+    PowerFailure power = PowerFailure.prepare(compiler, directory, data);
 
     server = ServerProcess.kvorum(data, power.environment(), SHORT_LOG);
     for (int kill = 1; kill <= KILLS; kill++) {

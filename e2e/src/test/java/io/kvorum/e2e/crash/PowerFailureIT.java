@@ -1,15 +1,13 @@
 package io.kvorum.e2e.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.PowerFailure;
-import io.kvorum.e2e.Processes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
@@ -37,9 +35,8 @@ class PowerFailureIT {
   /// the file, [#TRIALS] times.
   private void afterPowerFailures(ThrowingConsumer<Path> inspection, String... program)
       throws Exception {
-    Optional<Path> compiler = Processes.find("gcc");
-    assumeTrue(compiler.isPresent(), "needs a C compiler: install gcc");
-    PowerFailure power = PowerFailure.prepare(compiler.orElseThrow(), work, root);
+    Path compiler = OptionalProgram.GCC.require();
+    PowerFailure power = PowerFailure.prepare(compiler, work, root);
     Path file = root.resolve("file");
     for (int i = 0; i < TRIALS; i++) {
       Files.writeString(file, INITIAL);

@@ -1,7 +1,6 @@
 package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
@@ -12,7 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.differential.AuthScript.Step;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -57,7 +56,7 @@ class AuthDifferentialIT {
 
   @BeforeEach
   void requireEtcd() {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
   }
 
   @Test

@@ -2,12 +2,11 @@ package io.kvorum.e2e.differential;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.tls.CertificateVerifier;
 import io.kvorum.client.core.tls.HostnameTrustManager;
 import io.kvorum.client.core.tls.Pem;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -52,7 +51,7 @@ class CertificatesDifferentialIT {
 
   @BeforeEach
   void createCertificates() throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
     matrix = new CertificateMatrix();
     roots = Files.writeString(directory.resolve("ca.crt"), matrix.rootsPem());
   }
@@ -93,7 +92,7 @@ class CertificatesDifferentialIT {
     try (ServerSocket listener = listen(server)) {
       Process etcdctl =
           new ProcessBuilder(
-                  EtcdBinaries.find("etcdctl").orElseThrow().toString(),
+                  OptionalProgram.ETCDCTL.require().toString(),
                   "--endpoints=https://" + HOST + ":" + listener.getLocalPort(),
                   "--cacert=" + roots,
                   "--dial-timeout=1m",

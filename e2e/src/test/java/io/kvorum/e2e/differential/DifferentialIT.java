@@ -1,10 +1,8 @@
 package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdBinaries;
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.differential.LeaseScript.IdAssignment;
 import java.util.List;
@@ -54,7 +52,7 @@ class DifferentialIT {
 
   @BeforeEach
   void requireEtcd() {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
   }
 
   /// Fixed seeds, so the same scripts run after every code change.
@@ -94,7 +92,7 @@ class DifferentialIT {
   @Test
   @Tag("soak")
   void etcd34_fullScript_matchesExceptForKnownDifferences() throws Exception {
-    assumeTrue(Processes.find("etcd").isPresent(), "install etcd-server");
+    OptionalProgram.ETCD_3_4.require();
     try (ServerPair servers = ServerPair.start(Implementation.ETCD_3_4, Implementation.KVORUM)) {
       DifferentialRun run = new DifferentialRun(2, IdAssignment.BY_CLIENT, servers);
 

@@ -1,13 +1,12 @@
 package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc.ClusterBlockingStub;
 import io.kvorum.proto.etcd.CompactionRequest;
@@ -50,7 +49,7 @@ class ErrorPrecedenceIT {
 
   @BeforeEach
   void requireEtcd() {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
   }
 
   @Test

@@ -1,6 +1,6 @@
 package io.kvorum.e2e.differential;
 
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
@@ -10,7 +10,7 @@ import java.util.List;
 /// The server implementations that can be compared.
 enum Implementation {
   KVORUM("Kvorum"),
-  /// The current release, see [io.kvorum.e2e.EtcdBinaries].
+  /// The current release, see [io.kvorum.e2e.OptionalProgram#ETCD].
   ETCD("etcd"),
   /// The etcd on the PATH, which has an older API (spec/api-3.4-differences.md).
   ETCD_3_4("etcd 3.4");
@@ -26,7 +26,7 @@ enum Implementation {
         switch (this) {
           case KVORUM -> ServerKind.KVORUM.command();
           case ETCD -> ServerKind.ETCD.command();
-          case ETCD_3_4 -> List.of(Processes.find("etcd").orElseThrow().toString());
+          case ETCD_3_4 -> List.of(OptionalProgram.ETCD_3_4.require().toString());
         };
     return ServerProcess.start(command, directory, flags);
   }

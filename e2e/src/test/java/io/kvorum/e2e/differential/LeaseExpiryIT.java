@@ -1,10 +1,9 @@
 package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.LeaseLeasesRequest;
@@ -27,7 +26,7 @@ class LeaseExpiryIT {
 
   @BeforeEach
   void requireEtcd() {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
   }
 
   @ParameterizedTest

@@ -1,7 +1,6 @@
 package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -9,7 +8,7 @@ import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.election.CampaignResponse;
 import io.kvorum.proto.election.ElectionGrpc;
@@ -54,7 +53,7 @@ class LocksDifferentialIT {
 
   @BeforeEach
   void requireEtcd() {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
   }
 
   @Test

@@ -1,10 +1,9 @@
 package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.PutRequest;
@@ -27,7 +26,7 @@ class OperationCountsIT {
   /// because etcd would also count the reads it makes for watchers.
   @Test
   void readsAndWrites_standaloneAndInTxns_areCountedAsInEtcd() throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
     try (ServerPair pair = ServerPair.start()) {
       LockStep servers = new LockStep(pair, "operations that are counted");
       Map<String, Integer> kvorumBefore = counts(pair.subjectProcess());

@@ -2,12 +2,11 @@ package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
@@ -54,9 +53,9 @@ class SingleServerIT {
 
   @BeforeEach
   void start() throws Exception {
-    assumeTrue(
-        implementation == Implementation.KVORUM || EtcdBinaries.find("etcd").isPresent(),
-        EtcdBinaries.SKIP_REASON);
+    if (implementation != Implementation.KVORUM) {
+      OptionalProgram.ETCD.require();
+    }
     process = implementation.start(directory);
     server = new ServerDriver(implementation, process.endpoint());
     kv = KVGrpc.newBlockingStub(server.channel());

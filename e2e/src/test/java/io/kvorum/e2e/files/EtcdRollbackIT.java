@@ -2,10 +2,9 @@ package io.kvorum.e2e.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -13,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,15 +22,15 @@ class EtcdRollbackIT {
 
   @BeforeEach
   void requireEtcd() {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
   }
 
   /// Tries the current etcd, and the one on the PATH if there is one.
   private void assertEtcdFailsToStart(Path home, String... flags) throws IOException {
-    for (Optional<Path> etcd : List.of(EtcdBinaries.find("etcd"), Processes.find("etcd"))) {
-      if (etcd.isPresent()) {
+    for (OptionalProgram etcd : List.of(OptionalProgram.ETCD, OptionalProgram.ETCD_3_4)) {
+      if (etcd.isInstalled()) {
         assertThatThrownBy(
-                () -> ServerProcess.start(List.of(etcd.get().toString()), home, flags).close())
+                () -> ServerProcess.start(List.of(etcd.require().toString()), home, flags).close())
             .hasMessageContaining("server exited with status")
             .hasMessageContaining("kvorum.wal");
       }
@@ -73,7 +71,7 @@ class EtcdRollbackIT {
     String backup = directory.resolve("backup.db").toString();
     try (ServerProcess member = ServerProcess.kvorum(directory)) {
       put(member);
-      String etcdctl = EtcdBinaries.find("etcdctl").orElseThrow().toString();
+      String etcdctl = OptionalProgram.ETCDCTL.require().toString();
       Processes.run(
           List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
       member.kill();

@@ -1,9 +1,8 @@
 package io.kvorum.e2e.nemesis;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
 import java.nio.file.Path;
@@ -47,7 +46,7 @@ class NemesisIT {
   /// The checks must not report violations for a correct server.
   @Test
   void etcdUnderFaults_passesAllChecks() throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
 
     assertNoViolations(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20), List.of()));
   }

@@ -2,7 +2,7 @@ package io.kvorum.e2e.nemesis;
 
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.e2e.Tmpfs;
@@ -116,7 +116,10 @@ final class NemesisRun {
 
   private Optional<Path> compiler() {
     return switch (settings.kind()) {
-      case KVORUM -> Processes.find("gcc");
+      case KVORUM ->
+          Optional.of(OptionalProgram.GCC)
+              .filter(OptionalProgram::isInstalled)
+              .map(OptionalProgram::require);
       case ETCD -> Optional.empty();
     };
   }

@@ -1,7 +1,6 @@
 package io.kvorum.e2e.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -10,7 +9,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
@@ -65,21 +64,18 @@ class RestoreFromEtcdIT {
   @Test
   void currentEtcd_restoredIntoThreeMembers_responsesMatch(@TempDir Path directory)
       throws Exception {
-    var etcd = EtcdBinaries.find("etcd");
-    assumeTrue(etcd.isPresent(), EtcdBinaries.SKIP_REASON);
-    compare(etcd.get(), directory, Integer.getInteger("kvorum.changes", 5_000));
+    Path etcd = OptionalProgram.ETCD.require();
+    compare(etcd, directory, Integer.getInteger("kvorum.changes", 5_000));
   }
 
   @Test
   void oldEtcd_restoredIntoThreeMembers_responsesMatch(@TempDir Path directory) throws Exception {
-    Path etcd = Path.of("/usr/bin/etcd");
-    assumeTrue(Files.isExecutable(etcd), "needs an old etcd: install Debian's etcd-server");
+    Path etcd = OptionalProgram.ETCD_3_4.require();
     compare(etcd, directory, Integer.getInteger("kvorum.changes", 5_000));
   }
 
   private void compare(Path etcd, Path directory, int changes) throws Exception {
-    var etcdctl = EtcdBinaries.find("etcdctl");
-    assumeTrue(etcdctl.isPresent(), EtcdBinaries.SKIP_REASON);
+    Path etcdctl = OptionalProgram.ETCDCTL.require();
     Path file = directory.resolve("backup");
     List<AutoCloseable> opened = new ArrayList<>();
     try {
@@ -92,7 +88,7 @@ class RestoreFromEtcdIT {
       random.apply(changes);
       Processes.run(
           List.of(
-              etcdctl.get().toString(),
+              etcdctl.toString(),
               "--endpoints=" + source.endpoint(),
               "snapshot",
               "save",

@@ -2,11 +2,10 @@ package io.kvorum.e2e.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -38,7 +37,7 @@ class EtcdImportIT {
 
   @BeforeAll
   static void saveBackup() throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
     try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), source)) {
       put(etcd, "saved");
       run("etcdctl", List.of("--endpoints=" + etcd.endpoint(), "snapshot", "save", backup()));
@@ -62,7 +61,7 @@ class EtcdImportIT {
 
   private static void run(String program, List<String> arguments) throws Exception {
     List<String> command = new ArrayList<>(arguments);
-    command.addFirst(EtcdBinaries.find(program).orElseThrow().toString());
+    command.addFirst(OptionalProgram.ofEtcdRelease(program).require().toString());
     Processes.run(command);
   }
 

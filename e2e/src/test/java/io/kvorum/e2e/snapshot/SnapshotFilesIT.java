@@ -1,10 +1,9 @@
 package io.kvorum.e2e.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.e2e.EtcdBinaries;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -41,7 +40,7 @@ class SnapshotFilesIT {
   @Test
   @Tag("slow")
   void kvorumWithHistory_savedAndRestoredIntoBoth_responsesMatch() throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
+    OptionalProgram.ETCD.require();
     long seed = Seeds.current();
     Path file = directory.resolve("backup.db");
     Path etcdDir = Files.createDirectory(directory.resolve("etcd"));
@@ -104,7 +103,7 @@ class SnapshotFilesIT {
   /// Runs an etcd tool and returns its output.
   private String run(String program, Object... arguments) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
-    command.add(EtcdBinaries.find(program).orElseThrow().toString());
+    command.add(OptionalProgram.ofEtcdRelease(program).require().toString());
     for (Object argument : arguments) {
       command.add(argument.toString());
     }
