@@ -73,9 +73,13 @@
     <maven.test.skip>false</maven.test.skip>
     <!-- Failsafe itself ignores -DskipTests. -->
     <skipTests>false</skipTests>
+    <skipUnitTests>${skipTests}</skipUnitTests>
     <skipITs>${skipTests}</skipITs>
     <!-- When tests are skipped, test-only dependencies would be reported as unused. -->
     <mdep.analyze.skip>${maven.test.skip}</mdep.analyze.skip>
+    <!-- Skip the format check, and Error Prone and NullAway, as in a second build of the same sources. -->
+    <format.skip>false</format.skip>
+    <analysis.skip>${maven.test.skip}</analysis.skip>
     <!-- The release level of client-java and proto, which applications embed. -->
     <client.java.release>17</client.java.release>
 
@@ -479,6 +483,7 @@
           <version>${surefire.version}</version>
           <configuration>
             <argLine>@{argLine} ${test.jvm.args}</argLine>
+            <skipTests>${skipUnitTests}</skipTests>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>3m</junit.jupiter.execution.timeout.default>
@@ -823,6 +828,7 @@
                   <goal>testCompile</goal>
                 </goals>
                 <configuration>
+                  <skip>${analysis.skip}</skip>
                   <compileSourceRoots>
                     <root>${project.build.sourceDirectory}</root>
                     <root>${project.build.testSourceDirectory}</root>
@@ -922,6 +928,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
+                  <skip>${format.skip}</skip>
                   <arguments>
                     <argument>-cp</argument>
                     <argument>${project.build.directory}/tools/google-java-format.jar</argument>

@@ -22,9 +22,11 @@ jobs:
     timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 90 || 360 }}
     env:
       PROFILES: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'ci' || 'soak,coverage' }}
+      CI_BASE: ${{ github.event.pull_request.base.sha }}
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-java@v5
         with:
