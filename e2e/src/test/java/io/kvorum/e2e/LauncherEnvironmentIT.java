@@ -1,0 +1,40 @@
+package io.kvorum.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Checks that the launcher's settings for the JVM do not reach the commands that `ctl` runs.
+class LauncherEnvironmentIT {
+  private static final Path ROOT = Path.of(System.getProperty("kvorum.root", ".")).toAbsolutePath();
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TZ=UTC", "LC_ALL=POSIX", "LC_ALL=", "MALLOC_ARENA_MAX=7"})
+  void lock_runsCommand_commandSeesCallersEnvironment(String variable, @TempDir Path directory)
+      throws Exception {
+    List<String> caller =
+        List.of(
+            "env",
+            "-i",
+            "PATH=" + System.getenv("PATH"),
+            "KVORUM_HOME=" + ROOT.resolve("cli/target/dist"),
+            "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
+            variable);
+    try (ServerProcess server = ServerProcess.start(ServerKind.KVORUM.command(), directory)) {
+      List<String> command = new ArrayList<>(caller);
+      command.add(ROOT.resolve("deploy/distribution/kvorum").toString());
+      command.addAll(List.of("ctl", "--endpoints=" + server.endpoint(), "lock", "name", "env"));
+
+      String environment = Processes.run(command);
+
+      assertThat(environment.lines())
+          .filteredOn(line -> line.matches("(TZ|LC_\\w+|MALLOC_\\w+|ROCKSDB_\\w+)=.*"))
+          .containsExactly(variable);
+    }
+  }
+}
