@@ -54,10 +54,10 @@ tests:
       - {series: 'grpc_server_handled_total{job="kvorum", instance="refusing", grpc_code="Unknown"}', values: '0+1x90'}
       - {series: 'grpc_server_handled_total{job="kvorum", instance="refusing", grpc_code="NotFound"}', values: '0+99x90'}
       - {series: 'grpc_server_handled_total{job="web", instance="not-ours", grpc_code="Internal"}', values: '0+9x90'}
-      - {series: 'etcd_server_request_duration_seconds_bucket{instance="slow", type="put", le="0.16"}', values: '0+9x90'}
-      - {series: 'etcd_server_request_duration_seconds_bucket{instance="slow", type="put", le="+Inf"}', values: '0+9x90'}
-      - {series: 'etcd_server_request_duration_seconds_bucket{instance="fast", type="put", le="0.15"}', values: '0+9x90'}
-      - {series: 'etcd_server_request_duration_seconds_bucket{instance="fast", type="put", le="+Inf"}', values: '0+9x90'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{instance="slow", type="Put", le="0.16"}', values: '0+9x90'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{instance="slow", type="Put", le="+Inf"}', values: '0+9x90'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{instance="fast", type="Put", le="0.15"}', values: '0+9x90'}
+      - {series: 'etcd_server_request_duration_seconds_bucket{instance="fast", type="Put", le="+Inf"}', values: '0+9x90'}
       - {series: 'etcd_server_range_duration_seconds_bucket{instance="slow", le="0.16"}', values: '0+9x90'}
       - {series: 'etcd_server_range_duration_seconds_bucket{instance="slow", le="+Inf"}', values: '0+9x90'}
       - {series: 'etcd_server_range_duration_seconds_bucket{instance="fast", le="0.15"}', values: '0+9x90'}

@@ -102,10 +102,12 @@ public final class WriteTxn {
     return changeCount - before;
   }
 
-  /// Deletes the keys attached to a lease, in ascending order.
-  public void deleteAttachedKeys(long lease) {
+  /// Deletes the keys attached to a lease, in ascending order, and returns their number.
+  public int deleteAttachedKeys(long lease) {
     checkOpen();
+    int before = changeCount;
     deleteAll(LiveKeyScanner.forLease(lease));
+    return changeCount - before;
   }
 
   private void deleteAll(LiveKeyScanner.Source source) {

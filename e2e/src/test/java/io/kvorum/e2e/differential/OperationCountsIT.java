@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
@@ -52,6 +54,55 @@ class OperationCountsIT {
     }
   }
 
+  @Test
+  void leaseWithKeys_revoked_isCountedAsInEtcd() throws Exception {
+    OptionalProgram.ETCD.require();
+    try (ServerPair pair = ServerPair.start()) {
+      LockStep servers = new LockStep(pair, "a revocation");
+      String metrics =
+          "etcd_mvcc_(put|delete|txn)_total|etcd_debugging_lease_(granted|revoked)_total";
+      servers.exchange(
+          new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()));
+      for (String key : List.of("a", "b", "c")) {
+        servers.exchange(new Command.Put(put(key).toBuilder().setLease(7).build()));
+      }
+
+      servers.exchange(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build()));
+
+      assertThat(counts(pair.subjectProcess(), metrics))
+          .isEqualTo(counts(pair.referenceProcess(), metrics))
+          .containsEntry("etcd_mvcc_delete_total", 3);
+    }
+  }
+
+  @Test
+  void requests_acceptedAndRejected_areLabeledAsInEtcd() throws Exception {
+    OptionalProgram.ETCD.require();
+    try (ServerPair pair = ServerPair.start()) {
+      LockStep servers = new LockStep(pair, "requests that are timed");
+      String metrics =
+          "etcd_server_proposals_failed_total|etcd_server_request_duration_seconds_count"
+              + "\\{success=\"true\",type=\"(Put|DeleteRange|Txn|Compaction|Lease\\w+)\"}";
+
+      for (Command command :
+          List.of(
+              new Command.Put(put("k")),
+              new Command.Put(put("k").toBuilder().setLease(7).build()), // lease not found
+              txn(RequestOp.newBuilder().setRequestPut(put("other")).build()),
+              new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).build()),
+              new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()),
+              new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build()))) {
+        servers.exchange(command);
+      }
+
+      assertThat(counts(pair.subjectProcess(), metrics))
+          .containsEntry(
+              "etcd_server_request_duration_seconds_count{success=\"true\",type=\"DeleteRange\"}",
+              1)
+          .isEqualTo(counts(pair.referenceProcess(), metrics));
+    }
+  }
+
   private static Map<String, Integer> since(
       Map<String, Integer> before, Map<String, Integer> after) {
     Map<String, Integer> added = new TreeMap<>(after);
@@ -68,12 +119,16 @@ class OperationCountsIT {
   }
 
   private static Map<String, Integer> counts(ServerProcess server) throws Exception {
+    return counts(server, "etcd_mvcc_(put|delete|range|txn)_total");
+  }
 
+  private static Map<String, Integer> counts(ServerProcess server, String pattern)
+      throws Exception {
     Map<String, Integer> counts = new TreeMap<>();
     server
         .get("/metrics")
         .lines()
-        .filter(line -> line.matches("etcd_mvcc_(put|delete|range|txn)_total .*"))
+        .filter(line -> line.matches("(" + pattern + ") .*"))
         .map(line -> line.split(" ", 2))
         .forEach(sample -> counts.put(sample[0], Double.valueOf(sample[1]).intValue()));
     return counts;

@@ -80,7 +80,12 @@ final class CompactionHandler {
 
   private void respond(Outcome outcome, Reply<CompactionResponse> reply) {
     switch (outcome) {
-      case Outcome.Completed(ApplyResult.Applied(var response, var revision, var deferredReads)) ->
+      case Outcome.Completed(
+              ApplyResult.Applied(
+                  var response,
+                  var revision,
+                  var deferredReads,
+                  var revocations)) ->
           reply.send(CompactionResponse.newBuilder().setHeader(headers.at(revision)).build());
       case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
           reply.fail(GrpcErrors.toStatus(rejection));

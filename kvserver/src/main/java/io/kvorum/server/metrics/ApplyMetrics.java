@@ -66,7 +66,8 @@ final class ApplyMetrics implements ApplyRecorder {
             "etcd_mvcc_put_total", "Total number of puts, including those in transactions.");
     deletes =
         meters.counter(
-            "etcd_mvcc_delete_total", "Total number of deletes, including those in transactions.");
+            "etcd_mvcc_delete_total",
+            "Total number of deletes, including those in transactions and of keys with revoked leases.");
     ranges =
         meters.counter(
             "etcd_mvcc_range_total", "Total number of ranges, including those in transactions.");
@@ -134,11 +135,18 @@ final class ApplyMetrics implements ApplyRecorder {
     } else if (command.hasLeaseGrant()) {
       leasesGranted.increment();
       leaseTtls.record(command.getLeaseGrant().getTTL(), TimeUnit.SECONDS);
-    } else if (command.hasLeaseRevoke()) {
-      leasesRevoked.increment();
     } else if (command.hasLeaseExpiry()) {
-      leasesExpired.increment(command.getLeaseExpiry().getLeasesCount());
-      leasesRevoked.increment(command.getLeaseExpiry().getLeasesCount());
+      leasesExpired.increment(applied.revocations().size());
+    }
+    applied.revocations().forEach(this::recordRevocation);
+  }
+
+  /// etcd revokes a lease with a transaction that has one delete for each key.
+  private void recordRevocation(int keys) {
+    leasesRevoked.increment();
+    deletes.increment(keys);
+    if (keys > 1) {
+      transactions.increment();
     }
   }
 

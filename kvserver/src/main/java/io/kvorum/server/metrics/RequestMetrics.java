@@ -5,11 +5,12 @@ import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.CommandTraits;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
-import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.LogCommandOrBuilder;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.server.rpc.WriteExecutor;
@@ -17,7 +18,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -29,7 +29,7 @@ final class RequestMetrics {
   /// Read index requests that take longer count as slow. This is etcd's read index retry interval.
   private static final long SLOW_READ_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private record DurationKey(LogCommand.CommandCase command, boolean succeeded) {}
+  private record DurationKey(String type, boolean succeeded) {}
 
   private final Meters meters;
   private final LongSupplier nanoClock;
@@ -64,15 +64,44 @@ final class RequestMetrics {
                 "Latency of proposals in seconds.",
                 Meters.exponentialBuckets(Duration.ofMillis(1), 14),
                 "type",
-                key.command().name().toLowerCase(Locale.ROOT),
+                key.type(),
                 "success",
                 String.valueOf(key.succeeded())));
+  }
+
+  /// Returns the name that etcd gives the request.
+  private static String typeOf(LogCommandOrBuilder command) {
+    if (!command.hasAuthChange()) {
+      return CommandTraits.of(command.getCommandCase()).etcdName().orElse("Unknown");
+    }
+    return switch (command.getAuthChange().getChangeCase()) {
+      case ENABLE -> "AuthEnable";
+      case DISABLE -> "AuthDisable";
+      case USER_ADD -> "AuthUserAdd";
+      case USER_DELETE -> "AuthUserDelete";
+      case USER_CHANGE_PASSWORD -> "AuthUserChangePassword";
+      case USER_GRANT_ROLE -> "AuthUserGrantRole";
+      case USER_REVOKE_ROLE -> "AuthUserRevokeRole";
+      case ROLE_ADD -> "AuthRoleAdd";
+      case ROLE_DELETE -> "AuthRoleDelete";
+      case ROLE_GRANT_PERMISSION -> "AuthRoleGrantPermission";
+      case ROLE_REVOKE_PERMISSION -> "AuthRoleRevokePermission";
+      case CHANGE_NOT_SET -> "Unknown";
+    };
+  }
+
+  /// etcd counts proposals that Raft dropped or that timed out, but not requests that it rejected
+  /// beforehand. Its alert on this metric would otherwise fire because of one misbehaving client.
+  private static boolean countsAsFailed(ProposalFailure failure) {
+    return failure instanceof ProposalFailure.NoLeader
+        || failure instanceof ProposalFailure.TimedOut
+        || failure instanceof ProposalFailure.SupersededBySnapshot;
   }
 
   /// Decorates `submitter` to time each proposal.
   WriteExecutor.Submitter instrument(WriteExecutor.Submitter submitter) {
     return (principal, command, loop, callback) -> {
-      LogCommand.CommandCase commandCase = command.getCommandCase();
+      String type = typeOf(command);
       long startNanos = nanoClock.getAsLong();
       submitter.submit(
           principal,
@@ -81,14 +110,16 @@ final class RequestMetrics {
           new ProposalTracker.Callback() {
             @Override
             public void onApplied(ApplyResult result) {
-              recordLatency(new DurationKey(commandCase, result instanceof ApplyResult.Applied));
+              recordLatency(new DurationKey(type, true)); // as in etcd, even if it was rejected
               callback.onApplied(result);
             }
 
             @Override
             public void onFailed(ProposalFailure failure) {
-              failedProposals.increment();
-              recordLatency(new DurationKey(commandCase, false));
+              if (countsAsFailed(failure)) {
+                failedProposals.increment();
+              }
+              recordLatency(new DurationKey(type, false));
               callback.onFailed(failure);
             }
 

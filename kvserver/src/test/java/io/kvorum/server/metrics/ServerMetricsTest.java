@@ -147,7 +147,7 @@ class ServerMetricsTest {
         .applyMetrics()
         .recordExecution(
             LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.getDefaultInstance()).build(),
-            APPLIED,
+            new ApplyResult.Applied(APPLIED.response(), 1, List.of(), List.of(5)),
             1);
     metrics
         .applyMetrics()
@@ -158,11 +158,12 @@ class ServerMetricsTest {
                         .addLeases(ExpiredLease.newBuilder().setId(3))
                         .addLeases(ExpiredLease.newBuilder().setId(4)))
                 .build(),
-            APPLIED,
+            new ApplyResult.Applied(APPLIED.response(), 1, List.of(), List.of(0, 1)),
             1);
 
     assertSample("etcd_debugging_lease_granted_total 1");
     assertSample("etcd_debugging_lease_revoked_total 3");
+    assertSample("etcd_mvcc_delete_total 6");
     assertSample("etcd_debugging_server_lease_expired_total 2");
     assertSample("etcd_debugging_lease_ttl_total_bucket{le=\"32\"} 0");
     assertSample("etcd_debugging_lease_ttl_total_bucket{le=\"64\"} 1");
@@ -213,6 +214,8 @@ class ServerMetricsTest {
               clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(3));
               if (command.hasPut()) {
                 callback.onApplied(APPLIED);
+              } else if (command.hasTxn()) {
+                callback.onFailed(new ProposalFailure.NoLeader());
               } else {
                 callback.onFailed(new ProposalFailure.TooManyRequests());
               }
@@ -232,13 +235,18 @@ class ServerMetricsTest {
         LogCommand.newBuilder().setTxn(TxnRequest.getDefaultInstance()),
         Runnable::run,
         nobody);
+    submitter.submit(
+        Principal.ANONYMOUS,
+        LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.getDefaultInstance()),
+        Runnable::run,
+        nobody);
 
     assertSample("etcd_server_proposals_failed_total 1");
     assertSample(
-        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"put\",le=\"0.002\"} 0");
+        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"0.002\"} 0");
     assertSample(
-        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"put\",le=\"0.004\"} 1");
-    assertSample("etcd_server_request_duration_seconds_count{success=\"false\",type=\"txn\"} 1");
+        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"0.004\"} 1");
+    assertSample("etcd_server_request_duration_seconds_count{success=\"false\",type=\"Txn\"} 1");
   }
 
   @Test

@@ -14,10 +14,20 @@ public sealed interface ApplyResult {
   /// @param revision the revision for the header: the new revision if the command modified the
   ///   store, otherwise the current one
   /// @param deferredReads deferred reads whose results are not yet in the response
-  record Applied(MessageLite response, long revision, List<DeferredRead> deferredReads)
+  /// @param revocations for each lease that the command revoked, the number of keys deleted with it
+  record Applied(
+      MessageLite response,
+      long revision,
+      List<DeferredRead> deferredReads,
+      List<Integer> revocations)
       implements ApplyResult {
     public Applied {
       deferredReads = List.copyOf(deferredReads);
+      revocations = List.copyOf(revocations);
+    }
+
+    public Applied(MessageLite response, long revision, List<DeferredRead> deferredReads) {
+      this(response, revision, deferredReads, List.of());
     }
 
     public Applied(MessageLite response, long revision) {

@@ -18,6 +18,8 @@ import io.kvorum.replica.proto.command.Checkpoint;
 import io.kvorum.replica.proto.command.ExpiredLease;
 import io.kvorum.replica.proto.command.LeaseCheckpoints;
 import io.kvorum.replica.proto.command.LeaseExpiry;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -94,14 +96,19 @@ public final class LeaseCommands {
     if (!leaseRegistry.contains(id)) {
       return rejected(new Rejection.LeaseNotFound(id));
     }
-    long revision = deleteKeys(id, applyContext);
+    int keys = deleteKeys(id, applyContext);
     removeLease(id, applyContext);
-    return new ApplyResult.Applied(LeaseRevokeResponse.getDefaultInstance(), revision);
+    return new ApplyResult.Applied(
+        LeaseRevokeResponse.getDefaultInstance(),
+        applyContext.batch().currentRevision(),
+        List.of(),
+        List.of(keys));
   }
 
   /// Revokes expired leases, using a separate revision for each lease that has keys. A lease that
   /// has since been revoked and granted again has a different generation and is skipped.
   public ApplyResult expire(LeaseExpiry expiry, ApplyContext applyContext) {
+    List<Integer> revocations = new ArrayList<>();
     if (expiry.getTerm() == applyContext.entry().term()) {
       Set<LeaseId> revoked = new TreeSet<>();
       for (ExpiredLease expired : expiry.getLeasesList()) {
@@ -112,13 +119,16 @@ public final class LeaseCommands {
                 .filter(lease -> lease.generation().equals(generation))
                 .isPresent()
             && revoked.add(id)) {
-          deleteKeys(id, applyContext);
+          revocations.add(deleteKeys(id, applyContext));
         }
       }
       revoked.forEach(id -> removeLease(id, applyContext));
     }
     return new ApplyResult.Applied(
-        LeaseExpiry.getDefaultInstance(), applyContext.batch().currentRevision());
+        LeaseExpiry.getDefaultInstance(),
+        applyContext.batch().currentRevision(),
+        List.of(),
+        revocations);
   }
 
   public ApplyResult checkpoint(LeaseCheckpoints checkpoints, ApplyContext applyContext) {
@@ -153,16 +163,17 @@ public final class LeaseCommands {
     }
   }
 
-  /// Deletes the attached keys in ascending order, in a single revision.
+  /// Deletes the attached keys in ascending order, in a single revision, and returns their number.
   ///
   /// The thread serves keep-alives between the steps of a large deletion, so a command deletes all
   /// keys before it removes any lease. Otherwise a client could see a lease as revoked while its
   /// keys still exist.
-  private static long deleteKeys(LeaseId id, ApplyContext applyContext) {
+  private static int deleteKeys(LeaseId id, ApplyContext applyContext) {
     applyContext.batch().yieldNow();
     WriteTxn txn = applyContext.beginWrite();
-    txn.deleteAttachedKeys(id.value());
-    return txn.end();
+    int keys = txn.deleteAttachedKeys(id.value());
+    txn.end();
+    return keys;
   }
 
   private void removeLease(LeaseId id, ApplyContext applyContext) {
