@@ -318,10 +318,10 @@ func TestRootSecret(t *testing.T) {
 		}
 
 		same(t, "variables", variables, map[string]string{
-			"ETCD_JOIN_USER":     "admin: username",
-			"ETCD_JOIN_PASSWORD": "admin: password",
-			"ETCDCTL_USER":       "admin: username",
-			"ETCDCTL_PASSWORD":   "admin: password",
+			"KVORUM_JOIN_USER":     "admin: username",
+			"KVORUM_JOIN_PASSWORD": "admin: password",
+			"ETCDCTL_USER":         "admin: username",
+			"ETCDCTL_PASSWORD":     "admin: password",
 		})
 	}
 }

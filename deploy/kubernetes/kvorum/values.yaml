@@ -45,7 +45,7 @@ serviceMonitor:
 # Additional flags for `kvorum server`, such as --auto-compaction-retention=8h
 extraFlags: []
 
-# Environment variables, such as KVORUM_JAVA_OPTS. A setting must not be given both here (ETCD_…) and as a flag.
+# Environment variables, such as KVORUM_JAVA_OPTS. A setting must not be given both here (ETCD_… or KVORUM_…) and as a flag.
 extraEnv: []
 
 extraVolumes: []

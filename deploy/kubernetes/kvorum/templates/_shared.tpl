@@ -44,7 +44,7 @@ env:
   - {name: ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION, value: 'true'}
   {{- end }}
   {{- if .Values.rootSecret }}
-  {{- range tuple "ETCD_JOIN" "ETCDCTL" }}
+  {{- range tuple "KVORUM_JOIN" "ETCDCTL" }}
   - {name: {{ . }}_USER, valueFrom: {secretKeyRef: {name: {{ $.Values.rootSecret }}, key: username}}}
   - {name: {{ . }}_PASSWORD, valueFrom: {secretKeyRef: {name: {{ $.Values.rootSecret }}, key: password}}}
   {{- end }}

@@ -262,7 +262,21 @@ final class ConfigResolver {
     return settings.autoCompaction;
   }
 
+  /// Returns `--max-request-bytes`, lowered to what the heap supports.
+  private int effectiveRequestBytes() {
+    long supported = RequestSizes.maxRequestBytes(Runtime.getRuntime().maxMemory());
+    return (int) Math.min(settings.maxRequestBytes, supported);
+  }
+
   private MemberConfig.Requests requests() {
+    if (effectiveRequestBytes() < settings.maxRequestBytes) {
+      log.atWarn()
+          .addKeyValue("max-request-bytes", settings.maxRequestBytes)
+          .addKeyValue("effective-request-bytes", effectiveRequestBytes())
+          .log(
+              "lowered the request limit to an eighth of the heap, or at most 512 MiB; to accept"
+                  + " larger requests, raise -Xmx (in KVORUM_JAVA_OPTS for the kvorum program)");
+    }
     if (settings.maxRequestBytes > RECOMMENDED_MAX_REQUEST_BYTES) {
       log.atWarn()
           .addKeyValue("max-request-bytes", settings.maxRequestBytes)
@@ -282,7 +296,7 @@ final class ConfigResolver {
   private MemberConfig.Requests requests(Duration progressInterval) {
     return new MemberConfig.Requests(
         settings.maxTxnOps,
-        new RequestSizes(settings.maxRequestBytes),
+        new RequestSizes(effectiveRequestBytes()),
         settings.maxConcurrentStreams,
         progressInterval,
         new MemberConfig.AuthConfig(

@@ -7,7 +7,6 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.replica.limits.MemoryDefaults;
-import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.AutoCompaction;
@@ -631,24 +630,11 @@ public final class KvorumServerBuilder {
     return this;
   }
 
-  /// Sets the maximum request size, which cannot exceed 512 MiB or an eighth of the maximum heap.
-  /// Default: 1.5 MiB.
+  /// Sets the maximum request size. A value above 512 MiB or an eighth of the maximum heap is
+  /// lowered to that, with a warning. Default: 1.5 MiB.
   @CanIgnoreReturnValue
   public KvorumServerBuilder maxRequestBytes(int bytes) {
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    long max = RequestSizes.maxRequestBytes(heapBytes);
     checkPositive("max-request-bytes", bytes);
-    check(
-        bytes <= RequestSizes.MAX_REQUEST_BYTES,
-        "--max-request-bytes must be at most %d",
-        RequestSizes.MAX_REQUEST_BYTES);
-    check(
-        bytes <= max,
-        "--max-request-bytes must be at most %d with a heap of %d bytes (set to %d); raise"
-            + " the JVM's -Xmx option (in KVORUM_JAVA_OPTS for the kvorum program)",
-        max,
-        heapBytes,
-        bytes);
     maxRequestBytes = bytes;
     return this;
   }

@@ -1,107 +1,163 @@
 package io.kvorum.cli.config;
 
+import static java.util.Map.entry;
+
+import io.kvorum.cli.config.YamlReader.Mapping;
+import io.kvorum.cli.config.YamlReader.Node;
+import io.kvorum.cli.config.YamlReader.Scalar;
+import io.kvorum.cli.config.YamlReader.Sequence;
 import io.kvorum.invariant.ErrorMessages;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-/// Reads an etcd configuration file in YAML or JSON. Keys are case-insensitive flag names, and
-/// unknown keys are ignored. Durations are integer nanoseconds. A few settings live in nested maps.
+/// Reads an etcd configuration file in YAML or JSON. A key that etcd honors either takes effect or
+/// fails startup, and a key that etcd ignores is ignored with a warning.
+///
+/// Keys are case-insensitive. Most are flag names, but some settings live in nested mappings and
+/// are ignored at the top level. Durations are integer nanoseconds.
 final class ConfigFile {
   private static final int MAX_BYTES = 1 << 20;
 
-  /// etcd does not read this flag from the file. Old sample files set it to `proxy`, so it must be
-  /// ignored.
-  private static final String IGNORED_KEY = "discovery-fallback";
+  /// Bounds the work and the warnings that aliases can multiply a small file into.
+  private static final int MAX_VALUES = 10_000;
 
-  /// The key-to-flag mapping for each nested map.
-  private static final Map<String, Map<String, String>> NESTED_KEYS =
-      Map.of(
-          "client-transport-security",
-          Map.of(
-              "cert-file", "cert-file",
-              "key-file", "key-file",
-              "client-cert-file", "client-cert-file",
-              "client-key-file", "client-key-file",
-              "client-cert-auth", "client-cert-auth",
-              "trusted-ca-file", "trusted-ca-file",
-              "auto-tls", "auto-tls",
-              "allowed-hostname", "client-cert-allowed-hostname",
-              "crl-file", "client-crl-file"),
-          "peer-transport-security",
-          Map.of(
-              "cert-file", "peer-cert-file",
-              "key-file", "peer-key-file",
-              "client-cert-file", "peer-client-cert-file",
-              "client-key-file", "peer-client-key-file",
-              "client-cert-auth", "peer-client-cert-auth",
-              "trusted-ca-file", "peer-trusted-ca-file",
-              "auto-tls", "peer-auto-tls",
-              "allowed-cn", "peer-cert-allowed-cn",
-              "allowed-hostname", "peer-cert-allowed-hostname",
-              "skip-client-san-verification", "peer-skip-client-san-verification"),
+  private static final String CLIENT = "client-transport-security";
+  private static final String PEER = "peer-transport-security";
+  private static final String DISCOVERY = "discovery-config.client";
+
+  /// The paths of the nested mappings.
+  private static final Set<String> SECTIONS =
+      Set.of(
+          CLIENT,
+          PEER,
           "socket-options",
-          Map.of("reuse-port", "socket-reuse-port", "reuse-address", "socket-reuse-address"),
           "discovery-config",
-          Map.of("token", "discovery-token"),
-          "client",
-          Map.of(
-              "endpoints", "discovery-endpoints",
-              "dial-timeout", "discovery-dial-timeout",
-              "request-timeout", "discovery-request-timeout",
-              "keepalive-time", "discovery-keepalive-time",
-              "keepalive-timeout", "discovery-keepalive-timeout"),
-          "secure",
-          Map.of(
-              "cert", "discovery-cert",
-              "key", "discovery-key",
-              "cacert", "discovery-cacert",
-              "insecure-transport", "discovery-insecure-transport",
-              "insecure-skip-tls-verify", "discovery-insecure-skip-tls-verify"),
-          "auth",
-          Map.of("username", "discovery-user", "password", "discovery-password"));
+          DISCOVERY,
+          DISCOVERY + ".secure",
+          DISCOVERY + ".auth");
+
+  /// The flag for each nested key.
+  private static final Map<String, String> NESTED_KEYS =
+      Map.ofEntries(
+          entry(CLIENT + ".cert-file", "cert-file"),
+          entry(CLIENT + ".key-file", "key-file"),
+          entry(CLIENT + ".client-cert-file", "client-cert-file"),
+          entry(CLIENT + ".client-key-file", "client-key-file"),
+          entry(CLIENT + ".client-cert-auth", "client-cert-auth"),
+          entry(CLIENT + ".trusted-ca-file", "trusted-ca-file"),
+          entry(CLIENT + ".auto-tls", "auto-tls"),
+          entry(CLIENT + ".allowed-cn", "client-cert-allowed-cn"),
+          entry(CLIENT + ".allowed-hostname", "client-cert-allowed-hostname"),
+          entry(CLIENT + ".crl-file", "client-crl-file"),
+          entry(PEER + ".cert-file", "peer-cert-file"),
+          entry(PEER + ".key-file", "peer-key-file"),
+          entry(PEER + ".client-cert-file", "peer-client-cert-file"),
+          entry(PEER + ".client-key-file", "peer-client-key-file"),
+          entry(PEER + ".client-cert-auth", "peer-client-cert-auth"),
+          entry(PEER + ".trusted-ca-file", "peer-trusted-ca-file"),
+          entry(PEER + ".auto-tls", "peer-auto-tls"),
+          entry(PEER + ".skip-client-san-verification", "peer-skip-client-san-verification"),
+          entry(PEER + ".crl-file", "peer-crl-file"),
+          entry(PEER + ".allowed-cn", "peer-cert-allowed-cn"),
+          entry(PEER + ".allowed-hostname", "peer-cert-allowed-hostname"),
+          entry("socket-options.reuse-port", "socket-reuse-port"),
+          entry("socket-options.reuse-address", "socket-reuse-address"),
+          entry("discovery-config.token", "discovery-token"),
+          entry(DISCOVERY + ".endpoints", "discovery-endpoints"),
+          entry(DISCOVERY + ".dial-timeout", "discovery-dial-timeout"),
+          entry(DISCOVERY + ".request-timeout", "discovery-request-timeout"),
+          entry(DISCOVERY + ".keepalive-time", "discovery-keepalive-time"),
+          entry(DISCOVERY + ".keepalive-timeout", "discovery-keepalive-timeout"),
+          entry(DISCOVERY + ".secure.cert", "discovery-cert"),
+          entry(DISCOVERY + ".secure.key", "discovery-key"),
+          entry(DISCOVERY + ".secure.cacert", "discovery-cacert"),
+          entry(DISCOVERY + ".secure.insecure-transport", "discovery-insecure-transport"),
+          entry(DISCOVERY + ".secure.insecure-skip-tls-verify", "discovery-insecure-skip-tls-verify"),
+          entry(DISCOVERY + ".auth.username", "discovery-user"),
+          entry(DISCOVERY + ".auth.password", "discovery-password"));
+
+  /// Flags that etcd does not read from the file. Old sample files set some of them.
+  private static final Set<String> COMMAND_LINE_ONLY =
+      Set.of(
+          "config-file",
+          "version",
+          "discovery-fallback",
+          "raft-read-timeout",
+          "raft-write-timeout");
+
+  /// Keys that etcd honors and Kvorum does not. Most are the names of Go fields, which etcd's
+  /// parser exposes although they are not documented.
+  private static final Set<String> UNSUPPORTED_KEYS =
+      Set.of(
+          "listenpeerurls",
+          "listenclienturls",
+          "listenclienthttpurls",
+          "listenmetricsurls",
+          "advertisepeerurls",
+          "advertiseclienturls",
+          "clienttlsinfo",
+          "peertlsinfo",
+          "hostwhitelist",
+          "serverfeaturegate",
+          "grpc-additional-server-options",
+          DISCOVERY + ".secure.server-name",
+          DISCOVERY + ".auth.token");
+
+  /// Besides URL lists, the flags for which an empty string in the file means the default.
+  private static final Set<String> DEFAULT_IF_EMPTY =
+      Set.of("cors", "host-whitelist", "initial-cluster-state");
 
   private final FlagTable table;
-  private final NavigableMap<String, String> values = new TreeMap<>();
+  private final List<Notice> notices;
+  private final Map<String, String> values = new TreeMap<>();
+  private final Map<String, List<String>> lists = new TreeMap<>();
+  private int valueCount;
 
-  private ConfigFile(FlagTable table) {
+  private ConfigFile(FlagTable table, List<Notice> notices) {
     this.table = table;
+    this.notices = notices;
   }
 
-  static NavigableMap<String, String> read(Path path, FlagTable table) throws InvalidFlagException {
-    ConfigFile file = new ConfigFile(table);
-    if (load(path) instanceof Map<?, ?> map) {
-      file.addAll(map, key -> key.equals(IGNORED_KEY) ? Optional.empty() : table.find(key));
-    }
-    return file.values;
-  }
-
-  private static Object load(Path path) throws InvalidFlagException {
-    try {
-      if (Files.size(path) > MAX_BYTES) {
+  /// @param notices collects a warning for everything that is ignored
+  static FlagValues read(Path path, FlagTable table, List<Notice> notices)
+      throws InvalidFlagException {
+    try (InputStream input = Files.newInputStream(path)) {
+      byte[] yaml = input.readNBytes(MAX_BYTES + 1);
+      if (yaml.length > MAX_BYTES) {
         throw loadError(path, "file is larger than 1 MiB");
       }
-      String text = Files.readString(path, StandardCharsets.UTF_8);
-      Object tree = new Load(LoadSettings.builder().build()).loadFromString(text);
-      if (tree != null && !(tree instanceof Map<?, ?>)) {
-        throw loadError(path, "the top-level element must be a mapping");
-      }
-      return tree == null ? Map.of() : tree;
+      return new ConfigFile(table, notices).read(new YamlReader(yaml));
     } catch (IOException | YamlEngineException e) {
       throw loadError(path, ErrorMessages.of(e).lines().findFirst().orElse("unreadable"));
     }
+  }
+
+  private FlagValues read(YamlReader reader) throws InvalidFlagException {
+    Node root = reader.readDocument();
+    if (root instanceof Mapping mapping) {
+      addAll("", mapping);
+    } else if (!isNull(root)) {
+      throw new YamlEngineException("the top-level element must be a mapping");
+    }
+    if (reader.hasMoreContent()) {
+      notices.add(Notice.warn("ignoring all but the first document in the configuration file"));
+    }
+    // Unlike on the command line, these have defaults whatever else is set.
+    values.putIfAbsent("advertise-client-urls", flag("advertise-client-urls").defaultValue());
+    values.remove("self-signed-cert-validity", "0");
+    return FlagValues.of(values, table, notices).withLists(lists);
   }
 
   private static InvalidFlagException loadError(Path path, String error) {
@@ -112,45 +168,154 @@ final class ConfigFile {
             Notice.field("error", error)));
   }
 
-  /// @param flagLookup resolves a key to its flag, if any
-  private void addAll(Map<?, ?> map, Function<String, Optional<Flag>> flagLookup)
-      throws InvalidFlagException {
-    for (Map.Entry<?, ?> entry : map.entrySet()) {
-      String key = String.valueOf(entry.getKey()).toLowerCase(Locale.ROOT);
-      if (entry.getValue() instanceof Map<?, ?> nested) {
-        addNested(key, nested);
-        continue;
-      }
-      Optional<Flag> flag = flagLookup.apply(key);
-      if (flag.isPresent() && entry.getValue() != null) {
-        values.put(flag.get().name(), toFlagValue(flag.get(), entry.getValue()));
+  private void addAll(String prefix, Mapping mapping) throws InvalidFlagException {
+    count(mapping.entries().size());
+    for (Map.Entry<String, Node> entry : mapping.entries().entrySet()) {
+      // Go's case folding equates the long s with `s`. A dot in a key does not denote nesting.
+      String key = entry.getKey().toLowerCase(Locale.ROOT).replace('\u017f', 's');
+      if (key.contains(".")) {
+        warnIgnored(prefix + key, "unknown key");
+      } else if (!isNull(entry.getValue())) {
+        add(prefix + key, entry.getValue());
       }
     }
   }
 
-  private void addNested(String key, Map<?, ?> nested) throws InvalidFlagException {
-    Map<String, String> names = NESTED_KEYS.get(key);
-    if (names != null) {
-      addAll(nested, inner -> Optional.ofNullable(names.get(inner)).flatMap(table::find));
+  private void add(String path, Node value) throws InvalidFlagException {
+    if (SECTIONS.contains(path)) {
+      if (!(value instanceof Mapping mapping)) {
+        throw invalid(path, "must be a mapping");
+      }
+      addAll(path + ".", mapping);
+    } else if (NESTED_KEYS.containsKey(path)) {
+      set(path, flag(NESTED_KEYS.get(path)), value);
+    } else if (UNSUPPORTED_KEYS.contains(path)) {
+      if (!isEmpty(value)) {
+        throw invalid(path, "is not supported");
+      }
+    } else {
+      Optional<String> reason = reasonToIgnore(path);
+      if (reason.isPresent()) {
+        warnIgnored(path, reason.get());
+      } else {
+        set(path, flag(path), value);
+      }
     }
   }
 
-  private static String toFlagValue(Flag flag, Object value) throws InvalidFlagException {
+  private Optional<String> reasonToIgnore(String key) {
+    Optional<Flag> flag = table.find(key);
+    if (flag.isEmpty()) {
+      return Optional.of("unknown key");
+    }
+    if (table.isRemovedFromEtcd(flag.get())) {
+      return Optional.of("obsolete key from earlier etcd releases");
+    }
+    if (COMMAND_LINE_ONLY.contains(key)) {
+      return Optional.of("only valid as a flag");
+    }
+    // etcd's file has no key for revocation lists, so both places are Kvorum's own.
+    if (table.isKvorumSpecific(flag.get()) || key.endsWith("-crl-file")) {
+      return Optional.empty();
+    }
+    return NESTED_KEYS.entrySet().stream()
+        .filter(nested -> nested.getValue().equals(key))
+        .map(nested -> "use " + nested.getKey())
+        .findAny();
+  }
+
+  private void warnIgnored(String path, String reason) {
+    notices.add(
+        Notice.warn(
+            "ignoring key in the configuration file",
+            Notice.field("key", path.substring(0, Math.min(path.length(), 200))),
+            Notice.field("reason", reason)));
+  }
+
+  private void set(String path, Flag flag, Node value) throws InvalidFlagException {
+    lists.remove(flag.name());
     String text =
         switch (value) {
-          case List<?> list -> String.join(",", list.stream().map(String::valueOf).toList());
-          case Number number when flag.kind() == Flag.Kind.DURATION ->
-              GoDuration.format(Duration.ofNanos(number.longValue()));
-          default -> String.valueOf(value);
+          case Scalar scalar -> toFlagValue(path, flag, scalar);
+          case Sequence sequence -> {
+            List<String> items = toStrings(path, sequence);
+            lists.put(flag.name(), items);
+            yield String.join(",", items);
+          }
+          case Mapping _ -> throw invalid(path, "must not be a mapping");
         };
-    boolean isNonNumericDuration = flag.kind() == Flag.Kind.DURATION && !(value instanceof Number);
-    Optional<String> error =
-        isNonNumericDuration
-            ? Optional.of("durations must be given as integer nanoseconds")
-            : GoFlagParser.validate(flag, text);
-    if (error.isPresent()) {
-      throw InvalidFlagException.invalid("config file: " + flag.name() + ": " + error.get());
+    if (text.isEmpty()
+        && (flag.kind() == Flag.Kind.URLS || DEFAULT_IF_EMPTY.contains(flag.name()))) {
+      values.remove(flag.name());
+      lists.remove(flag.name());
+      return;
     }
-    return text;
+    Optional<String> error = GoFlagParser.validate(flag, text);
+    if (error.isPresent()) {
+      throw invalid(path, error.get());
+    }
+    values.put(flag.name(), text);
+  }
+
+  private static String toFlagValue(String path, Flag flag, Scalar scalar)
+      throws InvalidFlagException {
+    if (flag.name().contains("-allowed-") && scalar.text().replace(',', ' ').isBlank()) {
+      throw invalid(path, "must be a list of names");
+    }
+    return switch (flag.kind()) {
+      case TEXT, URLS -> scalar.text();
+      case BOOL -> scalar.asBoolean().map(String::valueOf).orElse(scalar.text());
+      case INT, UINT, UINT32 -> scalar.asInteger().map(BigInteger::toString).orElse(scalar.text());
+      case DURATION ->
+          scalar
+              .asInteger()
+              .filter(nanos -> nanos.bitLength() < Long.SIZE)
+              .map(nanos -> GoDuration.format(Duration.ofNanos(nanos.longValue())))
+              .orElseThrow(() -> invalid(path, "durations must be given as integer nanoseconds"));
+    };
+  }
+
+  private List<String> toStrings(String path, Sequence sequence) throws InvalidFlagException {
+    count(sequence.items().size());
+    List<String> items = new ArrayList<>();
+    long length = 0;
+    for (Node item : sequence.items()) {
+      if (!(item instanceof Scalar scalar)) {
+        throw invalid(path, "must be a list of strings");
+      }
+      length += scalar.text().length();
+      if (length > MAX_BYTES) {
+        throw invalid(path, "is larger than 1 MiB");
+      }
+      items.add(scalar.isNull() ? "" : scalar.text());
+    }
+    return List.copyOf(items);
+  }
+
+  private void count(int added) {
+    valueCount += added;
+    if (valueCount > MAX_VALUES) {
+      throw new YamlEngineException("file has more than " + MAX_VALUES + " values");
+    }
+  }
+
+  private Flag flag(String name) {
+    return table.find(name).orElseThrow();
+  }
+
+  private static boolean isNull(Node node) {
+    return node instanceof Scalar scalar && scalar.isNull();
+  }
+
+  private static boolean isEmpty(Node node) {
+    return switch (node) {
+      case Scalar scalar -> scalar.text().isEmpty();
+      case Sequence(var items) -> items.isEmpty();
+      case Mapping(var entries) -> entries.isEmpty();
+    };
+  }
+
+  private static InvalidFlagException invalid(String path, String error) {
+    return InvalidFlagException.invalid("config file: " + path + ": " + error);
   }
 }

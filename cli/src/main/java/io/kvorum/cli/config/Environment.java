@@ -1,17 +1,44 @@
 package io.kvorum.cli.config;
 
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
-/// Reads the `ETCD_*` environment variables. Empty variables are treated as unset. Unrecognized
-/// ones only produce a warning, because deployments often set other variables with this prefix.
+/// Reads the environment: `ETCD_*` variables for etcd's flags, and `KVORUM_*` variables for Kvorum's
+/// own, so that a variable that means nothing to etcd cannot change or stop a member. Empty variables
+/// are treated as unset. Unrecognized ones only produce a warning, because deployments often set other
+/// variables with these prefixes.
 final class Environment {
-  private static final String PREFIX = "ETCD_";
+  private static final String ETCD_PREFIX = "ETCD_";
+  private static final String KVORUM_PREFIX = "KVORUM_";
+  private static final Set<String> LAUNCHER_VARIABLES =
+      Set.of("KVORUM_HOME", "KVORUM_JAVA_HOME", "KVORUM_JAVA_OPTS", "KVORUM_COMMIT");
 
   private Environment() {}
+
+  /// Returns whether `variable` sets a flag.
+  static boolean isSetting(String variable, FlagTable table) {
+    return (variable.startsWith(ETCD_PREFIX) || variable.startsWith(KVORUM_PREFIX))
+        && flagsByVariable(table).containsKey(variable);
+  }
+
+  private static Map<String, Flag> flagsByVariable(FlagTable table) {
+    Map<String, Flag> flags = new LinkedHashMap<>();
+    for (Flag flag : table.all()) {
+      String name = flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
+      if (table.isKvorumSpecific(flag)) {
+        flags.put(name.startsWith(KVORUM_PREFIX) ? name : KVORUM_PREFIX + name, flag);
+      } else if (!table.isRemovedFromEtcd(flag) && !flag.name().equals("version")) {
+        flags.put(ETCD_PREFIX + name, flag);
+      }
+    }
+    return flags;
+  }
 
   /// Returns the flags set in the environment. Setting a flag both there and in `commandLineValues`
   /// is a fatal error, because the intent is ambiguous.
@@ -23,14 +50,11 @@ final class Environment {
       throws InvalidFlagException {
     NavigableMap<String, String> remaining = new TreeMap<>(variables);
     NavigableMap<String, String> values = new TreeMap<>();
-    for (Flag flag : table.all()) {
-      String variable = flag.envVarName();
+    for (Map.Entry<String, Flag> entry : flagsByVariable(table).entrySet()) {
+      String variable = entry.getKey();
+      Flag flag = entry.getValue();
       String value = remaining.remove(variable);
       if (value == null || value.isEmpty()) {
-        continue;
-      }
-      if (flag.name().equals("version")) {
-        notices.add(unrecognizedVariableWarning(variable));
         continue;
       }
       if (commandLineValues.containsKey(flag.name())) {
@@ -48,7 +72,8 @@ final class Environment {
               Notice.field("variable-value", flag.isSecret() ? "***" : value)));
     }
     remaining.keySet().stream()
-        .filter(name -> name.startsWith(PREFIX))
+        .filter(name -> name.startsWith(ETCD_PREFIX) || name.startsWith(KVORUM_PREFIX))
+        .filter(name -> !LAUNCHER_VARIABLES.contains(name))
         .forEach(name -> notices.add(unrecognizedVariableWarning(name)));
     return values;
   }

@@ -3,7 +3,6 @@ package io.kvorum.cli.config;
 import io.kvorum.replica.membership.ListenUrl;
 import java.math.BigInteger;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /// A flag definition from the [FlagTable].
@@ -133,8 +132,8 @@ record Flag(
     return name.matches(".*-(user|password|auth-jwt-token)");
   }
 
-  /// Returns the name of the environment variable that sets the flag.
-  String envVarName() {
-    return "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+  /// Returns whether the flag is only a name that old command lines may use, with any value.
+  boolean isObsolete() {
+    return policy instanceof Policy.Ignored && help.isEmpty();
   }
 }

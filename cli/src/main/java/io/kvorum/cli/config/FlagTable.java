@@ -154,6 +154,7 @@ final class FlagTable {
       join-user                       | text     |                       | User with the `root` role, for `--join` and `--auto-replace`, as `name` or `name:password`.
       join-password                   | text     |                       | Password for `--join-user`.
       join-auth-jwt-token             | text     |                       | Auth token to use instead of `--join-user`.
+      client-cert-allowed-cn          | text     |                       | Allowed common names for client certificates.
       auto-replace                    | bool     | false                 | Replace this member in its cluster if its data directory is empty or stale.
       auto-disarm-nospace             | bool     | true                  | Clear the NOSPACE alarm once the store has been below 90% of the quota for a minute.
       compact-near-quota              | bool     | false                 | Compact the oldest history when the store nears the quota.
@@ -270,6 +271,18 @@ final class FlagTable {
 
   Optional<Flag> find(String name) {
     return Optional.ofNullable(byName.get(name));
+  }
+
+  /// Returns whether etcd has never had this flag.
+  boolean isKvorumSpecific(Flag flag) {
+    return bySection.getOrDefault("Kvorum-specific flags", List.of()).contains(flag);
+  }
+
+  /// Returns whether only earlier etcd releases act on this flag. It is accepted on the command
+  /// line, but ignored in the environment and in a configuration file, as it is by etcd.
+  boolean isRemovedFromEtcd(Flag flag) {
+    return bySection.getOrDefault("Deprecated flag names", List.of()).contains(flag)
+        || List.of("discovery", "discovery-proxy").contains(flag.name());
   }
 
   Iterable<Flag> all() {

@@ -22,8 +22,10 @@ final class FlagValues {
 
   private final FlagTable table;
   private final NavigableMap<String, String> explicitValues;
+  private final Map<String, List<String>> lists;
 
-  private FlagValues(FlagTable table, NavigableMap<String, String> explicitValues) {
+  private FlagValues(FlagTable table, NavigableMap<String, String> explicitValues, Map<String, List<String>> lists) {
+    this.lists = Map.copyOf(lists);
     this.table = table;
     this.explicitValues = Collections.unmodifiableNavigableMap(explicitValues);
   }
@@ -65,7 +67,13 @@ final class FlagValues {
         (gate, text) ->
             effectiveValues.merge(
                 GATES, gate + "=" + text, (first, second) -> first + "," + second));
-    return new FlagValues(table, effectiveValues);
+    return new FlagValues(table, effectiveValues, Map.of());
+  }
+
+  /// Returns a copy in which [#getList] returns these items as they are, even if they are empty or
+  /// contain commas.
+  FlagValues withLists(Map<String, List<String>> itemsByFlag) {
+    return new FlagValues(table, explicitValues, itemsByFlag);
   }
 
   private static void ignore(Flag flag, String text, String reason, List<Notice> notices) {
@@ -172,6 +180,10 @@ final class FlagValues {
 
   /// Splits a comma-separated value. An empty value yields an empty list.
   List<String> getList(String name) {
+    List<String> items = lists.get(name);
+    if (items != null) {
+      return items;
+    }
     return Arrays.stream(getString(name).split(",", -1))
         .map(String::strip)
         .filter(part -> !part.isEmpty())

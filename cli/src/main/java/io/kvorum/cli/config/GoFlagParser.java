@@ -89,6 +89,9 @@ final class GoFlagParser {
 
   /// Returns Go's error message if `value` is not a valid value for `flag`.
   static Optional<String> validate(Flag flag, String value) {
+    if (flag.isObsolete()) {
+      return Optional.empty();
+    }
     Optional<String> reason = flag.kind().validate(value);
     if (reason.isEmpty() && !flag.choices().isEmpty() && !flag.choices().contains(value)) {
       reason = Optional.of("invalid value \"" + value + "\"");

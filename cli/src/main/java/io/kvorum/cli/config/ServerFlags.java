@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// Loads the server configuration from command-line flags and `ETCD_*` variables, or exclusively
+/// Loads the server configuration from command-line flags and environment variables, or exclusively
 /// from a configuration file if one is specified.
 public final class ServerFlags {
   private static final FlagTable TABLE = FlagTable.SERVER;
@@ -107,7 +107,7 @@ public final class ServerFlags {
       }
     }
     return environment.entrySet().stream()
-        .filter(variable -> variable.getKey().startsWith("ETCD_"))
+        .filter(variable -> Environment.isSetting(variable.getKey(), TABLE))
         .filter(variable -> variable.getValue().indexOf(REPLACEMENT_CHAR) >= 0)
         .map(Map.Entry::getKey)
         .findFirst();
@@ -154,7 +154,6 @@ public final class ServerFlags {
             "loaded server configuration, other configuration command line flags and environment"
                 + " variables will be ignored if provided",
             Notice.field("path", file)));
-    return FlagValues.of(
-        ConfigFile.read(FlagValues.toPath("config-file", file), TABLE), TABLE, notices);
+    return ConfigFile.read(FlagValues.toPath("config-file", file), TABLE, notices);
   }
 }

@@ -18,7 +18,6 @@ final class TlsConfigParser {
         .clientTls(parseOptions(flagValues, "", "client", notices))
         .peerTls(
             parseOptions(flagValues, "peer-", "peer", notices)
-                .withAllowedCommonNames(flagValues.getList("peer-cert-allowed-cn"))
                 .withSanVerification(!flagValues.getBoolean("peer-skip-client-san-verification")))
         .cipherSuites(flagValues.getList("cipher-suites"));
   }
@@ -50,6 +49,7 @@ final class TlsConfigParser {
     tls = flagValues.getPath(prefix + "trusted-ca-file").map(tls::withTrustedCa).orElse(tls);
     tls = flagValues.getPath(endpoint + "-crl-file").map(tls::withCrl).orElse(tls);
     return tls.withClientCertAuth(flagValues.getBoolean(prefix + "client-cert-auth"))
+        .withAllowedCommonNames(flagValues.getList(endpoint + "-cert-allowed-cn"))
         .withAllowedHostnames(flagValues.getList(endpoint + "-cert-allowed-hostname"));
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.cli.config;
 
 import static io.kvorum.cli.config.ParsedFlags.config;
+import static io.kvorum.cli.config.ParsedFlags.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.config.MemberConfig;
@@ -14,6 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests configuration file parsing (spec/operations.md §1.1).
 class ConfigFileTest {
@@ -121,6 +124,130 @@ class ConfigFileTest {
         parse("peer-transport-security:\n  allowed-cn: [a, b]\nclient-transport-security: {}\n");
 
     assertThat(config(parsed).tls().peers().trust().allowedCommonNames()).containsExactly("a", "b");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "client-transport-security: {allowed-cn: [a]}",
+        "Client-Transport-Security: {ALLOWED-CN: [a]}",
+        "client-tran\u017fport-security: {allowed-cn: [a]}",
+        "x: &x {allowed-cn: [a]}\nclient-transport-security: *x",
+        "x: &x {allowed-cn: [a]}\nclient-transport-security: {<<: *x}",
+        "x: &x {allowed-cn: [a]}\nclient-transport-security: {allowed-cn: [b], <<: *x}",
+        "client-transport-security: {<<: [{allowed-cn: [a]}, {allowed-cn: [b]}]}",
+        "<<: {client-transport-security: {allowed-cn: [a]}}",
+        "!!merge <<: {client-transport-security: {allowed-cn: [a]}}",
+        "client-transport-security: {!!binary YWxsb3dlZC1jbg==: [!!binary YQ==]}",
+        "client-transport-security: !custom {allowed-cn: !!seq [!!str a]}",
+        "client-transport-security: {allowed-cn: [b], allowed-cn: [a]}",
+        "client-transport-security: {allowed-cn: [a], Allowed-CN: [b]}",
+        "client-transport-security: {}\nCLIENT-transport-security: {allowed-cn: [a]}",
+        "client-transport-security: {allowed-cn: [a]}\n---\nclient-transport-security: {}",
+        "\ufeffclient-transport-security: {allowed-cn: [a]}",
+        "{\n\t\"client-transport-security\": {\n\t\t\"allowed-cn\":\t[\"a\"]\n\t}\n}",
+        "client-transport-security:\n  allowed-cn:\t[a]\t# comment"
+      })
+  void clientCommonNameInAnyNotation_parsed_isEnforced(String yaml) throws Exception {
+    assertThat(config(parse(yaml)).tls().clients().trust().allowedCommonNames())
+        .containsExactly("a");
+  }
+
+  @Test
+  void namesWithCommasOrEmpty_parsed_areKeptAsWritten() throws Exception {
+    MemberConfig config =
+        config(
+            parse(
+                """
+                peer-transport-security: {allowed-cn: ['Acme, Inc.']}
+                client-transport-security: {allowed-hostname: ['']}
+                """));
+
+    assertThat(config.tls().peers().trust().allowedCommonNames()).containsExactly("Acme, Inc.");
+    assertThat(config.tls().clients().trust().allowedHostnames()).containsExactly("");
+  }
+
+  @Test
+  void peerRevocationList_parsed_isEnforced() throws Exception {
+    CommandLine parsed = parse("peer-transport-security: {crl-file: revoked.crl}");
+
+    assertThat(config(parsed).tls().peers().trust().toString()).contains("revoked.crl");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "client-transport-security: [{client-cert-auth: true}]",
+        "client-transport-security: client-cert-auth=true",
+        "client-transport-security: {trusted-ca-file: {path: ca.crt}}",
+        "peer-transport-security: {allowed-cn: {a: b}}",
+        "peer-transport-security: {allowed-cn: [[a]]}",
+        "peer-transport-security: {allowed-cn: ''}",
+        "peer-transport-security: {<<: a}",
+        "ClientTLSInfo: {CRLFile: revoked.crl}",
+        "peertlsinfo: {AllowedCN: a}",
+        "HostWhitelist: {a: {}}",
+        "CORS: {'http://a': {}}",
+        "discovery-config: {client: {secure: {server-name: a}}}",
+        "grpc-keepalive-timeout: 1.5",
+        "max-txn-ops: .inf",
+        "x: &x [*x]"
+      })
+  void settingThatCannotBeHonored_parsed_stopsTheStart(String yaml) throws Exception {
+    assertThat(parse(yaml)).isInstanceOf(CommandLine.Fail.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"8.589934592e+09", "8_589_934_592", "0x200000000", "0100000000000"})
+  void numberInAnyNotation_parsed_hasEtcdsValue(String number) throws Exception {
+    assertThat(config(parse("quota-backend-bytes: " + number)).storage().quotaBytes())
+        .hasValue(8L << 30);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"yes", "Y", "on", "ON", "True", "!!bool 'yes'"})
+  void yaml11Boolean_parsed_isTrue(String value) throws Exception {
+    assertThat(config(parse("socket-options:\n  reuse-port: " + value)).listeners().reusePort())
+        .isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "unheard-of: 7",
+        "debug: maybe",
+        "config: /some/path",
+        "discovery: https://discovery.example/1",
+        "discovery-token: t",
+        "cert-file: member.crt",
+        "peer-skip-client-san-verification: true",
+        "raft-read-timeout: 5s",
+        "experimental-watch-progress-notify-interval: 5s",
+        "auth: {username: u}"
+      })
+  void keyThatEtcdIgnores_parsed_isIgnoredWithWarning(String line) throws Exception {
+    MemberConfig expected = config(parse("name: n1"));
+
+    CommandLine parsed = parse("name: n1\n" + line);
+
+    assertThat(config(parsed).tls()).isEqualTo(expected.tls());
+    assertThat(warnings((CommandLine.Run) parsed))
+        .singleElement()
+        .asString()
+        .contains("ignoring key in the configuration file", line.substring(0, line.indexOf(':')));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "listen-client-urls: http://127.0.0.1:34000",
+        "listen-peer-urls: ''",
+        "initial-cluster-state: ''",
+        "{self-signed-cert-validity: 0, client-transport-security: {auto-tls: true}}"
+      })
+  void valueThatEtcdDefaultsInFilesOnly_parsed_isValid(String yaml) throws Exception {
+    assertThat(config(parse(yaml)).identity().cluster())
+        .hasToString("default=http://localhost:2380");
   }
 
   /// The settings of etcd's sample file, except names, URLs and directories.

@@ -198,8 +198,8 @@ class DiscoveryConfigParserTest {
   void secrets_passedAsEnvVars_areNotLogged() {
     Map<String, String> variables =
         Map.of(
-            "ETCD_JOIN", "a:1",
-            "ETCD_JOIN_USER", "root:hidden",
+            "KVORUM_JOIN", "a:1",
+            "KVORUM_JOIN_USER", "root:hidden",
             "ETCD_DISCOVERY_PASSWORD", "hidden");
 
     CommandLine.Run run = (CommandLine.Run) ParsedFlags.parse(variables);

@@ -36,12 +36,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests flag and environment variable parsing (spec/operations.md §1.1–§1.6, §5.15).
 class ServerFlagsTest {
   @Test
-  void requestSizeTooLargeForTheHeap_parsed_isRejectedWithTheLimit() {
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    long tooMany = RequestSizes.maxRequestBytes(heapBytes) + 1;
+  void requestSizeTooLargeForTheHeap_parsed_isLoweredWithWarning() {
+    long limit = RequestSizes.maxRequestBytes(Runtime.getRuntime().maxMemory());
+    String flag = "--max-request-bytes=" + (limit + 1);
 
-    assertThat(errorMessage(Map.of(), "--max-request-bytes=" + tooMany))
-        .contains("--max-request-bytes must be at most " + (tooMany - 1));
+    assertThat((long) config(flag).requests().sizes().requestBytes()).isEqualTo(limit);
+    assertThat(ParsedFlags.loggedWarnings(flag))
+        .anyMatch(warning -> warning.startsWith("lowered the request limit"));
   }
 
   @Test
@@ -175,6 +176,45 @@ class ServerFlagsTest {
         .isEqualTo(
             "conflicting environment variable is shadowed by corresponding command-line flag"
                 + " (either unset environment variable or disable flag))");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ETCD_CONFIG, /some/path",
+    "ETCD_DEBUG, no",
+    "ETCD_ENABLE_V2, yes",
+    "ETCD_DISCOVERY, https://discovery.example/1",
+    "ETCD_EXPERIMENTAL_MAX_LEARNERS, many",
+    "ETCD_SNAPSHOT_INTERVAL, daily",
+    "ETCD_CONSOLE, /dev/tty",
+    "ETCD_DESCRIPTION, \uFFFD",
+    "KVORUM_NAME, n7"
+  })
+  void envVarThatEtcdIgnores_parsed_isIgnoredWithWarning(String name, String value) {
+    CommandLine parsed = parse(Map.of(name, value), "--name=n1", "--debug");
+
+    assertThat(config(parsed).identity().name()).isEqualTo("n1");
+    assertThat(warnings((CommandLine.Run) parsed))
+        .anyMatch(warning -> warning.startsWith("unrecognized") && warning.contains(name));
+  }
+
+  @Test
+  void obsoleteFlagWithAnyValue_parsed_isAccepted() {
+    assertThat(parse(Map.of(), "--config=/some/path")).isInstanceOf(CommandLine.Run.class);
+  }
+
+  @Test
+  void kvorumEnvVars_parsed_setKvorumSpecificFlags() {
+    CommandLine parsed =
+        parse(
+            Map.of(
+                "KVORUM_CLIENT_CERT_ALLOWED_CN", "a",
+                "KVORUM_MAX_CONNECTIONS", "7",
+                "KVORUM_JAVA_OPTS", "-Xmx1g"),
+            "--name=n1");
+
+    assertThat(config(parsed).tls().clients().trust().allowedCommonNames()).containsExactly("a");
+    assertThat(warnings((CommandLine.Run) parsed)).isEmpty();
   }
 
   @Test

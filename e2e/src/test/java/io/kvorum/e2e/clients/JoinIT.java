@@ -124,7 +124,7 @@ class JoinIT {
       ServerProcess second =
           start(
               "n1",
-              Map.of("ETCD_JOIN_USER", "root", "ETCD_JOIN_PASSWORD", "secret"),
+              Map.of("KVORUM_JOIN_USER", "root", "KVORUM_JOIN_PASSWORD", "secret"),
               "--join=" + first.endpoint());
       awaitMembers(root, voters(2));
 
