@@ -12,10 +12,8 @@ import io.kvorum.server.ConfigException;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.StartupException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -23,12 +21,9 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /// `kvorum server`: parses the flags, starts a [KvorumServer], and closes it on SIGTERM or SIGINT.
 /// The exit codes are etcd's: 1 for an unusable configuration or environment, 2 for a flag syntax
-/// error, and 128 + n after signal n.
+/// error, and success after a signal (see [ShutdownHook]).
 public final class ServerCommand {
   private static final Logger log = LoggerFactory.getLogger(ServerCommand.class);
-
-  /// Extra time allowed for shutdown, in addition to the request timeout used for draining calls.
-  private static final Duration SHUTDOWN_GRACE_PERIOD = Duration.ofSeconds(10);
 
   private ServerCommand() {}
 
@@ -57,7 +52,13 @@ public final class ServerCommand {
         setUpLogging(logging);
         log.atInfo().addKeyValue("args", ServerFlags.redactSecrets(List.of(args))).log("Running: ");
         notices.forEach(ServerCommand::logNotice);
-        run(builder);
+        ShutdownHook hook = ShutdownHook.install();
+        try {
+          run(builder, hook);
+        } catch (RuntimeException | Error e) {
+          hook.keepExitStatus();
+          throw e;
+        }
       }
     }
   }
@@ -71,62 +72,27 @@ public final class ServerCommand {
     }
   }
 
-  private static void run(KvorumServerBuilder builder) {
+  private static void run(KvorumServerBuilder builder, ShutdownHook hook) {
     NettyProperties.apply(builder.directMemoryBytes());
     GcWatchdog.start(System::nanoTime, Runtime.getRuntime()::halt);
     HeapTrimmer.start(System::nanoTime);
-    KvorumServer server;
-    AtomicBoolean isRemoved = new AtomicBoolean();
     try {
-      server =
+      hook.closeOnShutdown(
           builder
               .onFailure(FatalErrorHandler.forProcess()::stop)
-              .onRemoval(
-                  () -> {
-                    isRemoved.set(true);
-                    Thread.ofPlatform().name("leave").start(() -> System.exit(0));
-                  })
-              .start();
+              .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
+              .start());
+      SystemdNotifier.notifyReady(System.getenv());
     } catch (ConfigException e) {
       logNotice(Notice.invalidFlags(ErrorMessages.of(e)));
-      System.exit(1);
-      return;
+      hook.exit(1);
     } catch (StartupException e) {
       LoggingEventBuilder event = log.atError().addKeyValue("error", e);
       if (FatalErrorHandler.isCausedByStorage(e)) {
         event = event.addKeyValue("remedy", FatalErrorHandler.remedyFor(e));
       }
       event.log(e.isDiscoveryFailure() ? "discovery failed" : "failed to start");
-      System.exit(1);
-      return;
-    }
-    Runtime.getRuntime()
-        .addShutdownHook(
-            Thread.ofPlatform()
-                .name("shutdown")
-                .unstarted(
-                    () -> {
-                      if (!isRemoved.get()) {
-                        log.atInfo()
-                            .addKeyValue("signal", "terminated")
-                            .log("received signal; shutting down");
-                      }
-                      close(server, server.requestTimeout().plus(SHUTDOWN_GRACE_PERIOD));
-                    }));
-    SystemdNotifier.notifyReady(System.getenv());
-  }
-
-  /// Closes the member, waiting at most `timeout`, because closing can block indefinitely on a
-  /// stalled disk. Exiting early is as safe as a crash.
-  private static void close(KvorumServer server, Duration timeout) {
-    try {
-      if (!Thread.ofPlatform().name("close").start(server::close).join(timeout)) {
-        log.atError()
-            .addKeyValue("timeout", timeout)
-            .log("graceful shutdown timed out, exiting anyway; check the disk");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      hook.exit(1);
     }
   }
 

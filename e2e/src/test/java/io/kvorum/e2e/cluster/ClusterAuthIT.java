@@ -40,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests users, roles and permissions in a real cluster whose members restart. Each user's password
 /// is the user name. Alice can read and write the prefix `a/`.
 class ClusterAuthIT {
-  private static final int SIGTERM_STATUS = 143;
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /// Short enough that a member needs a snapshot after downtime.
@@ -131,7 +130,7 @@ class ClusterAuthIT {
       authChurn.awaitMore();
       behind.restart();
       authChurn.awaitMore();
-      assertThat(leader.process().terminate()).isEqualTo(SIGTERM_STATUS);
+      assertThat(leader.process().terminate()).isZero();
       authChurn.awaitMore();
       leader.restart();
       authChurn.awaitMore();

@@ -35,7 +35,6 @@ class CorruptionIT {
   private static final String INITIAL_CHECK = "--feature-gates=InitialCorruptCheck=true";
   private static final String PERIODIC_CHECK = "--corrupt-check-time=500ms";
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
-  private static final int SIGTERM_STATUS = 143;
 
   @TempDir Path directory;
 
@@ -79,7 +78,7 @@ class CorruptionIT {
     try (Cluster cluster = Cluster.start(directory, INITIAL_CHECK)) {
       put(cluster.leader(), "right");
       ClusterMember member = cluster.followers().getFirst();
-      assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
+      assertThat(member.process().terminate()).isZero();
 
       member.restart();
 
@@ -89,7 +88,7 @@ class CorruptionIT {
   }
 
   private static void corruptStore(ClusterMember member) throws Exception {
-    assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
+    assertThat(member.process().terminate()).isZero();
     assertThat(
             StoreCorruptor.replace(
                 member.dataDirectory().resolve("member").resolve("db"), "right", "wrong"))

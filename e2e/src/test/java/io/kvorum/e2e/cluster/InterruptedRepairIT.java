@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Stops a process while it repairs its store (spec/operations.md §5.18). The next one never opens
 /// a database before it verifies the snapshot.
 class InterruptedRepairIT {
-  private static final int SIGTERM_STATUS = 143;
 
   @TempDir Path directory;
 
@@ -25,7 +24,7 @@ class InterruptedRepairIT {
       ClusterMember witness = cluster.followers().getLast();
       var _ =
           leader.kv().put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build());
-      assertThat(damaged.process().terminate()).isEqualTo(SIGTERM_STATUS);
+      assertThat(damaged.process().terminate()).isZero();
       Files.writeString(damaged.dataDirectory().resolve("member/db/CURRENT"), "garbage");
       witness.pause();
 
@@ -34,7 +33,7 @@ class InterruptedRepairIT {
           await("the repair to begin")
               .until(() -> damaged.countLogLines("waiting for a snapshot"), lines -> lines > 0);
       assertThat(damaged.process().get("/livez")).isEqualTo("ok\n");
-      assertThat(damaged.process().terminate()).isEqualTo(SIGTERM_STATUS);
+      assertThat(damaged.process().terminate()).isZero();
       witness.resume();
       damaged.restart();
 

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Restarts members one at a time with SIGTERM. Clients must see nothing worse than higher latency.
 @Tag("slow")
 class RollingRestartIT {
-  private static final int SIGTERM_STATUS = 143;
 
   @TempDir Path directory;
 
@@ -42,7 +41,7 @@ class RollingRestartIT {
       for (ClusterMember member : order) {
         boolean isLeader = member.isLeader();
         long termNanos = System.nanoTime();
-        assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
+        assertThat(member.process().terminate()).isZero();
         long exitNanos = System.nanoTime();
         load.awaitMoreWrites();
         System.out.printf(

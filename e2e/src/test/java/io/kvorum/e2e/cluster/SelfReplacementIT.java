@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("NullAway.Init") // each test starts the cluster that it needs
 class SelfReplacementIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  private static final int SIGTERM_STATUS = 143;
   private static final String AUTO_REPLACE = "--auto-replace";
   private static final String NO_QUORUM = "a quorum of the other voters";
 
@@ -81,7 +80,7 @@ class SelfReplacementIT {
     }
 
     startAndAwait(wiped, NO_QUORUM);
-    wiped.forEach(member -> assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS));
+    wiped.forEach(member -> assertThat(member.process().terminate()).isZero());
     cluster.member(2).kill();
     startAndAwait(
         wiped, "\"" + cluster.member(2).peerUrl() + " to confirm that the cluster is new");

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests feature levels in a real cluster (decision 13). The "next version" is this build with one
 /// extra level.
 class UpgradeIT {
-  private static final int SIGTERM_STATUS = 143;
 
   private static final int NEXT_LEVEL = 2;
 
@@ -129,7 +128,7 @@ class UpgradeIT {
   }
 
   private void replace(ClusterMember member) throws Exception {
-    assertThat(member.process().terminate()).isEqualTo(SIGTERM_STATUS);
+    assertThat(member.process().terminate()).isZero();
     member.setCommand(nextVersion);
     member.restart();
   }

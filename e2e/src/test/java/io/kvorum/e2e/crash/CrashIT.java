@@ -77,7 +77,7 @@ class CrashIT {
       }
       server = restartAndCheckHash(data, power, restartAndVerify(data, power, kill));
     }
-    assertThat(server.terminate()).as("exit status of a graceful stop").isEqualTo(143);
+    assertThat(server.terminate()).as("exit status of a graceful stop").isZero();
     record();
   }
 
