@@ -43,4 +43,29 @@ class LauncherErgonomicsIT {
     assertThat(flags.split("\\s+"))
         .contains("-XX:+Use" + collector + "GC", "-XX:MaxHeapSize=" + (heapMib << 20));
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ETCD_NAME=n1, --max-request-bytes=104857600",
+    "ETCD_MAX_REQUEST_BYTES=104857600, --name=n1"
+  })
+  void ampleMemory_largeRequestsAllowed_raisesTheHeap(String variable, String flag)
+      throws Exception {
+    long memoryBytes =
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+    assumeTrue(memoryBytes >= 2L << 30);
+
+    String flags =
+        Processes.run(
+            "env",
+            variable,
+            "KVORUM_HOME=" + ROOT.resolve("cli/target/dist"),
+            "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
+            "KVORUM_JAVA_OPTS=-XX:ActiveProcessorCount=2 -XX:+PrintCommandLineFlags --version",
+            ROOT.resolve("deploy/distribution/kvorum").toString(),
+            "server",
+            flag);
+
+    assertThat(flags.split("\\s+")).contains("-XX:MaxHeapSize=" + (909L << 20));
+  }
 }

@@ -84,7 +84,8 @@ final class ConfigFile {
           entry(DISCOVERY + ".secure.key", "discovery-key"),
           entry(DISCOVERY + ".secure.cacert", "discovery-cacert"),
           entry(DISCOVERY + ".secure.insecure-transport", "discovery-insecure-transport"),
-          entry(DISCOVERY + ".secure.insecure-skip-tls-verify", "discovery-insecure-skip-tls-verify"),
+          entry(
+              DISCOVERY + ".secure.insecure-skip-tls-verify", "discovery-insecure-skip-tls-verify"),
           entry(DISCOVERY + ".auth.username", "discovery-user"),
           entry(DISCOVERY + ".auth.password", "discovery-password"));
 

@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Reads the environment: `ETCD_*` variables for etcd's flags, and `KVORUM_*` variables for Kvorum's
-/// own, so that a variable that means nothing to etcd cannot change or stop a member. Empty variables
-/// are treated as unset. Unrecognized ones only produce a warning, because deployments often set other
-/// variables with these prefixes.
+/// Reads the environment: `ETCD_*` variables for etcd's flags, and `KVORUM_*` variables for
+/// Kvorum's own, so that a variable that means nothing to etcd cannot change or stop a member.
+/// Empty variables are treated as unset. Unrecognized ones only produce a warning, because
+/// deployments often set other variables with these prefixes.
 final class Environment {
   private static final String ETCD_PREFIX = "ETCD_";
   private static final String KVORUM_PREFIX = "KVORUM_";

@@ -24,7 +24,10 @@ final class FlagValues {
   private final NavigableMap<String, String> explicitValues;
   private final Map<String, List<String>> lists;
 
-  private FlagValues(FlagTable table, NavigableMap<String, String> explicitValues, Map<String, List<String>> lists) {
+  private FlagValues(
+      FlagTable table,
+      NavigableMap<String, String> explicitValues,
+      Map<String, List<String>> lists) {
     this.lists = Map.copyOf(lists);
     this.table = table;
     this.explicitValues = Collections.unmodifiableNavigableMap(explicitValues);

@@ -45,6 +45,15 @@ class ServerFlagsTest {
         .anyMatch(warning -> warning.startsWith("lowered the request limit"));
   }
 
+  /// A request is charged up to three times, and requests may use three quarters of the budget.
+  @Test
+  void largeRequestLimit_parsed_clientBudgetAdmitsTheLargestRequest() {
+    MemberConfig.Requests requests = config("--max-request-bytes=104857600").requests();
+
+    assertThat(requests.clientMemoryBytes(0) * 3 / 4)
+        .isGreaterThan(3L * requests.sizes().requestBytes());
+  }
+
   @Test
   void separateHttpUrls_parsed_clientUrlsServeOnlyGrpc() {
     MemberConfig.Listeners together = config().listeners();

@@ -346,9 +346,11 @@ public record MemberConfig(
 
     /// Returns the budget for requests, watchers and small responses (decision 38). All of it can
     /// be on the heap, so it is capped at a quarter of the heap size, but it is always large enough
-    /// for the largest request.
+    /// for the largest request, which is charged up to three times while it is decoded and must
+    /// stay within three quarters of the budget.
     public long clientMemoryBytes(long heapBytes) {
-      return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), 3L * sizes.maxReceivedBytes());
+      long minBytes = Math.max(3L * sizes.maxReceivedBytes(), 9L * sizes.requestBytes() / 2);
+      return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), minBytes);
     }
 
     /// Returns the process-wide limit for network buffers. The budgets keep client usage well below
