@@ -1,6 +1,7 @@
 package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.BlockCountTracker;
+import io.kvorum.mvcc.rocks.SpilledDeletes;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
@@ -20,6 +21,7 @@ final class ApplierView implements AutoCloseable {
 
   ApplierView(StateDb db, StoreOptions options, StateRecord state) {
     this.db = db;
+    SpilledDeletes.undo(db);
     ValueTable.removeUncommittedMarkers(db, state.currentRevision());
     RecordHasher hasher = new RecordHasher();
     this.rows = new StateBatch(db, options.minRangeDeleteKeys());

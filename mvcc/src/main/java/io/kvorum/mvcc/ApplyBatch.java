@@ -82,6 +82,7 @@ public final class ApplyBatch {
     collector.add(update, value);
     if (view.rows.spillableBytes() > store.options().spillThresholdBytes()) {
       view.rows.spill();
+      view.rows.spillDeletesAbove(store.options().maxPendingDeleteBytes());
     }
   }
 

@@ -385,11 +385,13 @@ final class DbMaintenance implements AutoCloseable {
 
   private List<byte[]> findPurgeableKeys(byte[] from, long compactedRevision) {
     List<byte[]> purgeableKeys = new ArrayList<>();
+    long bytes = 0;
     PinnedState pinnedState = latestState.get();
     try (RowCursor rows = pinnedState.view().scan(ColumnFamily.DELETED, from, null)) {
-      while (purgeableKeys.size() < MAX_BATCH_ROWS && rows.isValid()) {
+      while (purgeableKeys.size() < MAX_BATCH_ROWS && bytes < MAX_BATCH_BYTES && rows.isValid()) {
         if (StoredRecord.parse(rows.value()).modRevision() < compactedRevision) {
           purgeableKeys.add(rows.key());
+          bytes += purgeableKeys.getLast().length;
         }
         rows.next();
       }

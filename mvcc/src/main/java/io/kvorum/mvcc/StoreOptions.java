@@ -33,6 +33,12 @@ public record StoreOptions(
     return Math.clamp(spillThresholdBytes >> 13, 2, StateBatch.MIN_RANGE_DELETE_KEYS);
   }
 
+  /// Returns how much memory a batch's deletes can retain, per column family, before they are
+  /// spilled.
+  long maxPendingDeleteBytes() {
+    return 4 * spillThresholdBytes;
+  }
+
   public static StoreOptions defaults() {
     return new StoreOptions(
         DEFAULT_NATIVE_BUDGET_BYTES,

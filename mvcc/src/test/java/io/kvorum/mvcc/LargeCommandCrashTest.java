@@ -4,6 +4,8 @@ import static io.kvorum.mvcc.TestStore.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.SnapshotView;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
@@ -18,7 +20,7 @@ class LargeCommandCrashTest {
 
   /// Keeps a few hundred changes in memory, so most of each command is spilled.
   private static final StoreOptions MOSTLY_SPILLED =
-      TestStore.SMALL.withSpillThresholdBytes(50_000);
+      TestStore.SMALL.withSpillThresholdBytes(20_000);
 
   @TempDir private Path directory;
 
@@ -45,6 +47,76 @@ class LargeCommandCrashTest {
           txn.put(bytes("k00900"), bytes("not kept"), 0);
           txn.deleteRange(TestStore.range("k008", "l"));
         });
+  }
+
+  @Test
+  void nonadjacentKeysRevoked_crashMidCommand_replayYieldsSameState() {
+    assertReplayYieldsSameState(LargeCommandCrashTest::revokeNonadjacentKeys);
+  }
+
+  @Test
+  void nonadjacentKeysRevoked_rolledBack_leavesNoTrace() {
+    try (TestStore store = populatedStore("store", MOSTLY_SPILLED)) {
+      List<String> before = RowDump.deterministic(store.store());
+      ApplyBatch batch = store.store().newBatch();
+      TestStore.write(batch, LargeCommandCrashTest::revokeNonadjacentKeys);
+      assertThat(hasSpilledDeletes(store.store())).isTrue();
+      assertThat(store.keyValues(0)).hasSize(KEYS + 1);
+
+      batch.rollback();
+      store.apply(_ -> {});
+
+      assertThat(store.keyValues(0)).hasSize(KEYS + 1);
+      assertThat(store.store().attachedKeys(LEASE_7)).hasSize(KEYS);
+      assertThat(RowDump.deterministic(store.store())).hasSameSizeAs(before);
+      assertThat(hasSpilledDeletes(store.store())).isFalse();
+    }
+  }
+
+  @Test
+  void nonadjacentKeysRevoked_checkpointMidCommand_capturesTheWholeCommand() throws Exception {
+    try (TestStore store = populatedStore("store", MOSTLY_SPILLED)) {
+      Path checkpoint = directory.resolve("checkpoint");
+      ApplyBatch batch = store.store().newBatch();
+      TestStore.write(batch, LargeCommandCrashTest::revokeNonadjacentKeys);
+      Thread thread = Thread.ofPlatform().start(() -> store.store().checkpoint(checkpoint));
+      while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
+        Thread.onSpinWait();
+      }
+
+      batch.commit(100, 3);
+      thread.join();
+
+      assertThat(CheckpointMetadata.verify(checkpoint, directory).appliedIndex()).isEqualTo(100);
+    }
+  }
+
+  @Test
+  void nonadjacentKeysRevoked_applyThreadDiesMidCommand_checkpointFails() throws Exception {
+    populatedStore("store", MOSTLY_SPILLED).close();
+    try (MvccStore store = MvccStore.open(directory.resolve("store"), MOSTLY_SPILLED)) {
+      Thread.ofPlatform()
+          .start(
+              () -> TestStore.write(store.newBatch(), LargeCommandCrashTest::revokeNonadjacentKeys))
+          .join();
+
+      assertThatThrownBy(() -> store.checkpoint(directory.resolve("checkpoint")))
+          .hasMessageContaining("in the middle of a command");
+    }
+  }
+
+  /// Puts a key after each of the lease's keys, so that the deletes cannot be coalesced.
+  private static void revokeNonadjacentKeys(WriteTxn txn) {
+    for (int key = 0; key < KEYS; key++) {
+      txn.put(bytes("k%05d/child".formatted(key)), bytes("kept"), 0);
+    }
+    txn.deleteAttachedKeys(LEASE_7);
+  }
+
+  private static boolean hasSpilledDeletes(MvccStore store) {
+    try (SnapshotView view = store.database().newSnapshotView()) {
+      return view.get(ColumnFamily.META, bytes("undo").toByteArray()) != null;
+    }
   }
 
   /// Compares three stores: one applies the command in memory, one spills most of it, and one

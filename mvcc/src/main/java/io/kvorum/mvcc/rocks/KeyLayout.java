@@ -18,6 +18,9 @@ public final class KeyLayout {
   /// The key of the [StateRecord] in the `meta` column family.
   public static final String STATE_KEY = "state";
 
+  /// The key of the marker for [SpilledDeletes] in the `meta` column family.
+  static final String UNDO_KEY = "undo";
+
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
   private static final VarHandle INT =

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseTable {
   private static final int FORMAT_VERSION = 1;
   private static final int FIELD_COUNT = 3;
-  private static final byte[] ATTACHMENT_VALUE = {1};
+  static final byte[] ATTACHMENT_VALUE = {1};
   private static final byte[] ATTACHMENTS_END = {'A' + 1};
   private static final byte[] LEASES_START = {'L'};
   private static final byte[] LEASES_END = {'L' + 1};
@@ -85,6 +85,10 @@ public final class LeaseTable {
   /// Decodes the current row of a cursor from [#rows].
   public static Row decodeRow(RowCursor rows) {
     return parse(KeyLayout.leaseId(rows.key()), rows.value());
+  }
+
+  static boolean isAttachment(byte[] rowKey) {
+    return KeyLayout.isBefore(rowKey, ATTACHMENTS_END);
   }
 
   public static void attach(StateBatch batch, long leaseId, byte[] userKey) {

@@ -28,7 +28,9 @@ public final class MetaTable {
 
   private static byte[] validatedKey(String name) {
     Invariant.check(
-        !name.isEmpty() && !name.equals(KeyLayout.STATE_KEY), "the name '%s' is reserved", name);
+        !name.isEmpty() && !name.equals(KeyLayout.STATE_KEY) && !name.equals(KeyLayout.UNDO_KEY),
+        "the name '%s' is reserved",
+        name);
     return KeyLayout.metaKey(name);
   }
 }

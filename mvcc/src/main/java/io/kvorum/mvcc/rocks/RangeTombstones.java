@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The current batch's range tombstones, sorted, with overlapping and adjacent ranges merged.
@@ -97,6 +98,21 @@ final class RangeTombstones {
   /// Returns all ranges as a map from start key to end key.
   NavigableMap<byte[], byte[]> asMap() {
     return endByStart;
+  }
+
+  /// Returns the total size of the ranges' bounds, plus `overheadBytes` for each range.
+  long retainedBytes(int overheadBytes) {
+    long bytes = 0;
+    for (Map.Entry<byte[], byte[]> range : endByStart.entrySet()) {
+      bytes += (long) overheadBytes + range.getKey().length + range.getValue().length;
+    }
+    return bytes;
+  }
+
+  /// Removes the ranges whose end matches, and restarts [#coalesce]'s backoff.
+  void removeIf(Predicate<byte[]> condition) {
+    endByStart.values().removeIf(condition);
+    uncoalescedRows = 0;
   }
 
   void clear() {

@@ -19,7 +19,8 @@ import org.rocksdb.WriteBatch;
 ///
 /// A large command's changes may not fit in memory. Rows that stay invisible until the batch is
 /// published are therefore spilled to the database, and adjacent deletes are coalesced into range
-/// tombstones (decision 19).
+/// tombstones. If the remaining deletes are still too large, they become [SpilledDeletes] (decision
+/// 19).
 public final class StateBatch implements StateView, AutoCloseable {
   /// The minimum number of adjacent deletes to coalesce. Range tombstones slow down all reads until
   /// RocksDB has compacted the files they cover.
@@ -27,6 +28,11 @@ public final class StateBatch implements StateView, AutoCloseable {
 
   /// Shorter runs are also coalesced if their keys total at least this size.
   private static final int MIN_RANGE_DELETE_BYTES = 256 << 10;
+
+  /// The approximate heap overhead of a pending delete or range tombstone.
+  private static final int DELETE_OVERHEAD_BYTES = 64;
+
+  private static final long MAX_ROLLBACK_BATCH_BYTES = 4L << 20;
 
   /// The sentinel value for a pending delete; compared by identity.
   static final byte[] REMOVED = new byte[0];
@@ -42,8 +48,10 @@ public final class StateBatch implements StateView, AutoCloseable {
   private final List<RowRange> deletedRanges = new ArrayList<>();
   private final WriteBatch writeBatch = new WriteBatch();
   private final BackgroundWriter spills = new BackgroundWriter();
+  private final SpilledDeletes spilledDeletes;
   private long changedBytes;
   private long spillableBytes;
+  private long spilledDeleteBytes;
   private byte @Nullable [] firstSpilledKey;
   private byte @Nullable [] lastSpilledKey;
 
@@ -56,6 +64,7 @@ public final class StateBatch implements StateView, AutoCloseable {
   public StateBatch(StateDb db, int minRangeDeleteKeys) {
     db.retain();
     this.db = db;
+    this.spilledDeletes = new SpilledDeletes(db);
     this.minRangeDeleteKeys = minRangeDeleteKeys;
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
       pending.put(columnFamily, new PendingRows());
@@ -196,6 +205,30 @@ public final class StateBatch implements StateView, AutoCloseable {
     coalesceDeletes(ColumnFamily.LEASE);
   }
 
+  /// Spills the deletes of keys and lease attachments if they retain more than `maxBytes`. Must
+  /// directly follow [#spill], which writes the history that is needed to undo them.
+  public void spillDeletesAbove(long maxBytes) {
+    for (ColumnFamily columnFamily : List.of(ColumnFamily.LATEST, ColumnFamily.LEASE)) {
+      if (retainedDeleteBytes(columnFamily) > maxBytes) {
+        spills.await();
+        spilledDeleteBytes +=
+            spilledDeletes.write(
+                columnFamily, pending(columnFamily), rangeTombstones(columnFamily));
+      }
+    }
+  }
+
+  private long retainedDeleteBytes(ColumnFamily columnFamily) {
+    long bytes = rangeTombstones(columnFamily).retainedBytes(DELETE_OVERHEAD_BYTES);
+    PendingRows rows = pending(columnFamily);
+    for (int row = 0; row < rows.size(); row++) {
+      if (isRemoved(rows.value(row))) {
+        bytes += DELETE_OVERHEAD_BYTES + rows.key(row).length;
+      }
+    }
+    return bytes;
+  }
+
   private void coalesceDeletedRanges() {
     for (RowRange range : deletedRanges.reversed()) {
       PendingRows rows = pending(range.columnFamily());
@@ -277,12 +310,14 @@ public final class StateBatch implements StateView, AutoCloseable {
   /// last call, including spills.
   public long write(StateRecord state) {
     MetaTable.putState(this, state);
+    spilledDeletes.prepareCommit(this);
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
       addToBatch(rangeTombstones(columnFamily), columnFamily);
       addToBatch(pending(columnFamily), columnFamily, writeBatch);
     }
     spills.await();
-    long bytes = spills.getAndResetBytesWritten() + commitWriteBatch();
+    long bytes = spills.getAndResetBytesWritten() + spilledDeleteBytes + commitWriteBatch();
+    spilledDeletes.onCommitted();
     clearPending();
     return bytes;
   }
@@ -327,6 +362,7 @@ public final class StateBatch implements StateView, AutoCloseable {
     byte[] first = firstSpilledKey;
     byte[] last = lastSpilledKey;
     clearPending();
+    spilledDeletes.rollback();
     if (first != null && last != null) {
       removeSpilled(first, KeyLayout.successor(last));
     }
@@ -342,9 +378,16 @@ public final class StateBatch implements StateView, AutoCloseable {
             && StoredRecord.parse(tombstone).modRevision() >= entry.mainRevision()) {
           remove(ColumnFamily.DELETED, entry.key());
         }
+        if (changedBytes >= MAX_ROLLBACK_BATCH_BYTES) {
+          writeRemovals();
+        }
         spills.next();
       }
     }
+    writeRemovals();
+  }
+
+  private void writeRemovals() {
     addToBatch(pending(ColumnFamily.HISTORY), ColumnFamily.HISTORY, writeBatch);
     addToBatch(pending(ColumnFamily.DELETED), ColumnFamily.DELETED, writeBatch);
     commitWriteBatch();
@@ -358,12 +401,14 @@ public final class StateBatch implements StateView, AutoCloseable {
     deletedRanges.clear();
     changedBytes = 0;
     spillableBytes = 0;
+    spilledDeleteBytes = 0;
     firstSpilledKey = null;
     lastSpilledKey = null;
   }
 
   @Override
   public void close() {
+    spilledDeletes.close();
     spills.close();
     writeBatch.close();
     db.release();

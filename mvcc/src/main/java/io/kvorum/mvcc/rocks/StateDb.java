@@ -52,6 +52,7 @@ public final class StateDb implements AutoCloseable {
   private final AtomicLong refCount = new AtomicLong(1);
   private final AtomicLong startedWrites = new AtomicLong();
   private final AtomicLong finishedWrites = new AtomicLong();
+  private final CheckpointLock checkpointLock = new CheckpointLock();
   private final CompletableFuture<Void> releaseFuture = new CompletableFuture<>();
 
   private StateDb(
@@ -351,8 +352,17 @@ public final class StateDb implements AutoCloseable {
   }
 
   /// Flushes and creates a hard-linked checkpoint in `directory`, which must not exist. Errors are
-  /// not reported to [#failureLatch()], since they might affect only the copy.
+  /// not reported to [#failureLatch()], since they might affect only the copy. Waits for a batch
+  /// that has [SpilledDeletes].
   public void checkpoint(Path directory) {
+    checkpointLock.run(() -> createCheckpoint(directory));
+  }
+
+  CheckpointLock checkpointLock() {
+    return checkpointLock;
+  }
+
+  private void createCheckpoint(Path directory) {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(directory.toString());
       PrivateFiles.restrict(directory);
