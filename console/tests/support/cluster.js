@@ -112,6 +112,7 @@ export class Cluster {
           // On a busy machine, the default causes elections that no test expects.
           "--election-timeout=2000",
           "--bcrypt-cost=4",
+          "--max-key-bytes=1000000",
           "--auth-token-ttl=3600",
           ...flags,
         ]),

@@ -15,12 +15,15 @@ import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.RestoreStagingArea;
 import io.kvorum.replica.limits.MemoryDefaults;
+import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.IntSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /// Creates a new member's data directory from a backup (decision 33).
@@ -59,6 +62,12 @@ public record BackupRestore(
   /// @throws DataDirectoryException if the directories are unusable
   public long run(LogOptions logOptions, LongConsumer progress)
       throws IOException, DataDirectoryException {
+    return run(logOptions, progress, ignored -> {});
+  }
+
+  /// Like [#run(LogOptions, LongConsumer)], and passes warnings for the operator to `warnings`.
+  public long run(LogOptions logOptions, LongConsumer progress, Consumer<String> warnings)
+      throws IOException, DataDirectoryException {
     if (toRevision.isPresent()) {
       checkContains(toRevision.getAsLong());
     }
@@ -78,7 +87,8 @@ public record BackupRestore(
         staging.markLogDirectory();
         try {
           revision =
-              restoreStore(directory, bootstrapInfo, backup, toRevision, revisionBump, progress);
+              restoreStore(
+                  directory, bootstrapInfo, backup, toRevision, revisionBump, progress, warnings);
         } finally {
           backup.awaitDigestCheck();
         }
@@ -143,7 +153,8 @@ public record BackupRestore(
       BackupFile backup,
       OptionalLong toRevision,
       long revisionBump,
-      LongConsumer progress)
+      LongConsumer progress,
+      Consumer<String> warnings)
       throws IOException {
     StoreOptions options =
         StoreOptions.defaults()
@@ -153,6 +164,7 @@ public record BackupRestore(
     long lastRevision = toRevision.orElse(backup.latestRevision());
     long compacted =
         revisionBump == 0 ? backup.compactedRevision() : backup.latestRevision() + revisionBump;
+    IntSummaryStatistics keySizes = new IntSummaryStatistics();
     try (MvccStore store =
         StoreRestorer.create(
             directory.database(),
@@ -160,7 +172,13 @@ public record BackupRestore(
             backup,
             new StoreRestorer.Revisions(compacted, lastRevision),
             RESTORED_ENTRY_ID.index(),
-            progress)) {
+            progress,
+            keySizes)) {
+      if (keySizes.getMax() > RequestSizes.DEFAULT_MAX_KEY_BYTES) {
+        warnings.accept(
+            "the backup has keys of up to %d bytes; they are restored, but writing them again requires --max-key-bytes=%d on every member"
+                .formatted(keySizes.getMax(), keySizes.getMax()));
+      }
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
       ClusterState.bootstrap(batch, bootstrapInfo.members());

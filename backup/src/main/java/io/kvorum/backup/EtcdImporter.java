@@ -88,7 +88,13 @@ public final class EtcdImporter {
         try (BackupFile backup =
             BackupFile.open(stagingDirectory.resolve(DATABASE), DigestPolicy.IGNORED)) {
           BackupRestore.restoreStore(
-              directory, bootstrap.get(), backup, OptionalLong.empty(), 0, ignored -> {});
+              directory,
+              bootstrap.get(),
+              backup,
+              OptionalLong.empty(),
+              0,
+              ignored -> {},
+              warning -> log.atWarn().log(warning));
         }
         BackupRestore.createLog(directory, bootstrap.get(), logOptions);
       }

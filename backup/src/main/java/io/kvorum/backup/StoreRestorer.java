@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
 /// Builds a store from a backup (decision 33): first the keys as of the compacted revision, then
@@ -63,6 +64,7 @@ public final class StoreRestorer {
   ///
   /// @param grantIndex the log index to record as the grant index of all leases
   /// @param progress periodically receives the number of bytes restored
+  /// @param keySizes receives the size of each restored key
   /// @throws CorruptBackupException if the file is inconsistent, in which case the directory is
   ///   unusable
   public static MvccStore create(
@@ -71,11 +73,13 @@ public final class StoreRestorer {
       BackupFile file,
       Revisions revisions,
       long grantIndex,
-      LongConsumer progress)
+      LongConsumer progress,
+      IntConsumer keySizes)
       throws CorruptBackupException {
     MvccStore store = MvccStore.open(directory, options);
     try {
-      restoreKeys(file, new BulkLoader(store, revisions.compacted()), revisions, progress);
+      restoreKeys(
+          file, new BulkLoader(store, revisions.compacted()), revisions, progress, keySizes);
       StoreRestorer restorer = new StoreRestorer(file, store);
       restorer.restoreLeases(grantIndex);
       if (revisions.last() < file.latestRevision()) {
@@ -91,7 +95,11 @@ public final class StoreRestorer {
   }
 
   private static void restoreKeys(
-      BackupFile file, BulkLoader loader, Revisions revisions, LongConsumer progress)
+      BackupFile file,
+      BulkLoader loader,
+      Revisions revisions,
+      LongConsumer progress,
+      IntConsumer keySizes)
       throws CorruptBackupException {
     long bytes = 0;
     try (ChangeStream changes = new ChangeStream(file)) {
@@ -108,6 +116,7 @@ public final class StoreRestorer {
           } else if (!change.isRevisionBump()) {
             loader.restore(change.kv());
           }
+          keySizes.accept(change.kv().key().size());
           bytes += change.kv().key().size() + change.kv().value().size();
         }
         progress.accept(bytes);

@@ -51,6 +51,9 @@ final class Failures {
       return Reason.TLS_FAILED;
     }
     String message = String.valueOf(failure.getMessage());
+    if (message.startsWith("kvorum: key is too large")) {
+      return Reason.TOO_LARGE;
+    }
     return switch (message) {
       case "etcdserver: mvcc: required revision has been compacted" -> Reason.COMPACTED;
       case "etcdserver: mvcc: required revision is a future revision" -> Reason.FUTURE_REVISION;

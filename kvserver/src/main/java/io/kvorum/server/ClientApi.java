@@ -39,6 +39,7 @@ import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.ClientServices;
+import io.kvorum.server.rpc.KeySizeLimiter;
 import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.ResponseHeaders;
 import io.kvorum.server.rpc.ServiceContext;
@@ -195,6 +196,7 @@ final class ClientApi {
                 replica::clusterState,
                 config.consensus().requestTimeout(),
                 nanoClock));
+    submitter = new KeySizeLimiter(submitter, config.requests().maxKeyBytes());
     if (tracing.isPresent()) {
       submitter = tracing.get().instrument(submitter);
     }

@@ -296,6 +296,7 @@ final class ConfigResolver {
   private MemberConfig.Requests requests(Duration progressInterval) {
     return new MemberConfig.Requests(
         settings.maxTxnOps,
+        settings.maxKeyBytes,
         new RequestSizes(effectiveRequestBytes()),
         settings.maxConcurrentStreams,
         progressInterval,

@@ -112,6 +112,7 @@ public final class KvorumServerBuilder {
 
   int maxRequestBytes = 1536 << 10;
   int maxTxnOps = 128;
+  int maxKeyBytes = RequestSizes.DEFAULT_MAX_KEY_BYTES;
   long maxConcurrentStreams = 0xffff_ffffL;
   OptionalInt maxConnections = OptionalInt.empty();
   long storageMemoryBytes = memory.storageBytes();
@@ -645,6 +646,15 @@ public final class KvorumServerBuilder {
   public KvorumServerBuilder maxTxnOps(int count) {
     check(count >= 0, "--max-txn-ops must not be negative (set to %d)", count);
     maxTxnOps = count;
+    return this;
+  }
+
+  /// Sets the maximum size of a key that can be written. Longer keys that already exist can still
+  /// be read and deleted. Default: 32 KiB.
+  @CanIgnoreReturnValue
+  public KvorumServerBuilder maxKeyBytes(int bytes) {
+    checkPositive("max-key-bytes", bytes);
+    maxKeyBytes = bytes;
     return this;
   }
 

@@ -114,6 +114,7 @@ final class BuilderConfigurer {
   private void configureLimits() {
     applyIfSet("max-request-bytes", flagValues::getInt, builder::maxRequestBytes);
     applyIfSet("max-txn-ops", flagValues::getInt, builder::maxTxnOps);
+    applyIfSet("max-key-bytes", flagValues::getInt, builder::maxKeyBytes);
     applyIfNonZero("max-concurrent-streams", builder::maxConcurrentStreams);
     applyIfNonZero(
         "kvorum-max-connections",

@@ -167,6 +167,7 @@ final class FlagTable {
       audit-log                       | text     |                       | File that records writes, administrative calls and denied requests. If unset, none is written.
       console                         | bool     | true                  | Serve the web console at `/ui/`. Requires the JSON gateway.
       reserve-disk-space              | bool     | true                  | Transfer leadership away from a nearly full disk, and reject puts unless a quorum has disk space.
+      max-key-bytes                   | uint     | 32768                 | Maximum size of a key that can be written. Longer keys that already exist can be read and deleted.
       kvorum-etcd-version             | text     | 3.7.0                 | etcd version to report to clients.
       kvorum-storage-memory-bytes     | int      | 0                     | Memory budget for the storage engine. 0 means 1/8 of machine or container memory, up to 128 MiB on two cores and 512 MiB on eight or more.
       kvorum-read-memory-bytes        | int      | 0                     | Memory budget for large in-flight responses. 0 means 1/8 of machine or container memory up to 128 MiB, or 1/16 if that is larger.

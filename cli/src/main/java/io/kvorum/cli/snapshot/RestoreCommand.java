@@ -125,7 +125,10 @@ final class RestoreCommand implements Callable<Integer> {
         new RestoreProgress(Files.size(file), System::nanoTime, context.host().err());
     try {
       return new BackupRestore(file, digest, parseToRevision(), revisionBump, target)
-          .run(LogOptions.defaults(System::nanoTime), progress);
+          .run(
+              LogOptions.defaults(System::nanoTime),
+              progress,
+              warning -> context.warn("Warning: " + warning));
     } catch (DataDirectoryException e) {
       throw new CommandException(e);
     }

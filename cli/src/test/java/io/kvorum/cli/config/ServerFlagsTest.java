@@ -86,6 +86,7 @@ class ServerFlagsTest {
     assertThat(config.storage().compaction()).isEqualTo(new MemberConfig.AutoCompaction.Off());
     assertThat(config.requests().sizes().requestBytes()).isEqualTo(1_572_864);
     assertThat(config.requests().maxTxnOperations()).isEqualTo(128);
+    assertThat(config.requests().maxKeyBytes()).isEqualTo(32_768);
     assertThat(config.requests().maxConcurrentStreams()).isEqualTo(4_294_967_295L);
     assertThat(config.requests().watchProgressInterval()).isEqualTo(Duration.ofMinutes(10));
     assertThat(run().logging()).isEqualTo(LogConfig.defaults());
@@ -270,6 +271,7 @@ class ServerFlagsTest {
             + "|error parsing CompactionRetention: time: invalid duration \"x\"",
         "--auto-compaction-retention=2562048"
             + "|error parsing CompactionRetention: time: invalid duration \"2562048\"",
+        "--max-key-bytes=0|--max-key-bytes must be >0 (set to 0)",
         "--max-request-bytes=0|--max-request-bytes must be >0 (set to 0)",
         "--compact-hash-check-time=0s|--compact-hash-check-time must be >0 (set to 0s)",
         "--snapshot-interval=0|--snapshot-interval must be >0 (set to 0s)",

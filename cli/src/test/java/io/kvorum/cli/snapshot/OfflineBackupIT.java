@@ -1,5 +1,6 @@
 package io.kvorum.cli.snapshot;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.Get;
@@ -8,7 +9,9 @@ import io.kvorum.client.core.RpcClient;
 import io.kvorum.invariant.FileOperations;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,6 +86,35 @@ class OfflineBackupIT {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
           .extracting(pair -> pair.getValue().toStringUtf8())
           .containsExactly(value("flushed"), value("logged"));
+    }
+  }
+
+  @Test
+  void keyOverTheDefaultLimit_restored_isKeptWithAWarningThatNamesTheFlag() throws Exception {
+    Path data = directory.resolve("stopped");
+    String key = "k".repeat(40_000);
+    try (KvorumServer server = member(data).maxKeyBytes(key.length()).start();
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
+      var _ = client.kv().put(key, "v").join();
+    }
+    Path file = directory.resolve("backup.db");
+    Path restored = directory.resolve("restored");
+    assertThat(snapshot("save", file, "--data-dir", data)).isZero();
+    ByteArrayOutputStream warnings = new ByteArrayOutputStream();
+    PrintStream stderr = System.err;
+
+    System.setErr(new PrintStream(warnings, true, UTF_8));
+    try {
+      assertThat(snapshot("restore", file, "--data-dir", restored)).isZero();
+    } finally {
+      System.setErr(stderr);
+    }
+
+    assertThat(warnings.toString(UTF_8)).contains("--max-key-bytes=40000");
+    try (KvorumServer server = member(restored).start();
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
+      assertThat(client.kv().get(key).join().getCount()).isOne();
+      assertThat(client.kv().delete(key).join().getDeleted()).isOne();
     }
   }
 

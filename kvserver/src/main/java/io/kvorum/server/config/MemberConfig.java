@@ -334,6 +334,7 @@ public record MemberConfig(
   /// @param networkMemoryBytes the budget for all other memory held on behalf of clients
   public record Requests(
       int maxTxnOperations,
+      int maxKeyBytes,
       RequestSizes sizes,
       long maxConcurrentStreams,
       Duration watchProgressInterval,

@@ -232,6 +232,8 @@ public final class GrpcErrors {
       case ProposalFailure.UpgradeRequired upgradeRequired ->
           failedPrecondition("kvorum: request is not supported until all members are upgraded");
       case ProposalFailure.RequestTooLarge requestTooLarge -> REQUEST_TOO_LARGE;
+      case ProposalFailure.KeyTooLarge(int maxBytes) ->
+          invalidArgument("kvorum: key is too large: --max-key-bytes is " + maxBytes);
       case ProposalFailure.StoppedBeforePropose stoppedBeforePropose -> STOPPED;
       case ProposalFailure.StoppedAfterPropose stoppedAfterPropose -> STOPPED;
       case ProposalFailure.SupersededBySnapshot superseded -> TIMED_OUT;

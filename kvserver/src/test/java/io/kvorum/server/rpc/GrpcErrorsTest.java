@@ -186,6 +186,10 @@ class GrpcErrorsTest {
             Code.INVALID_ARGUMENT,
             "etcdserver: request is too large"),
         row(
+            of(new ProposalFailure.KeyTooLarge(32_768)),
+            Code.INVALID_ARGUMENT,
+            "kvorum: key is too large: --max-key-bytes is 32768"),
+        row(
             of(new ProposalFailure.StoppedBeforePropose()),
             Code.UNAVAILABLE,
             "etcdserver: server stopped"),

@@ -236,6 +236,7 @@ final class LeaderLeases {
         case ProposalFailure.NoLeader noLeader -> LeaseFailure.NO_LEADER;
         case ProposalFailure.TooManyRequests requests -> LeaseFailure.TOO_MANY_REQUESTS;
         case ProposalFailure.RequestTooLarge requestTooLarge -> LeaseFailure.TOO_MANY_REQUESTS;
+        case ProposalFailure.KeyTooLarge keyTooLarge -> LeaseFailure.TOO_MANY_REQUESTS;
         case ProposalFailure.UpgradeRequired upgradeRequired -> LeaseFailure.TOO_MANY_REQUESTS;
         case ProposalFailure.ChangeRejected changeRejected -> LeaseFailure.TOO_MANY_REQUESTS;
         case ProposalFailure.StoppedBeforePropose stoppedBefore -> LeaseFailure.STOPPED;

@@ -17,6 +17,9 @@ package io.kvorum.replica.limits;
 ///
 /// @param requestBytes the maximum size of a client command
 public record RequestSizes(int requestBytes) {
+  /// The default for `--max-key-bytes`, which is independent of the other sizes.
+  public static final int DEFAULT_MAX_KEY_BYTES = 32 << 10;
+
   /// The upper bound for `--max-request-bytes`, which is also etcd's maximum peer message size.
   public static final int MAX_REQUEST_BYTES = 512 << 20;
 

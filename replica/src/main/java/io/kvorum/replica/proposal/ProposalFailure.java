@@ -10,6 +10,7 @@ public sealed interface ProposalFailure {
       case NoLeader failure -> "no leader";
       case TooManyRequests failure -> "too many requests";
       case RequestTooLarge(int bytes) -> "request of " + bytes + " bytes is too large";
+      case KeyTooLarge(int maxBytes) -> "key is larger than " + maxBytes + " bytes";
       case UpgradeRequired failure -> "not all members support the request";
       case ChangeRejected failure -> "membership change rejected";
       case StoppedBeforePropose failure -> "server stopped";
@@ -39,6 +40,9 @@ public sealed interface ProposalFailure {
 
   /// The encoded command exceeds `max-request-bytes`, measured as in etcd.
   record RequestTooLarge(int encodedBytes) implements NotApplied {}
+
+  /// The command puts a key that exceeds `max-key-bytes`.
+  record KeyTooLarge(int maxBytes) implements NotApplied {}
 
   /// A member runs a version that does not support the command, or is down and its version is
   /// unknown.
