@@ -15,6 +15,9 @@ public final class BlockCountTracker {
   /// The target number of keys per block. Part of the format: all members must use the same value.
   public static final int TARGET_BLOCK_KEYS = 512;
 
+  /// Longer keys are shortened before they become fence keys. Part of the format.
+  private static final int LONG_KEY_BYTES = 512;
+
   private static final byte[] FIRST_FENCE_KEY = {};
   private static final int INITIAL_BLOCKS_PER_CHUNK = 64;
 
@@ -94,21 +97,52 @@ public final class BlockCountTracker {
     }
   }
 
-  /// Splits a block at its median key, scanning only the left half.
-  private void split(int chunk, int block) {
-    BlockChunk blocks = mutableChunk(chunk);
-    int leftCount = blocks.count(block) / 2;
-    int rightCount = blocks.count(block) - leftCount;
-    long rightBytes = blocks.bytes(block);
+  /// The right half of a block that is being split.
+  @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
+  private record Split(byte[] fenceKey, int count, long bytes) {}
+
+  /// Returns the split at the block's median key. Fence keys stay on the heap even after their key
+  /// is deleted, so if that key is long, returns the split in the block's third quarter that has
+  /// the shortest fence key instead.
+  private Split findSplit(int chunk, int block) {
+    BlockChunk blocks = chunks.get(chunk);
+    int total = blocks.count(block);
+    int count = total;
+    long bytes = blocks.bytes(block);
+    byte[] previous = FIRST_FENCE_KEY;
+    Split best = null;
     try (RowCursor rows =
         batch.scan(ColumnFamily.LATEST, blocks.fenceKey(block), nextFenceKey(chunk, block))) {
-      for (int row = 0; row < leftCount && rows.isValid(); row++, rows.next()) {
-        rightBytes -= BlockCounts.liveBytes(rows);
+      while (best == null || (best.fenceKey().length > LONG_KEY_BYTES && count > total / 4)) {
+        Invariant.check(rows.isValid(), "block has fewer keys than its count");
+        byte[] key = rows.key();
+        if (total - count >= total / 2) {
+          byte[] fenceKey = fenceKeyBetween(previous, key);
+          if (best == null || fenceKey.length < best.fenceKey().length) {
+            best = new Split(fenceKey, count, bytes);
+          }
+        }
+        previous = key;
+        count--;
+        bytes -= BlockCounts.liveBytes(rows);
+        rows.next();
       }
-      Invariant.check(rows.isValid(), "block has fewer keys than its count");
-      blocks.add(block, -rightCount, -rightBytes);
-      blocks.insert(block + 1, rows.key(), rightCount, rightBytes);
     }
+    return best;
+  }
+
+  /// Returns `key` or, if it is long, its shortest prefix that follows `previous`.
+  private static byte[] fenceKeyBetween(byte[] previous, byte[] key) {
+    return key.length <= LONG_KEY_BYTES
+        ? key
+        : Arrays.copyOf(key, Arrays.mismatch(previous, key) + 1);
+  }
+
+  private void split(int chunk, int block) {
+    Split right = findSplit(chunk, block);
+    BlockChunk blocks = mutableChunk(chunk);
+    blocks.add(block, -right.count(), -right.bytes());
+    blocks.insert(block + 1, right.fenceKey(), right.count(), right.bytes());
     markDirty(blocks, block);
     markDirty(blocks, block + 1);
     if (blocks.size() > BlockChunk.MAX_BLOCKS) {

@@ -75,6 +75,21 @@ class BlockCountsTest {
   }
 
   @Test
+  void longKeys_split_fencesAreShortAndCountsAreExact() {
+    SplittableRandom random = new SplittableRandom(17);
+    for (int i = 0; i < 300; i++) {
+      // Keys with the same first part differ only after the padding.
+      String prefix = text(i) + "x".repeat(2_000);
+      change(prefix + "a", true);
+      change(prefix + "b", true);
+      checkRange(random, tracker.current());
+    }
+    commit();
+
+    assertThat(rows()).hasSizeGreaterThan(50).allMatch(row -> row.length() < 20);
+  }
+
+  @Test
   void publishedCounts_keysChangeLater_areUnaffected() {
     for (int i = 0; i < 500; i += 2) {
       change(text(i), true);
