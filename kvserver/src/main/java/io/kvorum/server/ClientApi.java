@@ -193,6 +193,9 @@ final class ClientApi {
                 replica.proposals(),
                 readIndex,
                 access,
+                quota,
+                replica.self(),
+                threads.pools().bulkReads(),
                 replica::clusterState,
                 config.consensus().requestTimeout(),
                 nanoClock));

@@ -1,6 +1,7 @@
 package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -16,8 +17,10 @@ import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc.MaintenanceBlockingStub;
 import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
+import io.kvorum.proto.etcd.TxnRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +62,31 @@ class QuotaIT {
               "etcd_mvcc_db_total_size_in_bytes " + status.getDbSize(),
               "etcd_mvcc_db_total_size_in_use_in_bytes " + status.getDbSizeInUse());
       assertThat(puts).as("each value counts once").isEqualTo((int) (QUOTA_BYTES / VALUE_BYTES));
+    }
+  }
+
+  @Test
+  void ignoreValuePuts_retainedValuesExceedTheQuota_areRejectedAndRaiseTheAlarm() throws Exception {
+    try (RunningMember served =
+        new RunningMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
+      KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
+      TxnRequest.Builder rewrite = TxnRequest.newBuilder();
+      for (int i = 0; i < 40; i++) {
+        ByteString key = ByteString.copyFromUtf8("k" + i);
+        var _ = kv.put(PUT.toBuilder().setKey(key).build());
+        rewrite.addSuccessBuilder().getRequestPutBuilder().setKey(key).setIgnoreValue(true);
+      }
+      TxnRequest nested =
+          TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestTxn(rewrite)).build();
+      var _ = kv.txn(nested);
+
+      assertThatThrownBy(() -> kv.txn(nested)).hasMessageContaining("database space exceeded");
+
+      StatusResponse status =
+          MaintenanceGrpc.newBlockingStub(served.channel())
+              .status(StatusRequest.getDefaultInstance());
+      assertThat(status.getDbSize()).isLessThan(QUOTA_BYTES);
+      assertThat(served.get("/health")).contains("ALARM NOSPACE");
     }
   }
 

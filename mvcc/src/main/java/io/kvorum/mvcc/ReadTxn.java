@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import io.kvorum.mvcc.rocks.StoredRecord;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
@@ -92,6 +93,17 @@ public final class ReadTxn implements AutoCloseable {
   /// Returns the number of live keys in `range` at `revision`; see [#at].
   public long count(KeyRange range, long revision) {
     return at(revision).count(range);
+  }
+
+  /// Returns the size of a key's current value without loading it, or 0 if the key does not exist.
+  public int valueSize(ByteString key) {
+    checkOpen();
+    return runReportingFailures(
+        () ->
+            currentKeys(CachePolicy.FILL)
+                .get(key.toByteArray())
+                .map(StoredRecord::valueSize)
+                .orElse(0));
   }
 
   /// Returns the number and size of the live keys in `range`, at the current revision. Scans at

@@ -259,7 +259,6 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       Function<ResponseHeader, RespT> response) {
     writeExecutor.propose(
         LogCommand.newBuilder().setAuthChange(change.apply(AuthChange.newBuilder())),
-        0,
         reply,
         (applied, header) -> response.apply(header));
   }

@@ -208,8 +208,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private <RespT> void submit(
       LogCommand.Builder command, Reply<RespT> reply, Supplier<RespT> response) {
-    writeExecutor.proposeAndHandle(
-        command, 0, reply, (applied, header) -> reply.send(response.get()));
+    writeExecutor.proposeAndHandle(command, reply, (applied, header) -> reply.send(response.get()));
   }
 
   /// Returns the current members, ordered by ID.

@@ -157,7 +157,6 @@ public final class KvService implements BindableService {
     if (writeExecutor.checkQuota(cost, reply) && checkValid(validator.check(request), reply)) {
       writeExecutor.proposeAndHandle(
           LogCommand.newBuilder().setPut(request),
-          cost,
           reply,
           (applied, header) -> {
             PutResponse response =
@@ -173,7 +172,6 @@ public final class KvService implements BindableService {
     if (checkValid(validator.check(request), reply)) {
       writeExecutor.proposeAndHandle(
           LogCommand.newBuilder().setDeleteRange(request),
-          0,
           reply,
           (applied, header) -> {
             DeleteRangeResponse response =
@@ -195,7 +193,6 @@ public final class KvService implements BindableService {
     }
     writeExecutor.proposeAndHandle(
         LogCommand.newBuilder().setTxn(request),
-        cost,
         reply,
         (applied, header) -> {
           TxnResponse response =

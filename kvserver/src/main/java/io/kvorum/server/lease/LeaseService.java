@@ -107,7 +107,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
     writeExecutor.propose(
         LogCommand.newBuilder().setLeaseGrant(grantPolicy.withDefaults(request)),
-        StorageQuota.cost(request),
         reply,
         (response, header) -> {
           LeaseGrantResponse granted = (LeaseGrantResponse) response;
@@ -121,7 +120,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
     writeExecutor.propose(
         LogCommand.newBuilder().setLeaseRevoke(request),
-        0,
         Reply.to(observer),
         (result, header) -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
   }

@@ -100,7 +100,6 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     }
     writeExecutor.propose(
         LogCommand.newBuilder().setAlarm(request),
-        0,
         reply,
         (response, header) -> ((AlarmResponse) response).toBuilder().setHeader(header).build());
   }

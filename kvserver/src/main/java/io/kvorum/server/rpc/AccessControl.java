@@ -1,5 +1,6 @@
 package io.kvorum.server.rpc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Status;
@@ -233,6 +234,14 @@ public final class AccessControl {
       return true;
     } catch (ReadLimit.ExceededException e) {
       return false;
+    }
+  }
+
+  /// Returns the size of a key's current value, or 0 if there is none. Can block on the disk. The
+  /// result must not be sent to the client.
+  int valueSize(ByteString key) {
+    try (ReadTxn readTxn = store.read()) {
+      return readTxn.valueSize(key);
     }
   }
 

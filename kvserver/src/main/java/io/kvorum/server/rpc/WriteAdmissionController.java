@@ -1,6 +1,7 @@
 package io.kvorum.server.rpc;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeQuery;
@@ -177,6 +178,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
     private final LogCommand.Builder command;
     private final Executor loop;
     private final ProposalTracker.Callback callback;
+    private final Context callContext = Context.current();
 
     PendingWrite(
         FairLimiter limiter,
@@ -195,7 +197,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
 
     @Override
     public void start() {
-      delegate.submit(principal, command, loop, this);
+      callContext.run(() -> delegate.submit(principal, command, loop, this));
     }
 
     @Override

@@ -24,10 +24,13 @@ import java.util.function.BiPredicate;
 /// denied here only after a read index confirms them. Keys attached to leases are checked only by
 /// the applier. Thread-safe.
 ///
+/// @param doomed receives the unauthorized commands that fail with another error. It reserves no
+///   quota for them
 /// @param hasHigherPriorityError tests whether a command fails with an error that etcd reports
 ///   ahead of permission errors, such as a size limit or an alarm
 record WriteAuthorizer(
     WriteExecutor.Submitter next,
+    WriteExecutor.Submitter doomed,
     AccessControl access,
     LinearizableReads.Barrier reads,
     BiPredicate<Principal, LogCommand.Builder> hasHigherPriorityError)
@@ -38,9 +41,12 @@ record WriteAuthorizer(
       LogCommand.Builder command,
       Executor loop,
       ProposalTracker.Callback callback) {
-    if (checkPermission(principal, command).isEmpty()
-        || hasHigherPriorityError.test(principal, command)) {
+    if (checkPermission(principal, command).isEmpty()) {
       next.submit(principal, command, loop, callback);
+      return;
+    }
+    if (hasHigherPriorityError.test(principal, command)) {
+      doomed.submit(principal, command, loop, callback);
       return;
     }
     Context callContext = Context.current();

@@ -77,16 +77,26 @@ public final class WriteExecutor {
     this.rejectsGrowth = rejectsGrowth;
   }
 
-  /// Returns the submitter for client commands, which pass through [WriteAuthorizer] and then
-  /// [WriteAdmissionController] on their way to `proposals`.
+  /// Returns the submitter for client commands, which pass through [WriteAuthorizer],
+  /// [WriteAdmissionController] and [QuotaEnforcer] on their way to `proposals`.
+  ///
+  /// @param reads looks up the sizes of stored values
   public static Submitter pipeline(
       ProposalTracker proposals,
       LinearizableReads.Barrier readIndex,
       AccessControl access,
+      StorageQuota quota,
+      MemberId self,
+      Executor reads,
       Supplier<ClusterState> clusterState,
       Duration requestTimeout,
       LongSupplier nanoClock) {
     return new WriteAuthorizer(
+        new WriteAdmissionController(
+            new QuotaEnforcer(proposals::submit, quota, self, access::valueSize, reads),
+            access::canReadInline,
+            requestTimeout,
+            nanoClock),
         new WriteAdmissionController(
             proposals::submit, access::canReadInline, requestTimeout, nanoClock),
         access,
@@ -98,6 +108,8 @@ public final class WriteExecutor {
   /// Checks the quota, which, as in etcd, precedes request validation. If the quota is exceeded,
   /// proposes the alarm that blocks writes cluster-wide, and fails the call once that proposal
   /// completes. A lack of disk space fails the call with the same error, but without an alarm.
+  ///
+  /// Reserves nothing, because the call is not yet authorized; see [QuotaEnforcer].
   public boolean checkQuota(long costBytes, Reply<?> reply) {
     if (lacksDiskSpaceFor(costBytes)) {
       reply.fail(GrpcErrors.NO_SPACE);
@@ -119,12 +131,10 @@ public final class WriteExecutor {
   /// result and header.
   public <RespT> void propose(
       LogCommand.Builder command,
-      long costBytes,
       Reply<RespT> reply,
       BiFunction<MessageLite, ResponseHeader, RespT> response) {
     proposeAndHandle(
         command,
-        costBytes,
         reply,
         (applied, header) -> reply.send(response.apply(applied.response(), header)));
   }
@@ -133,15 +143,12 @@ public final class WriteExecutor {
   /// the call. If the command is rejected or fails, the call is closed with the error.
   public void proposeAndHandle(
       LogCommand.Builder command,
-      long costBytes,
       Reply<?> reply,
       BiConsumer<ApplyResult.Applied, ResponseHeader> responder) {
-    quota.reserve(costBytes);
     Context callContext = Context.current();
     submit(
         command,
         outcome -> {
-          quota.release(costBytes);
           switch (outcome) {
             case Outcome.Completed(ApplyResult.Applied applied) ->
                 callContext.run(() -> responder.accept(applied, headers.at(applied.revision())));
@@ -176,13 +183,7 @@ public final class WriteExecutor {
           raiseNoSpaceAlarm().thenRunAsync(() -> onOutcome.accept(NO_SPACE), loops.current());
       return;
     }
-    quota.reserve(costBytes);
-    submit(
-        command,
-        outcome -> {
-          quota.release(costBytes);
-          onOutcome.accept(outcome);
-        });
+    submit(command, onOutcome);
   }
 
   /// Proposes an internal command on behalf of this member and passes the outcome to `onOutcome` on

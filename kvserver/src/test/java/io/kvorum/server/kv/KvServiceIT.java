@@ -250,6 +250,21 @@ class KvServiceIT {
   }
 
   @Test
+  void putAwaitingAuthorization_anotherPut_hasTheRemainingQuota() throws Exception {
+    fixture.setQuotaUsage(ApiServerFixture.QUOTA_BYTES - 300);
+    PutRequest put = PutRequest.newBuilder().setKey(bytes("a")).build();
+    CompletableFuture<ProposalTracker.Callback> waiting = new CompletableFuture<>();
+    fixture.commands.delegateTo(waiting::complete);
+    var unused = KVGrpc.newFutureStub(fixture.channel()).put(put);
+    waiting.get(30, TimeUnit.SECONDS);
+    fixture.commands.apply(PutResponse.getDefaultInstance(), 1);
+
+    kv.put(put);
+
+    assertThat(fixture.commands.proposed()).hasSize(2).allMatch(LogCommand::hasPut);
+  }
+
+  @Test
   void quotaExhausted_deleteAndRange_stillSucceed() {
     fixture.setQuotaUsage(2 * ApiServerFixture.QUOTA_BYTES);
     fixture.commands.apply(DeleteRangeResponse.getDefaultInstance(), 1);

@@ -31,7 +31,7 @@ public final class TxnCommand {
   /// Caps the total size of the stored values that puts with `ignore_value` copy and hold until
   /// their transaction completes. Applies only if there is more than one such put. Must be
   /// identical on all members.
-  private static final long MAX_RETAINED_VALUE_BYTES = 16 << 20;
+  public static final long MAX_RETAINED_VALUE_BYTES = 16 << 20;
 
   private final KvCommands kv;
 

@@ -1,14 +1,19 @@
 package io.kvorum.replica.maintenance;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.replica.kv.TxnCommand;
+import io.kvorum.replica.proto.command.LogCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /// Limits the size of this member's store (`--quota-backend-bytes`). The quota is local; only the
 /// alarm raised when it is exceeded is replicated. In-flight proposals count against it.
@@ -45,19 +50,58 @@ public final class StorageQuota {
   /// Returns the cost of the more expensive branch, including nested transactions. The recursion is
   /// safe because the parser limits the depth.
   public static long cost(TxnRequest request) {
-    return Math.max(cost(request.getSuccessList()), cost(request.getFailureList()));
+    return sum(request, StorageQuota::cost);
   }
 
-  private static long cost(List<RequestOp> operations) {
-    long bytes = 0;
+  /// Returns the cost of a command, without the values that it retains.
+  public static long cost(LogCommand.Builder command) {
+    return command.hasLeaseGrant()
+        ? cost(command.getLeaseGrant())
+        : sum(command, StorageQuota::cost);
+  }
+
+  /// Returns whether a command can write a stored value again, with `ignore_value`.
+  public static boolean retainsValues(LogCommand.Builder command) {
+    return sum(command, put -> put.getIgnoreValue() ? 1 : 0) > 0;
+  }
+
+  /// Returns the size of the stored values that a command writes again, which its cost omits.
+  public static long retainedBytes(
+      LogCommand.Builder command, ToLongFunction<ByteString> valueSizes) {
+    LongAccumulator limit = new LongAccumulator(Math::max, TxnCommand.MAX_RETAINED_VALUE_BYTES);
+    long bytes =
+        sum(
+            command,
+            put -> {
+              long size = put.getIgnoreValue() ? valueSizes.applyAsLong(put.getKey()) : 0;
+              limit.accumulate(size);
+              return size;
+            });
+    // The applier rejects a transaction that retains more than its limit, except in a single value.
+    return Math.min(bytes, limit.get());
+  }
+
+  private static long sum(LogCommand.Builder command, ToLongFunction<PutRequest> measure) {
+    if (command.hasPut()) {
+      return measure.applyAsLong(command.getPut());
+    }
+    return command.hasTxn() ? sum(command.getTxn(), measure) : 0;
+  }
+
+  private static long sum(TxnRequest txn, ToLongFunction<PutRequest> measure) {
+    return Math.max(sum(txn.getSuccessList(), measure), sum(txn.getFailureList(), measure));
+  }
+
+  private static long sum(List<RequestOp> operations, ToLongFunction<PutRequest> measure) {
+    long total = 0;
     for (RequestOp operation : operations) {
       if (operation.hasRequestPut()) {
-        bytes += cost(operation.getRequestPut());
+        total += measure.applyAsLong(operation.getRequestPut());
       } else if (operation.hasRequestTxn()) {
-        bytes += cost(operation.getRequestTxn());
+        total += sum(operation.getRequestTxn(), measure);
       }
     }
-    return bytes;
+    return total;
   }
 
   /// Returns whether a request of this cost fits. A zero-cost request always fits.
@@ -72,11 +116,15 @@ public final class StorageQuota {
     writeListener = listener;
   }
 
-  public void reserve(long costBytes) {
-    inFlightBytes.addAndGet(costBytes);
-    if (costBytes > 0) {
-      writeListener.run();
+  /// Reserves space for a write if it fits. The caller must [#release] it once the write completes.
+  public boolean tryReserve(long costBytes) {
+    long reservedBytes = inFlightBytes.addAndGet(costBytes);
+    if (quotaBytes >= 0 && storedBytes.getAsLong() + reservedBytes >= quotaBytes) {
+      release(costBytes);
+      return false;
     }
+    writeListener.run();
+    return true;
   }
 
   public void release(long costBytes) {
