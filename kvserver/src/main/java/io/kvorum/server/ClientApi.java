@@ -147,7 +147,11 @@ final class ClientApi {
     services.add(
         new AdminService(
             new StoreInspector(
-                context, InstantSource.system(), requests.sizes(), requests.maxTxnOperations()),
+                context,
+                InstantSource.system(),
+                cluster.monitor()::hasClockDrift,
+                requests.sizes(),
+                requests.maxTxnOperations()),
             clients,
             doctor,
             members));

@@ -59,7 +59,8 @@ public final class ApplyBatch {
   }
 
   /// Begins the write transaction for one command. If it creates a revision, `metadata` is stored
-  /// with it, with the time raised to that of the previous revision if necessary (mvcc-T1).
+  /// with it, with the time raised to that of the previous revision if it is slightly behind
+  /// (mvcc-T1).
   public WriteTxn beginWrite(RevisionMetadata metadata) {
     return begin(metadata);
   }

@@ -43,10 +43,9 @@ final class KeyWriter {
     this.counters = counters;
   }
 
-  /// Sets the metadata of the next revision, whose time cannot precede that of the current one
-  /// (mvcc-T1).
+  /// Sets the metadata of the next revision (mvcc-T1).
   void beginRevision(@Nullable RevisionMetadata proposed) {
-    metadata = proposed == null ? null : proposed.notBefore(counters.revisionTimeMillis);
+    metadata = proposed == null ? null : proposed.following(counters.revisionTimeMillis);
   }
 
   /// A put or delete that has been applied.
@@ -213,6 +212,9 @@ final class KeyWriter {
     }
     RevisionMetadata entryMetadata = newRecord.modSubRevision() == 0 ? metadata : null;
     if (entryMetadata != null) {
+      if (entryMetadata.timeMillis() < counters.revisionTimeMillis) {
+        counters.timeDecreaseRevision = newRecord.modRevision();
+      }
       counters.revisionTimeMillis = entryMetadata.timeMillis();
     }
     rows.put(

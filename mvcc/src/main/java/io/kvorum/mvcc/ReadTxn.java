@@ -1,6 +1,5 @@
 package io.kvorum.mvcc;
 
-import io.kvorum.mvcc.rocks.StoredRecord;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.invariant.Invariant;
@@ -14,6 +13,7 @@ import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
@@ -169,6 +169,11 @@ public final class ReadTxn implements AutoCloseable {
     }
     HistoryTable history = new HistoryTable(view());
     return readChecked(revision, () -> Optional.ofNullable(history.entry(revision, 0).metadata()));
+  }
+
+  /// Returns the latest revision whose time precedes that of its predecessor, or 0 (mvcc-T1).
+  public long timeDecreaseRevision() {
+    return pinnedState.state().timeDecreaseRevision();
   }
 
   /// Streams a range in key order at a fixed revision; 0 or less selects the current revision. The

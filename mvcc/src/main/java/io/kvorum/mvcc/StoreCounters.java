@@ -17,6 +17,7 @@ final class StoreCounters {
   long lastValueId;
   long lastDeleteRevision;
   long revisionTimeMillis;
+  long timeDecreaseRevision;
 
   StoreCounters(StateRecord state) {
     reset(state);
@@ -35,6 +36,7 @@ final class StoreCounters {
     lastValueId = state.lastValueId();
     lastDeleteRevision = state.lastDeleteRevision();
     revisionTimeMillis = state.revisionTimeMillis();
+    timeDecreaseRevision = state.timeDecreaseRevision();
   }
 
   StateRecord toRecord(long appliedIndex, long appliedTerm) {
@@ -57,6 +59,7 @@ final class StoreCounters {
         liveHashSum,
         lastValueId,
         lastDeleteRevision,
-        revisionTimeMillis);
+        revisionTimeMillis,
+        timeDecreaseRevision);
   }
 }

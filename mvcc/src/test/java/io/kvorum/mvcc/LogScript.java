@@ -99,7 +99,7 @@ final class LogScript {
   RevisionMetadata metadata(long index) {
     SplittableRandom random = new SplittableRandom(seed * 31 + index);
     return new RevisionMetadata(
-        1_800_000_000_000L + 10 * index + random.nextInt(100),
+        1_800_000_000_000L + 10 * index + random.nextInt(100) + (index % 97 == 0 ? 60_000 : 0),
         USERS.get(random.nextInt(USERS.size())),
         CAUSES.get(random.nextInt(CAUSES.size())));
   }

@@ -66,10 +66,13 @@ final class NaiveStore {
     List<Object> results = apply(entry);
     if (currentRevision > before) {
       long previous = metadata.isEmpty() ? 0 : metadata.lastEntry().getValue().timeMillis();
+      long time = proposed.timeMillis();
       metadata.put(
           currentRevision,
           new RevisionMetadata(
-              Math.max(previous, proposed.timeMillis()), proposed.user(), proposed.cause()));
+              previous - time > 5_000 ? time : Math.max(previous, time),
+              proposed.user(),
+              proposed.cause()));
     }
     return results;
   }

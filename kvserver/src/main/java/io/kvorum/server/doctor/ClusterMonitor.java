@@ -29,6 +29,7 @@ public final class ClusterMonitor {
   private long nextPollNanos;
   private DiskSpacePolicy policy;
   private volatile @Nullable QuorumCheck quorum; // null until the first poll completes
+  private volatile boolean hasClockDrift;
 
   public ClusterMonitor(
       MemberConfig config,
@@ -51,6 +52,7 @@ public final class ClusterMonitor {
       ClusterReport cluster = pending.join();
       pending = null;
       quorum = new QuorumCheck(cluster);
+      hasClockDrift = ClockCheck.hasDrift(cluster, self.value());
       if (reservesDiskSpace) {
         act(policy.next(cluster, self.value(), nowNanos));
       }
@@ -112,6 +114,11 @@ public final class ClusterMonitor {
   public OptionalInt voters() {
     QuorumCheck latest = quorum;
     return latest == null ? OptionalInt.empty() : OptionalInt.of(latest.voters());
+  }
+
+  /// Returns whether this member's clock disagreed with those of its peers at the latest poll.
+  public boolean hasClockDrift() {
+    return hasClockDrift;
   }
 
   /// Returns whether requests that count against the quota must be rejected.

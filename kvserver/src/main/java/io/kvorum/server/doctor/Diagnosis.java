@@ -26,6 +26,7 @@ final class Diagnosis {
                 MemberChecks.disks(cluster),
                 MemberChecks.leader(cluster),
                 MemberChecks.lag(cluster),
+                ClockCheck.clocks(cluster),
                 StorageChecks.alarms(cluster),
                 StorageChecks.quota(cluster),
                 StorageChecks.compaction(cluster),

@@ -83,7 +83,8 @@ public final class HealthReporter {
     return collection.get();
   }
 
-  /// Asks all members only for their roles, their progress, and the state of their disks.
+  /// Asks all members only for their roles, their progress, their clocks, and the state of their
+  /// disks.
   CompletableFuture<ClusterReport> collectBrief() {
     return callAll(HealthReportRequest.newBuilder().setBrief(true).build());
   }
@@ -114,6 +115,7 @@ public final class HealthReporter {
     return HealthReport.newBuilder()
         .setHealth(health(status).setDiskLatencyMicros(syncs.medianNanos() / 1000))
         .setRaft(raft(status))
+        .setClockMillis(sources.clock().millis())
         .setDisk(
             HealthReport.Disk.newBuilder()
                 .setRecentSyncs(syncs.count())

@@ -32,6 +32,7 @@ import io.kvorum.server.rpc.ServiceContext;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// Validates the admin calls that work on keys, and starts a [Scan] for each. Its methods must be
@@ -41,15 +42,21 @@ public final class StoreInspector {
 
   private final ServiceContext context;
   private final InstantSource clock;
+  private final BooleanSupplier hasClockDrift;
   private final long startMillis;
   private final RequestSizes sizes;
   private final int maxTxnOperations;
 
   /// @param sizes limits the transactions of a rollback, as does `maxTxnOperations`
   public StoreInspector(
-      ServiceContext context, InstantSource clock, RequestSizes sizes, int maxTxnOperations) {
+      ServiceContext context,
+      InstantSource clock,
+      BooleanSupplier hasClockDrift,
+      RequestSizes sizes,
+      int maxTxnOperations) {
     this.context = context;
     this.clock = clock;
+    this.hasClockDrift = hasClockDrift;
     this.startMillis = clock.millis();
     this.sizes = sizes;
     this.maxTxnOperations = maxTxnOperations;
@@ -159,6 +166,6 @@ public final class StoreInspector {
   }
 
   private Timeline timeline(ReadTxn txn) {
-    return new Timeline(txn, startMillis, clock.millis());
+    return new Timeline(txn, startMillis, clock.millis(), hasClockDrift.getAsBoolean());
   }
 }

@@ -94,17 +94,20 @@ class DiagnosisTest {
   }
 
   private DoctorResponse diagnose() {
-    return Diagnosis.of(
-        new ClusterReport(
-            "n1",
-            members.entrySet().stream()
-                .map(
-                    member ->
-                        new MemberResponse<>(
-                            member.getValue().build(),
-                            Optional.ofNullable(reports.get(member.getKey()))
-                                .map(HealthReport.Builder::build)))
-                .toList()));
+    return Diagnosis.of(cluster());
+  }
+
+  private ClusterReport cluster() {
+    return new ClusterReport(
+        "n1",
+        members.entrySet().stream()
+            .map(
+                member ->
+                    new MemberResponse<>(
+                        member.getValue().build(),
+                        Optional.ofNullable(reports.get(member.getKey()))
+                            .map(HealthReport.Builder::build)))
+            .toList());
   }
 
   /// Returns the findings that are not OK, as `SEVERITY check`.
@@ -124,6 +127,20 @@ class DiagnosisTest {
     assertThat(diagnose().getSeverity()).isEqualTo(severity);
     assertThat(worst().getMessage()).contains(message);
     assertThat(worst().getRemedy()).contains(remedy);
+  }
+
+  @Test
+  void oneClockIsFast_diagnosed_warnsAboutThatMember() {
+    changeAll("clock_millis: 1000000");
+    change(2, "clock_millis: 1002000");
+    assertThat(problems()).isEmpty();
+
+    change(2, "clock_millis: 1000000");
+    change(3, "clock_millis: " + (1_000_000 + Duration.ofHours(8).toMillis()));
+
+    assertOnlyProblem(WARNING, "clock", "The clock of n3 is 8 hours ahead of that of n2", "NTP");
+    assertThat(ClockCheck.hasDrift(cluster(), 3)).isTrue();
+    assertThat(ClockCheck.hasDrift(cluster(), 1)).isFalse();
   }
 
   @Test

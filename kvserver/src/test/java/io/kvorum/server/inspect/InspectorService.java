@@ -32,7 +32,7 @@ final class InspectorService extends AdminGrpc.AdminImplBase {
 
   static StoreInspector inspector(ServiceContext context) {
     return new StoreInspector(
-        context, InstantSource.system(), new RequestSizes(MAX_REQUEST_BYTES), 128);
+        context, InstantSource.system(), () -> false, new RequestSizes(MAX_REQUEST_BYTES), 128);
   }
 
   @Override

@@ -27,6 +27,7 @@ class TimelineTest {
   private static final long NOW_MILLIS = 60_000;
 
   private MvccStore store;
+  private boolean hasClockDrift;
 
   @BeforeEach
   void open(@TempDir Path directory) {
@@ -61,7 +62,7 @@ class TimelineTest {
 
   private long resolve(RevisionSelector.Builder selector) {
     try (ReadTxn txn = store.read()) {
-      return new Timeline(txn, START_MILLIS, NOW_MILLIS).resolve(selector.build());
+      return new Timeline(txn, START_MILLIS, NOW_MILLIS, hasClockDrift).resolve(selector.build());
     }
   }
 
@@ -90,6 +91,49 @@ class TimelineTest {
     assertThatThrownBy(() -> at(START_MILLIS - 1)).hasMessageStartingWith("OUT_OF_RANGE");
     assertThatThrownBy(() -> ago(-1)).hasMessageStartingWith("INVALID_ARGUMENT");
     assertThatThrownBy(() -> ago(Long.MAX_VALUE)).hasMessageStartingWith("OUT_OF_RANGE");
+  }
+
+  @Test
+  void oneWriteWithAFastClock_timeResolved_isRefusedOnlyNextToThatWrite() {
+    writeAt(10_000, 20_000, 30_000_000, 30_000, 40_000, 50_000);
+
+    assertThat(ago(15_000)).isEqualTo(6);
+    assertThat(LongStream.of(9_999, 19_999, 30_000).map(this::at)).containsExactly(1L, 2L, 5L);
+    assertUnreliable(25_000);
+  }
+
+  @Test
+  void latestWriteIsInTheFuture_timeResolved_isRefusedAfterItsPredecessor() {
+    writeAt(10_000, 20_000, 30_000_000);
+
+    assertThat(at(19_999)).isEqualTo(2);
+    assertUnreliable(45_000);
+  }
+
+  @Test
+  void timesOutOfOrderInThePast_timeResolved_isRefusedWhereTheyOverlap() {
+    writeAt(10_000, 40_000, 20_000, 21_000, 50_000);
+
+    assertThat(LongStream.of(40_000, 50_000).map(this::at)).containsExactly(5L, 6L);
+    LongStream.of(15_000, 20_000, 39_999).forEach(this::assertUnreliable);
+
+    apply(batch -> batch.compact(4));
+    assertThat(at(20_000)).isEqualTo(4);
+  }
+
+  @Test
+  void ownClockDrifts_resolved_refusesOnlyAges() {
+    writeAt(10_000, 20_000);
+    hasClockDrift = true;
+
+    assertThat(at(10_000)).isEqualTo(2);
+    assertThatThrownBy(() -> ago(15_000)).hasMessageContaining("this member's clock differs");
+  }
+
+  private void assertUnreliable(long timeMillis) {
+    assertThatThrownBy(() -> at(timeMillis))
+        .hasMessageStartingWith("FAILED_PRECONDITION")
+        .hasMessageContaining("cannot be resolved reliably");
   }
 
   @Test

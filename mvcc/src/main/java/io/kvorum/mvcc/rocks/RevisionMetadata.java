@@ -8,6 +8,10 @@ import io.kvorum.invariant.Invariant;
 /// @param timeMillis milliseconds since the Unix epoch
 /// @param user the name of the authenticated user; empty if there is none
 public record RevisionMetadata(long timeMillis, String user, Cause cause) {
+  /// The largest difference in time that is attributed to drift or to a delayed proposal rather
+  /// than to a wrong clock. Must be identical on all members.
+  public static final long MAX_SKEW_MILLIS = 5_000;
+
   /// What created a revision.
   public enum Cause {
     /// A client's put, delete, transaction or lease revocation.
@@ -22,8 +26,12 @@ public record RevisionMetadata(long timeMillis, String user, Cause cause) {
     Invariant.check(timeMillis >= 0, "negative revision time: %d", timeMillis);
   }
 
-  /// Returns this metadata with its time raised to at least `minTimeMillis`.
-  public RevisionMetadata notBefore(long minTimeMillis) {
-    return timeMillis >= minTimeMillis ? this : new RevisionMetadata(minTimeMillis, user, cause);
+  /// Returns this metadata with its time raised to that of the previous revision, unless that is
+  /// more than [#MAX_SKEW_MILLIS] later.
+  public RevisionMetadata following(long previousMillis) {
+    long skewMillis = previousMillis - timeMillis;
+    return skewMillis > 0 && skewMillis <= MAX_SKEW_MILLIS
+        ? new RevisionMetadata(previousMillis, user, cause)
+        : this;
   }
 }

@@ -14,6 +14,8 @@ package io.kvorum.mvcc.rocks;
 /// @param lastValueId the ID of the latest value in the [ValueTable], or 0 if there is none
 /// @param lastDeleteRevision the main revision of the latest delete, or 0 if there is none
 /// @param revisionTimeMillis the time of the latest revision that has one, or 0 (mvcc-T1)
+/// @param timeDecreaseRevision the latest revision whose time precedes its predecessor's, or 0, in
+///   which case it is not encoded
 public record StateRecord(
     long appliedIndex,
     long appliedTerm,
@@ -27,9 +29,11 @@ public record StateRecord(
     long liveHashSum,
     long lastValueId,
     long lastDeleteRevision,
-    long revisionTimeMillis) {
+    long revisionTimeMillis,
+    long timeDecreaseRevision) {
   /// The state of a store that has not applied anything yet.
-  public static final StateRecord EMPTY = new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+  public static final StateRecord EMPTY =
+      new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
   static final int FORMAT_VERSION = 2;
 
@@ -38,7 +42,7 @@ public record StateRecord(
 
   private static final int LEASE_BYTES = 32;
 
-  private static final int FIELD_COUNT = 13;
+  private static final int REQUIRED_FIELD_COUNT = 13;
 
   static StateRecord parse(byte[] bytes) {
     ByteReader in = new ByteReader(bytes, 0, bytes.length);
@@ -60,13 +64,15 @@ public record StateRecord(
             in.readFixed64(),
             in.readFixed64(),
             in.readFixed64(),
-            in.readFixed64());
+            in.readFixed64(),
+            in.position() < in.end() ? in.readFixed64() : 0);
     in.expectEnd();
     return state;
   }
 
   byte[] encode() {
-    ByteWriter out = new ByteWriter(1 + FIELD_COUNT * Long.BYTES);
+    int fieldCount = REQUIRED_FIELD_COUNT + (timeDecreaseRevision == 0 ? 0 : 1);
+    ByteWriter out = new ByteWriter(1 + fieldCount * Long.BYTES);
     out.writeByte(FORMAT_VERSION);
     out.writeFixed64(appliedIndex);
     out.writeFixed64(appliedTerm);
@@ -81,6 +87,9 @@ public record StateRecord(
     out.writeFixed64(lastValueId);
     out.writeFixed64(lastDeleteRevision);
     out.writeFixed64(revisionTimeMillis);
+    if (timeDecreaseRevision != 0) {
+      out.writeFixed64(timeDecreaseRevision);
+    }
     return out.finish();
   }
 

@@ -82,16 +82,40 @@ class RevisionMetadataTest {
   }
 
   @Test
-  void clockSetBack_afterRestart_timeDoesNotDecrease() {
+  void clockSlightlyBehind_afterRestart_timeDoesNotDecrease() {
     Instant first = fixture.now;
     fixture.put("a", "1");
     fixture.close();
     fixture = new ApplyFixture(directory);
 
-    fixture.now = Instant.ofEpochSecond(-5);
+    fixture.now = first.minusSeconds(5);
     fixture.put("a", "2");
 
     assertThat(latestRevision().timeMillis()).isEqualTo(first.toEpochMilli());
+  }
+
+  @Test
+  void oneWriteWithAFastClock_laterWrites_keepTheirOwnTimes() {
+    Instant correct = fixture.now;
+    fixture.now = correct.plus(Duration.ofHours(8));
+    fixture.put("a", "1");
+    fixture.now = correct;
+    fixture.put("a", "2");
+    fixture.close();
+    fixture = new ApplyFixture(directory);
+
+    assertThat(latestRevision().timeMillis()).isEqualTo(correct.toEpochMilli());
+    try (ReadTxn txn = fixture.store.read()) {
+      assertThat(txn.timeDecreaseRevision()).isEqualTo(txn.currentRevision());
+    }
+  }
+
+  @Test
+  void clockBeforeTheEpoch_write_recordsTheEpoch() {
+    fixture.now = Instant.ofEpochSecond(-5);
+    fixture.put("a", "1");
+
+    assertThat(latestRevision().timeMillis()).isZero();
   }
 
   private void putWithLease(long id) {
