@@ -186,6 +186,20 @@ class LargeRevisionStreamingIT {
   }
 
   @Test
+  void largeRevisionIsTheCompactedOne_watchedFromThere_hasNoPrevKvs() throws Exception {
+    long revision = deleteAll();
+    member.compact(revision);
+
+    WatchTestClient all =
+        openWatch(range("k", "l").setPrevKv(true).setStartRevision(revision), UNBOUNDED);
+    WatchTestClient one =
+        openWatch(key(name(7)).setPrevKv(true).setStartRevision(revision), UNBOUNDED);
+
+    assertAllDeleted(all.next().getEventsList(), revision, false);
+    assertThat(one.next().getEventsList()).map(Event::hasPrevKv).containsExactly(false);
+  }
+
+  @Test
   void largeRevisionBeingSent_clientDisconnects_leaksNoReads() throws Exception {
     WatchTestClient client = openWatch(range("k", "l").setPrevKv(true), 1);
     deleteAll();

@@ -123,6 +123,18 @@ class WatchServiceIT {
     assertThat(end.getDescription()).isEqualTo("etcdserver: user name is empty");
   }
 
+  @Test
+  void watchFromTheCompactedRevision_prevKvRequested_isOmittedOnlyThere() throws Exception {
+    member.put("k", "1");
+    long compacted = member.put("k", "2");
+    member.put("k", "3");
+    member.compact(compacted);
+
+    WatchTestClient client = openWatch(key("k").setPrevKv(true).setStartRevision(compacted));
+
+    assertThat(client.next().getEventsList()).map(Event::hasPrevKv).containsExactly(false, true);
+  }
+
   // Cases 15, 22.
   @Test
   void twoWatchersOfOneKey_onlyOneRequestsPrevKv_onlyThatOneGetsIt() throws InterruptedException {

@@ -172,7 +172,9 @@ final class AsyncHistoryReader {
       Consumer<OpenResult> callback,
       Runnable onClosed) {
     PrevKvMode prevKvMode =
-        match.watcher().recipient().withPrevKv() ? PrevKvMode.INCLUDE : PrevKvMode.OMIT;
+        match.watcher().recipientAt(match.revision()).withPrevKv()
+            ? PrevKvMode.INCLUDE
+            : PrevKvMode.OMIT;
     workers.execute(
         () -> {
           switch (historySource.open(match.revision(), prevKvMode)) {

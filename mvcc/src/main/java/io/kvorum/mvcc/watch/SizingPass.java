@@ -53,7 +53,7 @@ final class SizingPass {
   void add(Watcher watcher) {
     index.add(watcher);
     accumulators.put(watcher, new Accumulator(watcher));
-    if (watcher.recipient().withPrevKv()) {
+    if (watcher.recipientAt(revision).withPrevKv()) {
       prevKvMode = PrevKvMode.INCLUDE;
     }
   }
@@ -70,7 +70,7 @@ final class SizingPass {
         watcher -> {
           Accumulator accumulator = accumulators.get(watcher);
           if (accumulator != null && watcher.matches(event.kind())) {
-            accumulator.add(event);
+            accumulator.add(watcher.visiblePart(event, revision));
           }
         });
   }

@@ -43,6 +43,10 @@ public record WatchEvent(ByteString key, Change.Kind kind, ByteString body, Byte
     return new WatchEvent(key, change.kind(), body(change), previous(change.previous()));
   }
 
+  WatchEvent withoutPrevious() {
+    return new WatchEvent(key, kind, body, ByteString.EMPTY);
+  }
+
   /// Returns the encoded size, optionally including the previous key-value.
   public int size(boolean withPrevKv) {
     return body.size() + (withPrevKv ? previous.size() : 0);

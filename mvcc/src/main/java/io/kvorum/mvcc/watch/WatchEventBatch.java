@@ -21,7 +21,7 @@ final class WatchEventBatch {
   }
 
   void add(WatchEvent event, long revision) {
-    events.add(event);
+    events.add(watcher.visiblePart(event, revision));
     lastRevision = revision;
   }
 

@@ -57,18 +57,29 @@ public final class WatchStream {
       sink.send(new WatchMessage.Rejected(rejection.get(), currentRevision));
       return;
     }
+    long compacted = loop.latest().compactedRevision();
     Watcher watcher =
         switch (request.start()) {
           case Start.Now() ->
-              new Watcher(this, assignId(request), request, currentRevision + 1, currentRevision);
+              new Watcher(
+                  this,
+                  assignId(request),
+                  request,
+                  currentRevision + 1,
+                  currentRevision,
+                  compacted);
           case Start.At(long start) ->
               new Watcher(
-                  this, assignId(request), request, Math.max(start, FIRST_EVENT_REVISION), start);
+                  this,
+                  assignId(request),
+                  request,
+                  Math.max(start, FIRST_EVENT_REVISION),
+                  start,
+                  compacted);
         };
     watchers.put(watcher.id(), watcher);
     rangeBytes += sizeOf(watcher.range());
     sink.send(new WatchMessage.Created(watcher.id(), currentRevision));
-    long compacted = loop.latest().compactedRevision();
     if (request.start() instanceof Start.At(long start) && start < compacted) {
       sink.send(new WatchMessage.Compacted(watcher.id(), compacted));
     } else {
@@ -321,7 +332,9 @@ public final class WatchStream {
   void deliver(Watcher watcher, ChunkedEventReader events) {
     watcher.onEventsSent(events.revision());
     streamStats.recordSentEvents(events.count());
-    sink.send(new WatchMessage.ChunkedEvents(watcher.recipient(), events.revision(), events));
+    sink.send(
+        new WatchMessage.ChunkedEvents(
+            watcher.recipientAt(events.revision()), events.revision(), events));
   }
 
   /// Called when the watcher's next revision has been compacted.

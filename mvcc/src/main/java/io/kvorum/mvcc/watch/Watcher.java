@@ -25,6 +25,9 @@ final class Watcher {
   private long minRevision;
   private boolean notifiedSinceTick;
 
+  /// The compacted revision if the watcher starts there, and otherwise 0.
+  private final long compactedStartRevision;
+
   /// The sizing result for the upcoming large revision, if this watcher's events must be streamed.
   private Optional<SizingPass.Result.Streamed> streamedMatch = Optional.empty();
 
@@ -36,12 +39,14 @@ final class Watcher {
   /// Creates a watcher that starts at revision `minRevision`.
   ///
   /// @param minProgressRevision the minimum revision for progress notifications
+  /// @param compactedRevision the store's compacted revision
   Watcher(
       WatchStream stream,
       long id,
       CreateWatchRequest request,
       long minRevision,
-      long minProgressRevision) {
+      long minProgressRevision,
+      long compactedRevision) {
     this.stream = stream;
     this.range = request.range();
     this.options = request.options().isEmpty() ? Set.of() : EnumSet.copyOf(request.options());
@@ -50,6 +55,7 @@ final class Watcher {
             id, options.contains(Option.PREV_KV), options.contains(Option.FRAGMENT));
     this.minRevision = minRevision;
     this.minProgressRevision = minProgressRevision;
+    this.compactedStartRevision = minRevision == compactedRevision ? minRevision : 0;
   }
 
   WatchStream stream() {
@@ -66,6 +72,21 @@ final class Watcher {
 
   WatchMessage.Recipient recipient() {
     return recipient;
+  }
+
+  /// Returns the delivery options for the events at `revision`. As in etcd, those at the compacted
+  /// revision have no previous key-values. Thread-safe.
+  WatchMessage.Recipient recipientAt(long revision) {
+    return revision == compactedStartRevision
+        ? new WatchMessage.Recipient(id(), false, recipient.allowFragments())
+        : recipient;
+  }
+
+  /// Returns `event` as this watcher receives it; see [#recipientAt]. Thread-safe.
+  WatchEvent visiblePart(WatchEvent event, long revision) {
+    return revision == compactedStartRevision && recipient.withPrevKv()
+        ? event.withoutPrevious()
+        : event;
   }
 
   /// Returns whether `event` at `revision` should be sent to this watcher.

@@ -129,6 +129,6 @@ class StoreWatchTest {
         .containsExactlyInAnyOrder(new Created(0, 5), new Created(1, 5), new Compacted(0, 4));
     List<WatchEvent> events = ((Events) messages.get(3)).events();
     assertThat(events).hasSize(2);
-    assertThat(events.getFirst().previous()).isNotEqualTo(ByteString.EMPTY);
+    assertThat(events.getFirst().previous()).isEqualTo(ByteString.EMPTY);
   }
 }

@@ -11,6 +11,7 @@ final class WatcherModel {
   private final SimulatedHistory history;
   private final CreateWatchRequest create;
   private final long start;
+  private final long compactedAtCreation;
   private long cursor;
   private long lastProgress;
 
@@ -22,6 +23,7 @@ final class WatcherModel {
           case CreateWatchRequest.Start.Now() -> createdRevision + 1;
           case CreateWatchRequest.Start.At(long revision) -> revision;
         };
+    this.compactedAtCreation = history.compactedRevision();
     this.cursor = Math.max(start, 2);
   }
 
@@ -29,6 +31,7 @@ final class WatcherModel {
   void onEvents(WatchMessage.Events message) {
     List<WatchEvent> events = message.events();
     assertThat(events).isNotEmpty();
+    boolean withPrevKv = create.options().contains(Option.PREV_KV);
     int received = 0;
     while (received < events.size()) {
       assertThat(cursor)
@@ -36,14 +39,19 @@ final class WatcherModel {
           .isLessThanOrEqualTo(history.currentRevision());
       for (WatchEvent expected : expectedAt(cursor)) {
         assertThat(received).as("revision %s is not split", cursor).isLessThan(events.size());
-        assertThat(events.get(received)).isEqualTo(expected);
+        assertThat(events.get(received))
+            .isEqualTo(
+                withPrevKv && cursor == compactedAtCreation
+                    ? expected.withoutPrevious()
+                    : expected);
         received++;
       }
       cursor++;
     }
     assertThat(message.revision()).isGreaterThanOrEqualTo(cursor - 1);
-    assertThat(message.recipient().withPrevKv())
-        .isEqualTo(create.options().contains(Option.PREV_KV));
+    if (cursor - 1 != compactedAtCreation) {
+      assertThat(message.recipient().withPrevKv()).isEqualTo(withPrevKv);
+    }
   }
 
   /// Checks that the watcher got everything up to `revision` and that progress is monotonic.
