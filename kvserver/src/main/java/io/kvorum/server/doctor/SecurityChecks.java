@@ -84,6 +84,16 @@ final class SecurityChecks {
           "Use https in --listen-peer-urls and in `kvorum ctl member update`, with --peer-cert-file,"
               + " --peer-key-file, --peer-trusted-ca-file, and --peer-client-cert-auth.");
     }
+    List<String> openPeers =
+        find(cluster, it -> it.getExposed() && it.getTls() && !it.getMutualTls() && it.getPeer());
+    if (!openPeers.isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "Peer traffic is encrypted but unauthenticated, so anyone who can reach %s can pose as a member."
+              .formatted(list(openPeers)),
+          "Issue peer certificates from your own CA, and set --peer-trusted-ca-file and"
+              + " --peer-client-cert-auth.");
+    }
     if (find(cluster, it -> it.getExposed() || it.getTls()).isEmpty()) {
       findings.add(
           Severity.INFO,

@@ -542,6 +542,13 @@ class DiagnosisTest {
   }
 
   @Test
+  void peerTlsWithoutClientCertificates_diagnosed_isAWarning() {
+    change(2, "listeners { url: 'https://10.0.0.2:2380' exposed: true peer: true tls: true }");
+
+    assertOnlyProblem(WARNING, "tls", "n2 (https://10.0.0.2:2380)", "--peer-client-cert-auth");
+  }
+
+  @Test
   void loopbackOnlyWithoutTlsOrAuth_diagnosed_hasOnlyNotes() {
     reports.values().forEach(HealthReport.Builder::clearListeners);
     changeAll("auth_enabled: false listeners { url: 'http://127.0.0.1:2379' }");
