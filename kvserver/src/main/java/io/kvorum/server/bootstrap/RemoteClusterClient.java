@@ -35,6 +35,7 @@ final class RemoteClusterClient {
 
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_ATTEMPTS = 6;
   private static final Duration HEDGING_DELAY = Duration.ofMillis(250);
   private static final String MEMBERS_PATH = "/members";
   private static final String VERSION_PATH = "/version";
@@ -111,9 +112,26 @@ final class RemoteClusterClient {
         .isPresent();
   }
 
-  /// Fetches the member list from the first peer that responds.
+  /// Fetches the member list from the first peer that responds. Requests that time out, such as in
+  /// the TLS handshake, are retried.
   Optional<ClusterInfo> fetchClusterInfo() {
-    return fetchClusterInfo(LONG_TIMEOUT);
+    return hedgedRequest(
+        peerUrls,
+        tls,
+        url -> getWithRetries(url, MEMBERS_PATH).flatMap(RemoteClusterClient::parseClusterInfo));
+  }
+
+  private Optional<PeerHttpResponse> getWithRetries(String url, String path) {
+    for (int attempt = 1; ; attempt++) {
+      long startNanos = System.nanoTime();
+      Optional<PeerHttpResponse> response = PeerHttpResponse.get(url, path, LONG_TIMEOUT, tls);
+      boolean hasTimedOut =
+          response.isEmpty() && System.nanoTime() - startNanos >= LONG_TIMEOUT.toNanos();
+      if (!hasTimedOut || attempt == MAX_ATTEMPTS || Thread.currentThread().isInterrupted()) {
+        return response;
+      }
+      log.atWarn().addKeyValue("peer-url", url).log("request to peer timed out; retrying");
+    }
   }
 
   /// Fetches the cluster version from the first peer that responds.

@@ -91,6 +91,30 @@ class UnresponsivePeerIT {
     }
   }
 
+  @Test
+  void tlsHandshakeTimesOut_fetchMembers_retries() throws Exception {
+    EmbeddedMember joiner = EmbeddedMember.in(directory, "joiner");
+    TlsConfig tls = joiner.config(List.of(joiner)).tls().peers();
+    try (ExecutorService executor = Executors.newCachedThreadPool();
+        ServerSocket peer = unresponsivePeer()) {
+      peer.setSoTimeout(40_000);
+      io.kvorum.replica.proto.storage.Member member =
+          io.kvorum.replica.proto.storage.Member.newBuilder()
+              .addPeerUrls("https://127.0.0.1:" + peer.getLocalPort())
+              .build();
+
+      Future<Optional<RemoteClusterClient.ClusterInfo>> known =
+          executor.submit(() -> RemoteClusterClient.of(List.of(member), tls).fetchClusterInfo());
+
+      try (Socket _ = peer.accept();
+          Socket _ = peer.accept()) {
+        assertThat(known).isNotDone();
+      } finally {
+        var _ = known.cancel(true);
+      }
+    }
+  }
+
   private static boolean isOpen(Socket socket) throws IOException {
     socket.setSoTimeout(1);
     try {

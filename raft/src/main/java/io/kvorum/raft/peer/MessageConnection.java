@@ -270,6 +270,9 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       links.listener().onBytesReceived(peer, receivedBytes);
       receivedBytes = 0;
     }
+    if (isVerified && !isClosed) {
+      links.onBytesReceived(peer);
+    }
     links.unknownPeers().enforceLimit();
     context.fireChannelReadComplete();
   }

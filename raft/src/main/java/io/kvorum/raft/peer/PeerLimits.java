@@ -23,6 +23,8 @@ import java.time.Duration;
 ///   `maxBackoff`
 /// @param tcpUserTimeout how long sent data can remain unacknowledged (`TCP_USER_TIMEOUT`, epoll
 ///   only)
+/// @param unansweredPings the number of consecutive unanswered pings, sent one per second, that
+///   closes a connection
 /// @param snapshotIdleTimeout the idle timeout for a snapshot connection, which must cover the
 ///   receiver's final sync and verification
 /// @param snapshotConnections the maximum number of inbound snapshot connections, of which one is
@@ -38,6 +40,7 @@ public record PeerLimits(
     Duration initialBackoff,
     Duration maxBackoff,
     Duration tcpUserTimeout,
+    int unansweredPings,
     Duration snapshotIdleTimeout,
     int snapshotConnections) {
   /// The frame size that all versions accept. Messages up to this size are not fragmented.
@@ -59,6 +62,7 @@ public record PeerLimits(
     Invariant.check(queueMessages > 0 && queueBytes > 0, "queue limits must be positive");
     Invariant.check(
         inFlightBytes >= 1024, "in-flight limit of %d bytes is too small", inFlightBytes);
+    Invariant.check(unansweredPings > 0, "unanswered ping limit must be positive");
     Invariant.check(pendingHandshakes > 0, "pending handshake limit must be positive");
     Invariant.check(
         handshakeTimeout.isPositive() && tcpUserTimeout.isPositive(),
@@ -93,6 +97,7 @@ public record PeerLimits(
         Duration.ofMillis(20),
         Duration.ofSeconds(3),
         Duration.ofSeconds(10),
+        20,
         Duration.ofSeconds(60),
         4);
   }

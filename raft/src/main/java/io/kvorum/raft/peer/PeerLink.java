@@ -42,8 +42,8 @@ final class PeerLink {
         new RoundTripProber(
             links.sockets().loop(),
             links.self().bootEpoch() << Integer.SIZE,
-            this::ping,
-            nanos -> links.listener().onRoundTrip(peer, nanos));
+            limits.unansweredPings(),
+            new ProbedLink());
   }
 
   /// Queues the message, or drops it and reports the peer as unreachable. Never blocks.
@@ -77,14 +77,38 @@ final class PeerLink {
     return true;
   }
 
-  private void ping(long pingId) {
-    // A dropped ping is harmless; another one follows.
-    send(WireCodec.encodePing(links.self().member(), peer, pingId));
+  /// Pings and pongs are sent on a best-effort basis, since more of them follow.
+  private final class ProbedLink implements RoundTripProber.Link {
+    @Override
+    public void sendPing(long pingId) {
+      send(WireCodec.encodePing(links.self().member(), peer, pingId));
+    }
+
+    @Override
+    public void sendPong(long pingId) {
+      send(WireCodec.encodePong(links.self().member(), peer, pingId));
+    }
+
+    @Override
+    public void onRoundTrip(long nanos) {
+      links.listener().onRoundTrip(peer, nanos);
+    }
+
+    @Override
+    public void onUnresponsive() {
+      LOG.atWarn().addKeyValue("peer", peer).log("peer does not answer pings; reconnecting");
+      reconnect("pings were not answered");
+    }
   }
 
-  /// Replies to a ping from the peer. Thread-safe.
+  /// Notes that bytes have arrived from the peer, on any message connection.
+  void onBytesReceived() {
+    roundTripProber.onBytesReceived();
+  }
+
+  /// Replies to a ping from the peer.
   void onPing(long pingId) {
-    send(WireCodec.encodePong(links.self().member(), peer, pingId)); // best effort
+    roundTripProber.onPing(pingId);
   }
 
   /// Handles a pong from the peer. Thread-safe.

@@ -287,6 +287,14 @@ public final class PeerLinks implements AutoCloseable {
     requireServer().deliver(from, payload);
   }
 
+  /// Notes that bytes have arrived from `from`.
+  void onBytesReceived(MemberId from) {
+    PeerLink link = links.get(from);
+    if (link != null) {
+      link.onBytesReceived();
+    }
+  }
+
   /// Handles a ping from `from`.
   void onPing(MemberId from, long pingId) {
     PeerLink link = links.get(from);

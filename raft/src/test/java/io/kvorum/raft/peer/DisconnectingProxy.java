@@ -8,13 +8,18 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// A TCP proxy that drops the connection after a given number of client bytes.
+/// A TCP proxy that drops the connection after a given number of client bytes, or that keeps it
+/// open and discards them.
 final class DisconnectingProxy implements Closeable {
   private final ServerSocket acceptor = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
   private final InetSocketAddress target;
   private final AtomicLong forwardedBytes = new AtomicLong();
+  private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
+  private volatile Set<Socket> stuckClients = Set.of();
   private volatile long disconnectAfterBytes = Long.MAX_VALUE;
 
   DisconnectingProxy(InetSocketAddress target) throws IOException {
@@ -32,6 +37,11 @@ final class DisconnectingProxy implements Closeable {
     disconnectAfterBytes = bytes;
   }
 
+  /// Discards all further client bytes on the existing connections.
+  void discardBytes() {
+    stuckClients = Set.copyOf(clients);
+  }
+
   /// How many bytes the client has sent since the last [#disconnectAfter].
   long forwardedBytes() {
     return forwardedBytes.get();
@@ -41,6 +51,7 @@ final class DisconnectingProxy implements Closeable {
     try {
       while (true) {
         Socket client = acceptor.accept();
+        clients.add(client);
         Socket server = new Socket(target.getAddress(), target.getPort());
         Thread.ofVirtual().start(() -> forward(server, client, Long.MAX_VALUE, new AtomicLong()));
         Thread.ofVirtual()
@@ -51,7 +62,7 @@ final class DisconnectingProxy implements Closeable {
     }
   }
 
-  private static void forward(Socket from, Socket to, long limit, AtomicLong count) {
+  private void forward(Socket from, Socket to, long limit, AtomicLong count) {
     try (from;
         to) {
       InputStream in = from.getInputStream();
@@ -62,7 +73,9 @@ final class DisconnectingProxy implements Closeable {
         if (read < 0) {
           return;
         }
-        out.write(bytes, 0, read);
+        if (!stuckClients.contains(from)) {
+          out.write(bytes, 0, read);
+        }
         count.addAndGet(read);
       }
     } catch (IOException _) {

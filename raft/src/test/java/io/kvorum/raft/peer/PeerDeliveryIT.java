@@ -480,6 +480,7 @@ class PeerDeliveryIT {
         LIMITS.initialBackoff(),
         LIMITS.maxBackoff(),
         LIMITS.tcpUserTimeout(),
+        LIMITS.unansweredPings(),
         LIMITS.snapshotIdleTimeout(),
         LIMITS.snapshotConnections());
   }

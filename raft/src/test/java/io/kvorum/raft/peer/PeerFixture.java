@@ -53,6 +53,7 @@ final class PeerFixture {
           Duration.ofMillis(5),
           Duration.ofMillis(20),
           Duration.ofSeconds(10),
+          Integer.MAX_VALUE, // member 1 has no links, so it does not answer pings
           Duration.ofSeconds(10),
           2);
 

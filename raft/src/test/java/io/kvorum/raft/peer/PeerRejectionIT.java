@@ -411,6 +411,7 @@ class PeerRejectionIT {
         LIMITS.initialBackoff(),
         LIMITS.maxBackoff(),
         LIMITS.tcpUserTimeout(),
+        LIMITS.unansweredPings(),
         LIMITS.snapshotIdleTimeout(),
         LIMITS.snapshotConnections());
   }

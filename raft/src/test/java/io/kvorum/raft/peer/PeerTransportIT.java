@@ -94,6 +94,23 @@ class PeerTransportIT {
   }
 
   @Test
+  void proxyDiscardsBytes_pingsAreUnanswered_reconnects() throws Exception {
+    PeerTransport first = start(FIRST_IDENTITY, limits(LIMITS.initialBackoff(), 3), firstEvents);
+    PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
+    InetSocketAddress ofFirst = listen(first, FIRST_IDENTITY, 0);
+    try (DisconnectingProxy proxy = new DisconnectingProxy(listen(second, SECOND_IDENTITY, 0))) {
+      first.links().update(Map.of(SECOND, List.of(PeerAddress.plaintext(proxy.address()))));
+      second.links().update(Map.of(FIRST, List.of(PeerAddress.plaintext(ofFirst))));
+      firstEvents.await("round trip 2");
+
+      proxy.discardBytes();
+
+      firstEvents.await("disconnected 2 OUTGOING");
+      firstEvents.await("round trip 2");
+    }
+  }
+
+  @Test
   void membersOnUnixSockets_measureRoundTripTime() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, LIMITS, firstEvents);
     PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
@@ -212,6 +229,10 @@ class PeerTransportIT {
   }
 
   private static PeerLimits withRetryDelay(Duration retryDelay) {
+    return limits(retryDelay, LIMITS.unansweredPings());
+  }
+
+  private static PeerLimits limits(Duration retryDelay, int unansweredPings) {
     return new PeerLimits(
         LIMITS.frameBytes(),
         LIMITS.messageBytes(),
@@ -223,6 +244,7 @@ class PeerTransportIT {
         retryDelay,
         retryDelay,
         LIMITS.tcpUserTimeout(),
+        unansweredPings,
         LIMITS.snapshotIdleTimeout(),
         LIMITS.snapshotConnections());
   }
