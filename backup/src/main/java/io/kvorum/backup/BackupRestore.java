@@ -1,5 +1,6 @@
 package io.kvorum.backup;
 
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
@@ -126,7 +127,7 @@ public record BackupRestore(
   /// Fails early if the disk has less free space than the size of the backup.
   private void checkFreeSpace() throws IOException, DataDirectoryException {
     long requiredBytes = Files.size(file);
-    long usableBytes = Files.getFileStore(target.dataDirectory()).getUsableSpace();
+    long usableBytes = FileOperations.usableBytes(target.dataDirectory());
     if (usableBytes < requiredBytes) {
       throw new DataDirectoryException(
           "no space left in %s: the backup requires %d bytes, but only %d are available"

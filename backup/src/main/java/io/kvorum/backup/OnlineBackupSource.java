@@ -14,7 +14,6 @@ import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -64,7 +63,7 @@ public final class OnlineBackupSource implements BackupSource {
   @Override
   public void writeTo(Path file) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
-    TargetDisk disk = new TargetDisk(directory, Files.getFileStore(directory));
+    TargetDisk disk = new TargetDisk(directory);
     disk.checkUsableSpace(estimateRequiredBytes());
     try (FileChannel channel =
         PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
@@ -82,9 +81,9 @@ public final class OnlineBackupSource implements BackupSource {
     }
   }
 
-  private record TargetDisk(Path directory, FileStore disk) {
+  private record TargetDisk(Path directory) {
     void checkUsableSpace(long requiredBytes) throws IOException {
-      long usable = disk.getUsableSpace();
+      long usable = FileOperations.usableBytes(directory);
       if (usable < requiredBytes) {
         throw new BackupDiskFullException(
             "%s has %d bytes available, but a backup requires %d"
@@ -110,7 +109,7 @@ public final class OnlineBackupSource implements BackupSource {
   public ByteString sendTo(Target target) throws IOException {
     try (Permit permit = new Permit()) {
       target.checkAborted();
-      requireFreeSpace(Files.getFileStore(tempDirectory), estimateRequiredBytes());
+      requireFreeSpace(estimateRequiredBytes());
       Path workDirectory = Files.createTempDirectory(tempDirectory, "backup-");
       try (CheckpointReader checkpoint = createCheckpoint(workDirectory)) {
         BoltWriter sizingWriter = new BoltWriter(chunkedStream(target, bytes -> {}));
@@ -181,8 +180,7 @@ public final class OnlineBackupSource implements BackupSource {
   /// Returns a stream that buffers output into chunks and checks before each one whether the backup
   /// can continue.
   private OutputStream chunkedStream(
-      Target target, CheckpointReader.IoConsumer<ByteBuffer> ioConsumer) throws IOException {
-    FileStore disk = Files.getFileStore(tempDirectory);
+      Target target, CheckpointReader.IoConsumer<ByteBuffer> ioConsumer) {
     OutputStream checkedStream =
         new OutputStream() {
           @Override
@@ -196,8 +194,8 @@ public final class OnlineBackupSource implements BackupSource {
               throw new InterruptedIOException("interrupted while writing a backup");
             }
             target.checkAborted();
-            requireFreeSpace(
-                disk, RESERVED_BYTES); // the checkpoint pins files that the store has deleted
+            // The checkpoint pins files that the store has deleted.
+            requireFreeSpace(RESERVED_BYTES);
             ioConsumer.accept(ByteBuffer.wrap(bytes, from, length));
           }
         };
@@ -220,8 +218,8 @@ public final class OnlineBackupSource implements BackupSource {
 
   /// Checks the disk that holds the store. A failure here cannot be resolved by deleting old
   /// backups.
-  private static void requireFreeSpace(FileStore disk, long requiredBytes) throws IOException {
-    long usable = disk.getUsableSpace();
+  private void requireFreeSpace(long requiredBytes) throws IOException {
+    long usable = FileOperations.usableBytes(tempDirectory);
     if (usable < requiredBytes) {
       throw new IOException(
           "the data disk has %d bytes available, but a backup requires %d"

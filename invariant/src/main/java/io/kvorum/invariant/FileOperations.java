@@ -3,8 +3,10 @@ package io.kvorum.invariant;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
@@ -25,6 +27,29 @@ public final class FileOperations {
     }
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
+    }
+  }
+
+  /// Returns the bytes available to this process on the file system that holds `path`, or
+  /// [Long#MAX_VALUE] if that cannot be measured, so that a failed measurement prevents nothing.
+  ///
+  /// Unlike [Files#getFileStore], this does not read the mount table, which a sandbox can hide.
+  public static long usableBytes(Path path) {
+    long bytes = path.toFile().getUsableSpace();
+    return bytes > 0 || totalBytes(path) > 0 ? bytes : Long.MAX_VALUE;
+  }
+
+  /// Returns the size of the file system that holds `path`, or 0 if that cannot be measured.
+  public static long totalBytes(Path path) {
+    return path.toFile().getTotalSpace();
+  }
+
+  /// Like [Files#isDirectory], but throws if the answer is unknown.
+  public static boolean isDirectory(Path path) throws IOException {
+    try {
+      return Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
+    } catch (NoSuchFileException e) {
+      return false;
     }
   }
 

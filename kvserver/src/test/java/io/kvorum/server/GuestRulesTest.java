@@ -57,6 +57,19 @@ class GuestRulesTest {
         "javax?\\..*\\.setDefault\\w*\\(.*");
   }
 
+  /// Looking up a `FileStore` reads `/proc/mounts`, which systemd's `ProcSubset=pid` hides.
+  @Test
+  void diskSpace_isMeasuredOnlyByFileOperations() {
+    assertNeverUsed(
+        "java.nio.file.*\\.getFileStores?\\(.*", "java.io.File.get(Usable|Free|Total)Space.*");
+  }
+
+  /// These methods report an I/O error by returning null.
+  @Test
+  void directories_areNeverListedWithJavaIoFile() {
+    assertNeverUsed("java.io.File.list.*");
+  }
+
   @Test
   void posixPermissions_areSetOnlyByPrivateFiles() {
     assertNeverUsed("java.nio.file.*Posix.*");

@@ -7,6 +7,7 @@ import io.kvorum.mvcc.rocks.BlobGarbageCollector;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryEntry;
+import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.StateBatch;
@@ -188,8 +189,16 @@ final class DbMaintenance implements AutoCloseable {
     runAfterCommit(
         future,
         () -> {
-          withCurrentDb((db, ignored) -> db.compactAll());
-          future.complete(null);
+          try {
+            withCurrentDb(
+                (db, ignored) -> {
+                  db.checkSpaceForRewrite(); // the preceding steps can take a long time
+                  db.compactAll();
+                });
+            future.complete(null);
+          } catch (InsufficientSpaceException e) {
+            future.completeExceptionally(e);
+          }
         });
   }
 

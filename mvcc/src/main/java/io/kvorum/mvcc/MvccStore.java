@@ -7,6 +7,7 @@ import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.OwnerThread;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryGapException;
+import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.SnapshotView;
@@ -447,13 +448,31 @@ public final class MvccStore implements AutoCloseable {
     await(maintenance.flush());
   }
 
+  /// Checks that the disk has room for [#defragment]. Can block.
+  ///
+  /// @throws InsufficientSpaceException if it does not
+  public void checkSpaceForDefragmentation() {
+    try (ReadTxn txn = read()) {
+      txn.pinnedState().database().checkSpaceForRewrite();
+    } catch (IllegalStateException e) {
+      if (!closed) {
+        throw e;
+      }
+    }
+  }
+
   /// Rewrites all files to drop deleted rows, blocking until done or until the store is closed.
   /// Reads and commits must continue meanwhile because, as with [#compactPhysically], part of the
   /// work piggybacks on the applier's commits.
+  ///
+  /// @throws InsufficientSpaceException if the disk has no room for a copy of the files
   public void defragment() {
     try {
       await(maintenance.rewrite());
     } catch (CancellationException | CompletionException | RejectedExecutionException e) {
+      if (e.getCause() instanceof InsufficientSpaceException noSpace) {
+        throw noSpace;
+      }
       if (!closed) {
         throw e;
       }

@@ -2,6 +2,7 @@ package io.kvorum.e2e.cluster;
 
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
@@ -14,6 +15,7 @@ import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.Finding;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.DefragmentRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -137,6 +139,26 @@ class NearlyFullDiskIT {
       await("the lease expires").until(() -> count(member, "leased") == 0);
       assertThat(tryPut(member, "rejected", ByteString.EMPTY)).isFalse();
       assertThat(messages(doctor(member))).anyMatch(it -> it.startsWith("The log disk of"));
+    }
+  }
+
+  @Test
+  void noSpaceForACopyOfTheStore_defragment_failsUntilSpaceIsFreed() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(DISK_MIB).start()) {
+      ClusterMember member = cluster.member(0);
+      SplittableRandom random = new SplittableRandom(57);
+      for (int i = 0; i < 30; i++) {
+        assertThat(tryPut(member, "big/" + i, randomValue(random))).isTrue();
+      }
+      disk(member).fillUntilFree(20);
+
+      assertThatThrownBy(
+              () -> member.maintenance().defragment(DefragmentRequest.getDefaultInstance()))
+          .hasMessageStartingWith("RESOURCE_EXHAUSTED: kvorum: not enough disk space");
+
+      assertThat(count(member, "big/0")).isEqualTo(1);
+      disk(member).freeSpace();
+      var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
     }
   }
 

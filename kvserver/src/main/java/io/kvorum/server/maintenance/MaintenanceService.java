@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.proto.etcd.AlarmType;
@@ -108,8 +109,19 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// member serves other requests. As in etcd, the response has no header.
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
-    maintenance.startDefragmentation();
-    Reply.to(observer).send(DefragmentResponse.getDefaultInstance());
+    Reply<DefragmentResponse> reply = Reply.to(observer);
+    maintenance.backgroundExecutor().execute(() -> startDefragmentation(reply));
+  }
+
+  private void startDefragmentation(Reply<DefragmentResponse> reply) {
+    try {
+      maintenance.startDefragmentation();
+      reply.send(DefragmentResponse.getDefaultInstance());
+    } catch (InsufficientSpaceException e) {
+      reply.fail(Status.RESOURCE_EXHAUSTED.withDescription("kvorum: " + e.getMessage()));
+    } catch (CancellationException | RejectedExecutionException e) {
+      reply.fail(GrpcErrors.STOPPED);
+    }
   }
 
   @Override

@@ -1,12 +1,17 @@
 package io.kvorum.server.maintenance;
 
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Long-running maintenance tasks that clients can request: hashes, backups and defragmentation.
 /// Thread-safe.
 final class StoreMaintenance {
+  private static final Logger log = LoggerFactory.getLogger(StoreMaintenance.class);
+
   private final MvccStore store;
   private final Executor scanExecutor;
   private final SnapshotDownloadManager snapshots;
@@ -43,17 +48,30 @@ final class StoreMaintenance {
     return snapshots;
   }
 
-  /// Starts a defragmentation in the background, unless one is already running.
+  Executor backgroundExecutor() {
+    return backgroundExecutor;
+  }
+
+  /// Starts a defragmentation in the background, unless one is already running. Can block.
+  ///
+  /// @throws InsufficientSpaceException if the disk has no room for it
   void startDefragmentation() {
+    if (defragmenting.get()) {
+      return;
+    }
+    store.checkSpaceForDefragmentation();
     if (defragmenting.compareAndSet(false, true)) {
-      backgroundExecutor.execute(
-          () -> {
-            try {
-              defragmentTask.run();
-            } finally {
-              defragmenting.set(false);
-            }
-          });
+      backgroundExecutor.execute(this::defragment);
+    }
+  }
+
+  private void defragment() {
+    try {
+      defragmentTask.run();
+    } catch (InsufficientSpaceException e) {
+      log.atWarn().addKeyValue("reason", e.getMessage()).log("abandoned defragmentation");
+    } finally {
+      defragmenting.set(false);
     }
   }
 }

@@ -30,9 +30,17 @@ public final class BlobGarbageCollector {
   private BlobGarbageCollector() {}
 
   /// Compacts the rows that point into the blob files, but not the values themselves. This is how
-  /// RocksDB learns which values have been deleted. Files without survivors are then dropped.
+  /// RocksDB learns which values have been deleted. Files without survivors are then dropped. Does
+  /// nothing if the disk has no room for a copy of those rows.
   public static void dropUnreferencedFiles(StateDb db) {
-    db.compact(ColumnFamily.VALUE);
+    if (spareBytes(db) > 0) {
+      db.compact(ColumnFamily.VALUE);
+    }
+  }
+
+  /// Returns the free space that remains while the rows that point into the blob files are copied.
+  private static long spareBytes(StateDb db) {
+    return db.usableDiskBytes() - db.property(ColumnFamily.VALUE, "rocksdb.live-sst-files-size");
   }
 
   /// Collects the oldest files if there is too much garbage or there are too many files. Returns
@@ -45,10 +53,10 @@ public final class BlobGarbageCollector {
       return false;
     }
     // Survivors are copied before their files are deleted, and a full disk would stop the member.
-    long affordableFiles = db.usableDiskBytes() / 2 / RocksDbConfig.BLOB_FILE_BYTES;
+    long affordableFiles = spareBytes(db) / 2 / RocksDbConfig.BLOB_FILE_BYTES;
     long stepFiles =
         Math.min(affordableFiles, Math.clamp(files / MAX_STEP_DIVISOR, 1, MAX_STEP_FILES));
-    if (stepFiles == 0) {
+    if (stepFiles <= 0) {
       return false;
     }
     relocate(db, Math.min(1, (stepFiles + 0.5) / files)); // RocksDB rounds down to whole files

@@ -2,10 +2,10 @@ package io.kvorum.mvcc.rocks;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.Invariant;
 import io.kvorum.invariant.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,6 +40,9 @@ import org.rocksdb.WriteOptions;
 /// for the last reference, because a native call on a closed database crashes the process.
 /// Thread-safe. Only the `apply` thread writes rows that readers can see.
 public final class StateDb implements AutoCloseable {
+  /// Free space that a rewrite leaves for the writes that arrive while it runs.
+  private static final long REWRITE_HEADROOM_BYTES = 64L << 20;
+
   /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
   private static final int FIRST_FAMILY_INDEX = 1;
 
@@ -323,6 +326,21 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
+  /// Checks that the disk has room for [#compactAll], which writes a copy of the files before it
+  /// deletes them.
+  ///
+  /// @throws InsufficientSpaceException if it does not
+  public void checkSpaceForRewrite() {
+    long requiredBytes = fileBytes() + REWRITE_HEADROOM_BYTES;
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      requiredBytes += property(columnFamily, "rocksdb.cur-size-all-mem-tables");
+    }
+    long usableBytes = usableDiskBytes();
+    if (usableBytes < requiredBytes) {
+      throw new InsufficientSpaceException(requiredBytes, usableBytes);
+    }
+  }
+
   /// Runs a full RocksDB compaction, dropping deleted rows that no snapshot references. Rewrites
   /// the entire database.
   public void compactAll() {
@@ -384,7 +402,7 @@ public final class StateDb implements AutoCloseable {
   }
 
   long usableDiskBytes() {
-    return new File(db.getName()).getUsableSpace();
+    return FileOperations.usableBytes(Path.of(db.getName()));
   }
 
   /// Returns the number of blob files in the current version.

@@ -130,8 +130,8 @@ public final class DirectoryFiles implements LogFiles {
   }
 
   @Override
-  public long usableBytes() throws IOException {
-    return Files.getFileStore(directory).getUsableSpace();
+  public long usableBytes() {
+    return FileOperations.usableBytes(directory);
   }
 
   private void force(Path path) throws IOException {

@@ -34,7 +34,8 @@ public interface LogFiles {
   /// Makes all creations, renames and deletions so far durable.
   void forceDirectory() throws IOException;
 
-  /// The number of bytes available to this process on the file system.
+  /// The number of bytes available to this process on the file system, or [Long#MAX_VALUE] if it is
+  /// unknown.
   long usableBytes() throws IOException;
 
   /// A directory lock, released on close.

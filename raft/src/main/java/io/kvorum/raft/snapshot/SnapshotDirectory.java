@@ -76,9 +76,9 @@ public final class SnapshotDirectory {
     return DirectoryFiles.openDirectory(incoming(), syncMode);
   }
 
-  /// The free space available, in bytes.
-  long usableBytes() throws IOException {
-    return Files.getFileStore(root).getUsableSpace();
+  /// The free space available, in bytes, or [Long#MAX_VALUE] if it is unknown.
+  long usableBytes() {
+    return FileOperations.usableBytes(root);
   }
 
   /// Durably marks the incoming snapshot as complete. Its files must already be durable, and no

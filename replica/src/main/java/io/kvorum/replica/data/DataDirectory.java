@@ -7,6 +7,7 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -193,7 +194,7 @@ public final class DataDirectory implements AutoCloseable {
   /// Fails if the log or database path is not a directory. A member never creates such a file, and
   /// bootstrapping would delete it.
   private static void requireDirectories(Path wal, Path memberDirectory)
-      throws DataDirectoryException {
+      throws IOException, DataDirectoryException {
     for (Path requiredPath : List.of(wal, database(memberDirectory))) {
       if (Files.exists(requiredPath) && !Files.isDirectory(requiredPath)) {
         throw new DataDirectoryException(
@@ -347,30 +348,31 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// The path of the current state database.
-  public Path database() {
+  public Path database() throws IOException {
     return database(memberDirectory);
   }
 
   /// Returns the database with the highest index in its name. Installing a snapshot creates a
   /// database named after the snapshot's index (decision 10).
-  private static Path database(Path memberDirectory) {
+  private static Path database(Path memberDirectory) throws IOException {
     return databases(memberDirectory).getLast();
   }
 
   /// Returns the paths of all state databases, with the current one last.
-  List<Path> databases() {
+  List<Path> databases() throws IOException {
     return databases(memberDirectory);
   }
 
-  private static List<Path> databases(Path memberDirectory) {
+  private static List<Path> databases(Path memberDirectory) throws IOException {
     List<Path> databases = new ArrayList<>();
     databases.add(memberDirectory.resolve(DATABASE));
-    String[] names =
-        memberDirectory
-            .toFile()
-            .list((parent, name) -> SNAPSHOT_DATABASE_NAME.matcher(name).matches());
-    if (names != null) {
-      Stream.of(names).sorted().map(memberDirectory::resolve).forEach(databases::add);
+    try (Stream<Path> entries = Files.list(memberDirectory)) {
+      entries
+          .filter(entry -> SNAPSHOT_DATABASE_NAME.matcher(entry.getFileName().toString()).matches())
+          .sorted()
+          .forEach(databases::add);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
     return databases;
   }
@@ -422,7 +424,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   public static boolean hasEntries(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
+    if (!FileOperations.isDirectory(directory)) {
       return false;
     }
     try (Stream<Path> entries = Files.list(directory)) {

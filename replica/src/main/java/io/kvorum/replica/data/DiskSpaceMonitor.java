@@ -1,8 +1,6 @@
 package io.kvorum.replica.data;
 
-import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
+import io.kvorum.invariant.FileOperations;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -49,8 +47,8 @@ public final class DiskSpaceMonitor {
       Executor executor,
       long nowNanos) {
     this(
-        new FileStoreProbe(directory.path()),
-        new FileStoreProbe(directory.wal()),
+        () -> sample(directory.path()),
+        () -> sample(directory.wal()),
         storeBytes,
         flush,
         executor,
@@ -125,28 +123,11 @@ public final class DiskSpaceMonitor {
     return logSpace;
   }
 
-  /// Looks up a directory's file system only once, because that reads the mount table.
-  static final class FileStoreProbe implements Probe {
-    private final Path directory;
-    private volatile @Nullable FileStore fileStore;
-
-    FileStoreProbe(Path directory) {
-      this.directory = directory;
-    }
-
-    @Override
-    public Optional<DiskSpace.Sample> sample() {
-      try {
-        FileStore store = fileStore;
-        if (store == null) {
-          store = Files.getFileStore(directory);
-          fileStore = store;
-        }
-        return Optional.of(new DiskSpace.Sample(store.getUsableSpace(), store.getTotalSpace()));
-      } catch (IOException e) {
-        log.atDebug().setCause(e).log("failed to sample free disk space");
-        return Optional.empty();
-      }
-    }
+  static Optional<DiskSpace.Sample> sample(Path directory) {
+    long usableBytes = FileOperations.usableBytes(directory);
+    long totalBytes = FileOperations.totalBytes(directory);
+    return usableBytes == Long.MAX_VALUE || totalBytes == 0
+        ? Optional.empty()
+        : Optional.of(new DiskSpace.Sample(usableBytes, totalBytes));
   }
 }

@@ -9,6 +9,7 @@ import io.kvorum.raft.log.OpenedLog;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.log.UnusableLogException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -30,10 +31,10 @@ public record StoreAndLog(MvccStore store, OpenedLog openedLog) implements AutoC
       StoreOptions storeOptions,
       LogOptions logOptions)
       throws IOException {
+    Path database = directory.database();
     CompletableFuture<MvccStore> storeFuture =
         CompletableFuture.supplyAsync(
-            () -> MvccStore.open(directory.database(), storeOptions),
-            Threads.threadPerTask("open-state"));
+            () -> MvccStore.open(database, storeOptions), Threads.threadPerTask("open-state"));
     try {
       OpenedLog openedLog =
           openLog(directory, logOptions, () -> awaitStore(storeFuture).appliedIndex());

@@ -94,6 +94,23 @@ class DataDirectoryTest {
   }
 
   @Test
+  void memberDirectoryCannotBeListed_databaseLookedUp_fails() throws Exception {
+    bootstrap();
+    try (DataDirectory directory = open()) {
+      Files.move(root.resolve("member"), root.resolve("moved"));
+
+      assertThatThrownBy(directory::database).isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
+  void pathCannotBeExamined_hasEntries_fails() throws Exception {
+    Path loop = Files.createSymbolicLink(parent.resolve("loop"), parent.resolve("loop"));
+
+    assertThatThrownBy(() -> DataDirectory.hasEntries(loop)).isInstanceOf(IOException.class);
+  }
+
+  @Test
   void logDirectoryIsAFile_bootstrap_failsAndKeepsFile() throws Exception {
     Path file = Files.writeString(parent.resolve("notes"), "somebody's text");
 

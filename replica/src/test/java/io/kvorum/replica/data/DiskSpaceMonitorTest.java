@@ -90,7 +90,7 @@ class DiskSpaceMonitorTest {
 
   @Test
   void missingDirectory_probed_hasNoSample(@TempDir Path directory) {
-    assertThat(new DiskSpaceMonitor.FileStoreProbe(directory).sample()).isPresent();
-    assertThat(new DiskSpaceMonitor.FileStoreProbe(directory.resolve("gone")).sample()).isEmpty();
+    assertThat(DiskSpaceMonitor.sample(directory)).isPresent();
+    assertThat(DiskSpaceMonitor.sample(directory.resolve("gone"))).isEmpty();
   }
 }
