@@ -62,6 +62,12 @@ final class RecordEncoder {
   /// The length at which a key or a name is truncated.
   static final int MAX_STRING_BYTES = 512;
 
+  /// No further key is added to a line of this length. Escaping can make a key six times longer.
+  private static final int MAX_KEYS_BYTES = 64 << 10;
+
+  /// The same for a request without effect, which even a client without credentials can send.
+  private static final int MAX_REJECTED_KEYS_BYTES = 4 << 10;
+
   private static final int MAX_UTF8_CONTINUATION_BYTES = 3;
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
@@ -69,9 +75,11 @@ final class RecordEncoder {
       new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 
   private final JsonGenerator json;
+  private final ByteArrayOutputStream line;
 
-  private RecordEncoder(JsonGenerator json) {
+  private RecordEncoder(JsonGenerator json, ByteArrayOutputStream line) {
     this.json = json;
+    this.line = line;
   }
 
   @FunctionalInterface
@@ -94,7 +102,7 @@ final class RecordEncoder {
     try (JsonGenerator json = JSON.createGenerator(line)) {
       json.writeStartObject();
       json.writeStringField("time", TIME.format(time));
-      fields.writeTo(new RecordEncoder(json));
+      fields.writeTo(new RecordEncoder(json, line));
       json.writeEndObject();
       json.writeRaw('\n');
     } catch (IOException e) {
@@ -109,7 +117,7 @@ final class RecordEncoder {
       writeText("principal", record.principal().get());
     }
     json.writeStringField("address", record.address());
-    writeKeys(keys(record));
+    writeKeys(keys(record), maxKeysBytes(record.result()));
     writeArguments(record.request());
     switch (record.result()) {
       case Result.Applied(var applied) -> writeApplied(applied);
@@ -128,12 +136,23 @@ final class RecordEncoder {
         : KeyOperation.requestedBy(record.request());
   }
 
-  private void writeKeys(List<KeyOperation> operations) throws IOException {
+  private static int maxKeysBytes(Result result) {
+    return result instanceof Result.Applied
+            || result instanceof Result.Succeeded
+            || result instanceof Result.Unknown
+        ? MAX_KEYS_BYTES
+        : MAX_REJECTED_KEYS_BYTES;
+  }
+
+  private void writeKeys(List<KeyOperation> operations, int maxBytes) throws IOException {
     if (operations.isEmpty()) {
       return;
     }
     json.writeArrayFieldStart("keys");
-    for (KeyOperation operation : operations.subList(0, Math.min(operations.size(), MAX_KEYS))) {
+    int count = 0;
+    while (count < Math.min(operations.size(), MAX_KEYS)
+        && line.size() + json.getOutputBuffered() < maxBytes) {
+      KeyOperation operation = operations.get(count++);
       json.writeStartObject();
       json.writeStringField("op", operation.kind().name().toLowerCase(Locale.ROOT));
       writeBytes(operation.isPrefix() ? "prefix" : "key", operation.key());
@@ -143,8 +162,8 @@ final class RecordEncoder {
       json.writeEndObject();
     }
     json.writeEndArray();
-    if (operations.size() > MAX_KEYS) {
-      json.writeNumberField("keys_omitted", operations.size() - MAX_KEYS);
+    if (operations.size() > count) {
+      json.writeNumberField("keys_omitted", operations.size() - count);
     }
   }
 

@@ -136,6 +136,26 @@ class RecordEncoderTest {
   }
 
   @Test
+  void longKeysThatNeedEscaping_encoded_fitInABoundedLine() {
+    String key = "\1".repeat(600);
+    RequestOp.Builder read =
+        RequestOp.newBuilder()
+            .setRequestRange(
+                RangeRequest.newBuilder().setKey(copyFromUtf8(key)).setRangeEnd(copyFromUtf8(key)));
+    TxnRequest.Builder reads = TxnRequest.newBuilder();
+    TxnRequest.Builder writes = TxnRequest.newBuilder();
+    for (int i = 0; i < RecordEncoder.MAX_KEYS; i++) {
+      reads.addSuccess(read);
+      writes.addSuccess(putOp(key));
+    }
+    Result applied = applied(TxnResponse.newBuilder().setSucceeded(true).build());
+
+    assertThat(encode("u", reads.build(), DENIED).length()).isLessThan(12 << 10);
+    assertThat(encode("u", reads.build(), DENIED)).contains("\"keys_omitted\":127,");
+    assertThat(encode(key, writes.build(), applied).length()).isBetween(64 << 10, 80 << 10);
+  }
+
+  @Test
   void requestsWithSecrets_encoded_omitThem() {
     String secret = SECRET.toStringUtf8();
     List<MessageLite> requests =
