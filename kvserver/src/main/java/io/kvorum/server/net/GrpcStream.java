@@ -174,7 +174,15 @@ final class GrpcStream implements CallStream {
   }
 
   private void writeNow(byte[] bytes, Runnable onWritten, Runnable onClosed) {
-    ByteBuf data = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
+    ByteBuf data;
+    try {
+      data = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
+    } catch (OutOfMemoryError e) {
+      // Direct memory is exhausted. The writer is blocked until one of its callbacks runs.
+      reset();
+      onClosed.run();
+      return;
+    }
     ChannelFuture writeFuture =
         encoder.writeData(context, stream.id(), data, 0, false, context.newPromise());
     writeFuture.addListener(
