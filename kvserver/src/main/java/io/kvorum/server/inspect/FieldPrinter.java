@@ -2,8 +2,8 @@ package io.kvorum.server.inspect;
 
 import com.google.protobuf.ByteString;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.Iterator;
 
 /// Prints protobuf fields as indented text, one to a line, and omits the empty ones.
 ///
@@ -31,26 +31,29 @@ final class FieldPrinter {
   private static final int KEY = 1;
   private static final int VALUE = 2;
 
-  private final StringBuilder out = new StringBuilder();
-  private final boolean masks;
-  private final int maxChars;
+  private static final ByteString MASK = ByteString.copyFromUtf8(ValueFormatter.MASK);
 
-  /// @param maxChars printing stops soon after the text has become longer than this
-  FieldPrinter(boolean masks, int maxChars) {
+  private final boolean masks;
+  private final int maxBytes;
+  private byte[] buffer = new byte[256];
+  private int size;
+
+  /// @param maxBytes longer text is cut off one byte after this, possibly within a character
+  FieldPrinter(boolean masks, int maxBytes) {
     this.masks = masks;
-    this.maxChars = maxChars;
+    this.maxBytes = maxBytes;
   }
 
-  String text() {
-    return out.toString();
+  ByteString text() {
+    return ByteString.copyFrom(buffer, 0, size);
   }
 
   private boolean isFull() {
-    return out.length() > maxChars;
+    return size > maxBytes;
   }
 
   void printHeader(String name, String value) {
-    printText(0, name + ":", value);
+    printText(0, name + ":", ByteString.copyFromUtf8(value));
   }
 
   void printObject(FieldSchema schema, ByteString object) {
@@ -92,7 +95,7 @@ final class FieldPrinter {
 
   private void printPayload(int depth, FieldSchema field, ByteString payload) {
     if (field.type() == FieldSchema.Type.STRING && Utf8Text.isText(payload)) {
-      printText(depth, field.name() + ":", payload.toStringUtf8());
+      printText(depth, field.name() + ":", payload);
     } else if (field.type() == FieldSchema.Type.MESSAGE && WireReader.isMessage(payload)) {
       printMessage(depth, field, payload);
     } else if (field.type() != FieldSchema.Type.TIME || !printTime(depth, field, payload)) {
@@ -124,18 +127,22 @@ final class FieldPrinter {
     String key = WireReader.find(entry, KEY).toStringUtf8();
     ByteString value = WireReader.find(entry, VALUE);
     boolean isSensitive = type == FieldSchema.Type.SENSITIVE_MAP || !Utf8Text.isText(value);
-    printText(depth, key + ":", masks && isSensitive ? ValueFormatter.MASK : textOrHex(value));
+    if (masks && isSensitive) {
+      printText(depth, key + ":", MASK);
+    } else {
+      printTextOrHex(depth, key + ":", value);
+    }
   }
 
   private void printUnknown(int depth, FieldSchema field, ByteString payload) {
     String label = field.name() + ":";
     if (masks) {
-      printText(depth, label, ValueFormatter.MASK);
+      printText(depth, label, MASK);
     } else if (depth >= MAX_DEPTH || !looksLikeMessage(payload)) {
-      printText(depth, label, textOrHex(payload));
+      printTextOrHex(depth, label, payload);
     } else if (isStringPair(payload)) {
       String key = WireReader.find(payload, KEY).toStringUtf8();
-      printText(depth, label + " " + key + " =", WireReader.find(payload, VALUE).toStringUtf8());
+      printText(depth, label + " " + key + " =", WireReader.find(payload, VALUE));
     } else {
       printMessage(depth, field, payload);
     }
@@ -173,26 +180,84 @@ final class FieldPrinter {
         && WireReader.isMessage(bytes);
   }
 
-  private static String textOrHex(ByteString bytes) {
-    return Utf8Text.isText(bytes)
-        ? bytes.toStringUtf8()
-        : "0x" + HexFormat.of().formatHex(bytes.toByteArray());
+  private void printTextOrHex(int depth, String label, ByteString bytes) {
+    if (Utf8Text.isText(bytes)) {
+      printText(depth, label, bytes);
+      return;
+    }
+    startLine(depth, label + " 0x");
+    for (int i = 0; i < bytes.size() && !isFull(); i++) {
+      append(HexFormat.of().toHighHexDigit(bytes.byteAt(i)));
+      append(HexFormat.of().toLowHexDigit(bytes.byteAt(i)));
+    }
+    append('\n');
   }
 
   /// Text with several lines is printed as a block, so that it can be compared line by line.
-  private void printText(int depth, String label, String text) {
-    if (text.indexOf('\n') < 0) {
-      printLine(depth, text.isEmpty() ? label : label + " " + text);
+  private void printText(int depth, String label, ByteString text) {
+    if (!hasLineFeed(text)) {
+      startLine(depth, text.isEmpty() ? label : label + " ");
+      append(text);
+      append('\n');
       return;
     }
     printLine(depth, label + " |");
-    Iterator<String> lines = text.lines().iterator();
-    while (!isFull() && lines.hasNext()) {
-      printLine(depth + 1, lines.next());
+    int position = 0;
+    while (position < text.size() && !isFull()) {
+      indent(depth + 1);
+      position = printRestOfLine(text, position);
     }
   }
 
+  private static boolean hasLineFeed(ByteString text) {
+    for (int i = 0; i < text.size(); i++) {
+      if (text.byteAt(i) == '\n') {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// Returns the start of the next line. A line ends with LF, CR, or both.
+  private int printRestOfLine(ByteString text, int start) {
+    int end = start;
+    while (end < text.size() && text.byteAt(end) != '\n' && text.byteAt(end) != '\r') {
+      append(text.byteAt(end++));
+    }
+    append('\n');
+    boolean isCrLf =
+        end + 1 < text.size() && text.byteAt(end) == '\r' && text.byteAt(end + 1) == '\n';
+    return end + (isCrLf ? 2 : 1);
+  }
+
   private void printLine(int depth, String line) {
-    out.repeat("  ", depth).append(line).append('\n');
+    startLine(depth, line);
+    append('\n');
+  }
+
+  private void startLine(int depth, String text) {
+    indent(depth);
+    append(ByteString.copyFromUtf8(text));
+  }
+
+  private void indent(int depth) {
+    for (int i = 0; i < 2 * depth; i++) {
+      append(' ');
+    }
+  }
+
+  private void append(ByteString text) {
+    for (int i = 0; i < text.size() && !isFull(); i++) {
+      append(text.byteAt(i));
+    }
+  }
+
+  private void append(int oneByte) {
+    if (!isFull()) {
+      if (size == buffer.length) {
+        buffer = Arrays.copyOf(buffer, Math.min(2 * size, maxBytes + 1));
+      }
+      buffer[size++] = (byte) oneByte;
+    }
   }
 }

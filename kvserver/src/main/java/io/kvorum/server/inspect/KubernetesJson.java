@@ -1,17 +1,19 @@
 package io.kvorum.server.inspect;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.util.JsonRecyclerPools;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.proto.admin.KubernetesObject;
 import io.kvorum.proto.admin.Value;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.BitSet;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -27,14 +29,15 @@ final class KubernetesJson {
 
   private static final Pattern SECRET_KIND_FIELD = Pattern.compile("\"kind\"\\s*+:\\s*+\"Secret\"");
 
+  private static final byte[] QUOTED_MASK = ("\"" + ValueFormatter.MASK + "\"").getBytes(UTF_8);
+
   private final ByteString stored;
   private final String text;
   private final KubernetesObject.Builder identity = KubernetesObject.newBuilder();
 
-  /// The values to mask if the object turns out to be a Secret, since the kind can come last.
-  private final List<Span> sensitive = new ArrayList<>();
-
-  private record Span(int start, int end) {}
+  /// The characters of the values to mask if the object turns out to be a Secret, since the kind
+  /// can come last. Values are never adjacent, so each run of bits is one value.
+  private final BitSet sensitive = new BitSet();
 
   private KubernetesJson(ByteString stored, String text) {
     this.stored = stored;
@@ -123,7 +126,7 @@ final class KubernetesJson {
   private void mask(JsonParser parser) throws IOException {
     int start = (int) parser.currentTokenLocation().getCharOffset();
     parser.skipChildren().finishToken();
-    sensitive.add(new Span(start, (int) parser.currentLocation().getCharOffset()));
+    sensitive.set(start, (int) parser.currentLocation().getCharOffset());
   }
 
   private static String readName(JsonParser parser) throws IOException {
@@ -131,9 +134,10 @@ final class KubernetesJson {
     return KubernetesProtobuf.name(ByteString.copyFromUtf8(name));
   }
 
-  Value.Builder toValue(boolean revealsSecrets) {
+  /// Returns the object. The content is incomplete only if it exceeds `wantedBytes`.
+  Value.Builder toValue(boolean revealsSecrets, int wantedBytes) {
     boolean masks = isSecret() && !revealsSecrets;
-    ByteString content = masks ? ByteString.copyFromUtf8(maskedText()) : stored;
+    ByteString content = masks ? maskedText(wantedBytes) : stored;
     return Value.newBuilder()
         .setFormat(Utf8Text.isText(content) ? Value.Format.TEXT : Value.Format.BINARY)
         .setContent(content)
@@ -141,17 +145,21 @@ final class KubernetesJson {
         .setKubernetes(identity);
   }
 
-  private String maskedText() {
-    StringBuilder masked = new StringBuilder();
+  /// A mask can be longer than the value that it replaces.
+  private ByteString maskedText(int wantedBytes) {
+    ByteArrayOutputStream masked = new ByteArrayOutputStream();
     int position = 0;
-    for (Span span : sensitive) {
-      masked
-          .append(text, position, span.start())
-          .append('"')
-          .append(ValueFormatter.MASK)
-          .append('"');
-      position = span.end();
+    while (position < text.length() && masked.size() <= wantedBytes) {
+      if (sensitive.get(position)) {
+        masked.writeBytes(QUOTED_MASK);
+        position = sensitive.nextClearBit(position);
+      } else {
+        int next = sensitive.nextSetBit(position);
+        int end = next < 0 ? text.length() : next;
+        masked.writeBytes(text.substring(position, end).getBytes(UTF_8));
+        position = end;
+      }
     }
-    return masked.append(text, position, text.length()).toString();
+    return UnsafeByteOperations.unsafeWrap(masked.toByteArray());
   }
 }

@@ -68,7 +68,7 @@ record KubernetesProtobuf(KubernetesObject identity, ByteString object) {
     printer.printObject(isSecret ? FieldSchema.SECRET : FieldSchema.OBJECT, object);
     return Value.newBuilder()
         .setFormat(Value.Format.KUBERNETES)
-        .setContent(ByteString.copyFromUtf8(printer.text()))
+        .setContent(printer.text())
         .setMasked(masks)
         .setKubernetes(identity);
   }

@@ -15,30 +15,25 @@ import java.util.function.LongSupplier;
 ///
 /// RE2/J matches in time proportional to the length of the text times the size of the program, but
 /// it limits neither, and a short pattern can compile to billions of instructions. This class
-/// bounds the size before and after compiling, and the time while matching.
+/// bounds the [size and depth][PatternCost] before compiling, and the time while matching.
 final class SearchPattern {
   private static final int MAX_PATTERN_BYTES = 1024;
 
-  /// Also bounds the depth of the matcher's recursion.
   private static final int MAX_INSTRUCTIONS = 2000;
 
-  /// Larger than [#MAX_INSTRUCTIONS], because the estimate can be far too high.
-  private static final int MAX_ESTIMATED_SIZE = 100_000;
+  /// Less than half of the depth at which RE2/J can overflow a stack of 512 KiB.
+  private static final int MAX_DEPTH = 400;
 
   private static final long INSTRUCTION_BYTES = 128;
 
   /// Per byte of the pattern: a Unicode class such as `\pL` is copied for each use.
   private static final long CLASS_BYTES = 2 << 10;
 
-  private static final int MAX_REPEAT_COUNT = 1000;
   private static final Duration MAX_MATCH_TIME = Duration.ofSeconds(1);
   private static final int CHARS_PER_CLOCK_READ = 1024;
 
   private static final int CONTEXT_CHARS = 40;
   private static final int MAX_MATCH_CHARS = 80;
-
-  /// A counted repetition and what precedes it, if that can be the end of another repetition.
-  private static final Pattern REPETITION = Pattern.compile("(\\)|\\\\E)?\\{(?:\\d+,)?(\\d+),?\\}");
 
   private final Pattern pattern;
   private final LongSupplier nanoClock;
@@ -64,37 +59,18 @@ final class SearchPattern {
   }
 
   private static Pattern compile(String regex, int flags) {
-    try {
-      if (estimateSize(regex) <= MAX_ESTIMATED_SIZE) {
-        Pattern pattern = Pattern.compile(regex, flags);
-        if (pattern.programSize() <= MAX_INSTRUCTIONS) {
-          return pattern;
-        }
-      }
+    PatternCost cost = PatternCost.of(regex);
+    if (cost.instructions() > MAX_INSTRUCTIONS || cost.depth() > MAX_DEPTH) {
       throw Scan.invalid("the pattern is too complex; use fewer or smaller counted repetitions");
+    }
+    try {
+      return Pattern.compile(regex, flags);
     } catch (PatternSyntaxException e) {
       // When RE2/J quotes the whole pattern, it prepends the flags.
       String culprit = e.getPattern().endsWith(regex) ? regex : e.getPattern();
       throw Scan.invalid(
           "the pattern is not valid RE2 syntax: %s: `%s`".formatted(e.getDescription(), culprit));
     }
-  }
-
-  /// Bounds the size of the program, up to a small factor, without parsing the pattern. A repeated
-  /// character adds its count, and a repeated group is assumed to contain everything else.
-  private static double estimateSize(String regex) {
-    double size = regex.length();
-    double factor = 1;
-    Matcher repetitions = REPETITION.matcher(regex);
-    while (repetitions.find()) {
-      double count = Math.clamp(Double.parseDouble(repetitions.group(2)), 1, MAX_REPEAT_COUNT);
-      if (repetitions.group(1) == null) {
-        size += count;
-      } else {
-        factor *= count;
-      }
-    }
-    return size * factor;
   }
 
   /// Returns the first match, with some of the text on the same line.

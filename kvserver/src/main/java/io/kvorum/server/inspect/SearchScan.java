@@ -2,6 +2,7 @@ package io.kvorum.server.inspect;
 
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.StoredVersion;
+import io.kvorum.proto.admin.Excerpt;
 import io.kvorum.proto.admin.SearchMatch;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.SearchRequest.Scope;
@@ -9,6 +10,7 @@ import io.kvorum.proto.admin.SearchResponse;
 import io.kvorum.proto.admin.ValueOptions;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +18,14 @@ import org.jspecify.annotations.Nullable;
 final class SearchScan implements Scan<SearchResponse> {
   /// The cost of matching depends on the pattern, so a step is limited by time as well as by size.
   private static final Duration STEP_TIME = Duration.ofMillis(10);
+
+  /// A smaller value takes at most a few MiB to search, however much decoding expands it.
+  private static final int LARGE_VALUE_BYTES = 16 << 10;
+
+  /// Searching a large value takes several copies of its text, and the number of threads depends on
+  /// the processors rather than on the heap. Static, because the members in a JVM share its heap.
+  private static final Semaphore LARGE_VALUE_PERMITS =
+      new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (128 << 20), 1, 1024), true);
 
   private final SearchRequest request;
   private final LongSupplier nanoClock;
@@ -87,11 +97,25 @@ final class SearchScan implements Scan<SearchResponse> {
       match.setKeyMatches(compiled.find(version.key().toStringUtf8()).isPresent());
     }
     if (request.getScope() != Scope.KEYS_ONLY) {
-      compiled.find(formatter.searchableText(version.load())).ifPresent(match::setExcerpt);
+      findInValue(compiled, version).ifPresent(match::setExcerpt);
     }
     return match.getKeyMatches() || match.hasExcerpt()
         ? Optional.of(match.build())
         : Optional.empty();
+  }
+
+  private Optional<Excerpt> findInValue(SearchPattern compiled, StoredVersion version) {
+    boolean isLarge = version.valueSize() >= LARGE_VALUE_BYTES;
+    if (isLarge) {
+      LARGE_VALUE_PERMITS.acquireUninterruptibly();
+    }
+    try {
+      return compiled.find(formatter.searchableText(version.load()));
+    } finally {
+      if (isLarge) {
+        LARGE_VALUE_PERMITS.release();
+      }
+    }
   }
 
   private void add(SearchMatch match, SearchResponse.Builder response) {

@@ -16,8 +16,9 @@ final class ValueFormatter {
 
   private static final int MAX_CONTENT_BYTES = 2 << 20;
 
-  /// Limits the decoded form of a Kubernetes object, which can be larger than the stored value.
-  private static final int MAX_SEARCHED_BYTES = 8 << 20;
+  /// Limits the decoded form of a large Kubernetes object, relative to its stored size. Indentation
+  /// alone could otherwise make it 40 times larger.
+  private static final int MAX_EXPANSION = 2;
 
   private static final ByteString SECRETS = ByteString.copyFromUtf8("/registry/secrets/");
   private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
@@ -71,10 +72,11 @@ final class ValueFormatter {
         .build();
   }
 
-  /// Returns the text to search, which is the content without truncation. Invalid UTF-8 becomes
-  /// U+FFFD.
+  /// Returns the text to search, which is the content, truncated only if decoding has expanded it
+  /// greatly. Invalid UTF-8 becomes U+FFFD.
   String searchableText(KeyValue kv) {
-    return decode(kv, MAX_SEARCHED_BYTES).getContent().toStringUtf8();
+    int maxBytes = Math.clamp((long) MAX_EXPANSION * kv.value().size(), MAX_CONTENT_BYTES, 1 << 30);
+    return Utf8Text.truncate(decode(kv, maxBytes).getContent(), maxBytes).toStringUtf8();
   }
 
   /// The content can exceed `wantedBytes`, and is complete unless it does.
@@ -83,7 +85,10 @@ final class ValueFormatter {
     Optional<Value.Builder> object =
         KubernetesProtobuf.parse(stored)
             .map(parsed -> parsed.toValue(revealsSecrets, wantedBytes))
-            .or(() -> KubernetesJson.parse(stored).map(parsed -> parsed.toValue(revealsSecrets)));
+            .or(
+                () ->
+                    KubernetesJson.parse(stored)
+                        .map(parsed -> parsed.toValue(revealsSecrets, wantedBytes)));
     if (object.isPresent()) {
       return object.get();
     }

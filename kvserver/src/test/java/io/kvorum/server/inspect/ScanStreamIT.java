@@ -4,6 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
@@ -22,6 +23,7 @@ import io.kvorum.server.rpc.ApiServerFixture;
 import io.kvorum.server.rpc.Calls;
 import io.kvorum.server.rpc.ServiceContext;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +50,7 @@ class ScanStreamIT {
   private volatile Optional<ListResponse> response = Optional.empty();
   private volatile List<KeyRange> readable = List.of();
   private volatile long retainedBytes;
+  private volatile Runnable stepAction = () -> {};
   private ApiServerFixture fixture;
 
   private final class EndlessScan implements Scan<ListResponse> {
@@ -66,6 +69,7 @@ class ScanStreamIT {
       stepAccounts.add(CallAccount.current());
       readable = view.readable();
       steps.incrementAndGet();
+      stepAction.run();
       return new Step<>(response, false);
     }
   }
@@ -119,6 +123,28 @@ class ScanStreamIT {
           }
           return steps.get() == before;
         });
+  }
+
+  @Test
+  void step_throwsUnexpectedly_failsOnlyItsCall() throws Exception {
+    for (Runnable bug :
+        List.<Runnable>of(
+            () -> {
+              throw new StackOverflowError();
+            },
+            () -> {
+              throw new IndexOutOfBoundsException();
+            })) {
+      stepAction = bug;
+      Iterator<ListResponse> responses =
+          fixture
+              .as("alice", AdminGrpc.newBlockingStub(fixture.channel()))
+              .withDeadlineAfter(Duration.ofSeconds(10))
+              .list(ListRequest.getDefaultInstance());
+
+      assertThatThrownBy(responses::hasNext).hasMessageStartingWith("INTERNAL: kvorum: ");
+      Calls.await(() -> fixture.budget.reservedBytes() == 0);
+    }
   }
 
   @Test

@@ -76,17 +76,41 @@ class SearchPatternTest {
   }
 
   @Test
+  void bracesThatAreNotRepetitions_compiled_costNothing() {
+    for (String pattern :
+        List.of("\\x{1000}{3}|a", "[]{0,999}a]", "\\Q{0,999}\\E|a", "[[:alpha:]{0,999}]")) {
+      assertThat(find(regex(pattern), "a")).as(pattern).isEqualTo("[a]");
+    }
+  }
+
+  @Test
   void deepestPatterns_onTheStackOfAMember_doNotOverflowIt() throws Exception {
     FutureTask<?> task =
         new FutureTask<>(
             () -> {
-              assertThat(find(regex("(".repeat(511) + "a" + ")".repeat(511)), "a"))
-                  .isEqualTo("[a]");
-              assertThat(find(regex("(){660}a"), "a")).isEqualTo("[a]");
-              assertThat(find(regex("\\b{1000}^{990}a"), "a")).isEqualTo("[a]");
-              assertThat(find(regex("a{0,990}"), "a")).isEqualTo("[a]");
-              String nested = "(".repeat(200) + "a{0,1000}" + ")*".repeat(200) + "(?i){0,60}";
-              assertThatThrownBy(() -> find(regex(nested), "")).hasMessageContaining("too complex");
+              for (String pattern :
+                  List.of(
+                      "(".repeat(199) + "a" + ")".repeat(199),
+                      "(){190}a",
+                      "\\b{200}^{190}a",
+                      "a{0,398}",
+                      ".".repeat(390) + "b|" + ".".repeat(390) + "c|a")) {
+                assertThat(find(regex(pattern), "a")).as(pattern).isEqualTo("[a]");
+              }
+              for (String pattern :
+                  List.of(
+                      "(a{0,1000}){0,90}",
+                      ".{0,850}",
+                      "(".repeat(511) + "a" + ")".repeat(511),
+                      "(){660}a",
+                      "\\b{1000}^{990}a",
+                      "(a?){600}",
+                      "[+-[:alpha:].{0,850}]",
+                      ".".repeat(510) + "b|" + ".".repeat(510) + "c",
+                      "(".repeat(200) + "a{0,1000}" + ")*".repeat(200) + "(?i){0,60}")) {
+                assertThatThrownBy(() -> find(regex(pattern), "a"), pattern)
+                    .hasMessageContaining("too complex");
+              }
               return true;
             });
 

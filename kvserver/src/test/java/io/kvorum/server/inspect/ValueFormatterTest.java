@@ -10,12 +10,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.proto.admin.KeyVersion;
 import io.kvorum.proto.admin.KubernetesObject;
 import io.kvorum.proto.admin.Value;
 import io.kvorum.proto.admin.Value.Format;
 import io.kvorum.proto.admin.ValueOptions;
+import java.lang.management.ManagementFactory;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -285,7 +287,28 @@ class ValueFormatterTest {
     ByteString value = envelope("v1", "Pod", nested);
 
     assertThat(format(MASKING, value).getContent().size()).isEqualTo(2 << 20);
-    assertThat(MASKING.searchableText(kv("k", value)).length()).isLessThan((8 << 20) + 100);
+    assertThat(MASKING.searchableText(kv("k", value)).length())
+        .isLessThanOrEqualTo(2 * value.size());
+  }
+
+  @Test
+  void valuesThatExpand_searched_allocateASmallMultipleOfTheirSize() {
+    ByteString nested = string(1, "€" + "\n".repeat(1_400_000));
+    for (int depth = 0; depth < 18; depth++) {
+      nested = message(2, nested);
+    }
+    String json = "{\"kind\":\"Secret\",\"data\":{" + "\"\":0,".repeat(280_000) + "\"€\":0}}";
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    for (ByteString value : List.of(envelope("v1", "Pod", nested), copyFromUtf8(json))) {
+      KeyValue kv = kv("k", ByteString.copyFrom(value.toByteArray()));
+      long before = threads.getCurrentThreadAllocatedBytes();
+
+      String text = MASKING.searchableText(kv);
+
+      assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(40L * value.size());
+      assertThat(text.length()).isBetween(value.size(), 2 * value.size());
+    }
   }
 
   @Test
