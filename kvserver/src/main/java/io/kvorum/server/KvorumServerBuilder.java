@@ -7,6 +7,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.replica.limits.MemoryDefaults;
+import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.AutoCompaction;
