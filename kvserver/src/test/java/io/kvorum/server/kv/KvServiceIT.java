@@ -255,7 +255,7 @@ class KvServiceIT {
     PutRequest put = PutRequest.newBuilder().setKey(bytes("a")).build();
     CompletableFuture<ProposalTracker.Callback> waiting = new CompletableFuture<>();
     fixture.commands.delegateTo(waiting::complete);
-    var unused = KVGrpc.newFutureStub(fixture.channel()).put(put);
+    var _ = Calls.start(() -> kv.put(put));
     waiting.get(30, TimeUnit.SECONDS);
     fixture.commands.apply(PutResponse.getDefaultInstance(), 1);
 
