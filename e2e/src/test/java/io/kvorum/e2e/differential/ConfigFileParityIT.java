@@ -1,9 +1,7 @@
 package io.kvorum.e2e.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.e2e.EtcdBinaries;
 import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
@@ -47,7 +45,6 @@ class ConfigFileParityIT {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
   void generatedFile_started_meansWhatItMeansToEtcd(long seed) throws Exception {
-    assumeTrue(EtcdBinaries.find("etcd").isPresent(), EtcdBinaries.SKIP_REASON);
     String settings = generate(new Random(seed));
 
     Observed expected = observe(ServerKind.ETCD, settings);
