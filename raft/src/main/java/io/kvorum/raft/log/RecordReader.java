@@ -1,5 +1,6 @@
 package io.kvorum.raft.log;
 
+import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
@@ -48,6 +49,9 @@ final class RecordReader {
     } catch (BufferUnderflowException e) {
       throw new UnusableLogException(
           UnusableLogException.Reason.CORRUPT, location + ": truncated record", e);
+    } catch (InvariantViolationException e) { // thrown by the constructors of the decoded values
+      throw new UnusableLogException(
+          UnusableLogException.Reason.CORRUPT, location + ": invalid record: " + e.getMessage(), e);
     }
   }
 
