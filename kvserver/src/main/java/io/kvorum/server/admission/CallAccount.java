@@ -31,11 +31,11 @@ public final class CallAccount {
     this.client = connection.client();
   }
 
-  /// Returns the current call's account, or an unlimited account for work that did not originate
-  /// from the network.
+  /// Returns the current call's account, or a new one with a minimal budget for work that did not
+  /// originate from a client.
   public static CallAccount current() {
     CallAccount account = KEY.get();
-    return account == null ? ClientBudget.unlimitedConnection().openCall() : account;
+    return account == null ? ClientBudget.internalConnection().openCall() : account;
   }
 
   public ConnectionAccount connection() {

@@ -1,6 +1,7 @@
 package io.kvorum.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -83,8 +84,9 @@ public final class ClientBudget {
     this.maxConnections = maxConnections;
   }
 
-  static ConnectionAccount unlimitedConnection() {
-    return new ClientBudget(Long.MAX_VALUE / 2, Integer.MAX_VALUE).open("", () -> {});
+  /// Returns a connection with a minimal budget of its own.
+  static ConnectionAccount internalConnection() {
+    return new ClientBudget(MemoryDefaults.MIN_BUDGET_BYTES, 1).open("", () -> {});
   }
 
   /// Opens an account for a client that has no socket or event loop.

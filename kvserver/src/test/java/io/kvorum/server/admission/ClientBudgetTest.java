@@ -14,6 +14,12 @@ class ClientBudgetTest {
   private final List<String> evicted = new ArrayList<>();
 
   @Test
+  void currentAccount_outsideOfACall_isLimited() {
+    assertThat(CallAccount.current().tryCharge(1 << 20)).isTrue();
+    assertThat(CallAccount.current().tryCharge(1 << 30)).isFalse();
+  }
+
+  @Test
   void heaviestUserAtSoftLimit_bothRequest_onlyOtherIsAdmitted() {
     ConnectionAccount heavy = user("greedy");
     ConnectionAccount light = user("modest");
