@@ -231,8 +231,10 @@ class AuditIT {
             "Put,principal:alice,keys:[{op:put,key:/a/w}],result:ok",
             "Txn,principal:alice,keys:[{op:put,key:/a/w1}],result:ok,succeeded:true",
             "DeleteRange,principal:root,keys:[{op:delete,key:/a/w,range_end:/a/x}],result:ok,deleted:2",
-            "Put,principal:alice,keys:[{op:put,key:/a/w}],lease:ff,result:failed,error:etcdserver: requested lease not found",
-            "Put,principal:alice,keys:[{op:put,key:}],result:failed,error:etcdserver: key is not provided");
+            "Put,principal:alice,keys:[{op:put,key:/a/w}],lease:ff,result:failed,error:etcdserver:"
+                + " requested lease not found",
+            "Put,principal:alice,keys:[{op:put,key:}],result:failed,error:etcdserver: key is not"
+                + " provided");
     assertThat(file)
         .content()
         .contains("/a/w\"}],\"result\":\"ok\",\"revision\":" + revision + "}");
@@ -419,12 +421,12 @@ class AuditIT {
     Path fifo = directory.resolve("fifo");
     assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor()).isZero();
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (int i = 0; i < 128; i++) { // a line of almost 400 KB
+    for (int i = 0; i < 128; i++) { // a line of about 64 KiB
       txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i + "\0".repeat(500))));
     }
 
     try (RunningMember blocked = new RunningMember(directory, builder -> builder.auditLog(fifo))) {
-      for (int i = 0; i < 25; i++) {
+      for (int i = 0; i < 150; i++) {
         var _ = KVGrpc.newBlockingStub(blocked.channel()).txn(txn.build());
       }
 

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,12 +21,20 @@ import org.slf4j.LoggerFactory;
 ///
 /// The caller encodes a record, so the queue retains no requests and its size is exact. The `audit`
 /// thread takes the whole queue at once, and retries until it is written. Records are therefore
-/// lost only when the queue is full, and a line with their number marks the gap.
+/// lost only at the limits of [#append], and a line with their number marks the gap.
 public final class AuditLog implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AuditLog.class);
 
   /// About 20,000 puts. The batch that is being written can be just as large.
   static final int MAX_QUEUED_BYTES = 4 << 20;
+
+  /// The rate limit for records of requests without effect: about 300 ordinary denials per second.
+  private static final int REFILL_BYTES_PER_MILLI = 64;
+
+  private static final int BURST_BYTES = 1 << 20;
+
+  /// How long a gap can go unreported if no record follows it.
+  private static final Duration GAP_REPORT_INTERVAL = Duration.ofMillis(500);
 
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
@@ -48,6 +57,12 @@ public final class AuditLog implements AutoCloseable {
   private long unreportedCount;
 
   @GuardedBy("this")
+  private long tokenBytes = BURST_BYTES;
+
+  @GuardedBy("this")
+  private long lastRefillMillis;
+
+  @GuardedBy("this")
   private boolean isClosed;
 
   private AuditLog(AuditFile file, InstantSource clock) {
@@ -62,32 +77,39 @@ public final class AuditLog implements AutoCloseable {
     return audit;
   }
 
-  /// Queues a record, or drops it if its part of the queue is full.
+  /// Queues a record, or drops it if the queue is full. Even a client without credentials can send
+  /// requests that have no effect, so their records are also rate-limited and get only half of the
+  /// queue. They can thus neither fill the disk quickly nor displace the record of a write.
   public void append(AuditRecord record) {
-    byte[] line = RecordEncoder.encode(clock.instant(), record);
+    Instant now = clock.instant();
+    byte[] line = RecordEncoder.encode(now, record);
     synchronized (this) {
-      if (queuedBytes + line.length > queueLimitBytes(record.result())) {
-        droppedCount++;
-        unreportedCount++;
-      } else {
+      boolean isAdmitted =
+          record.result().mayHaveEffect()
+              ? queuedBytes + line.length <= MAX_QUEUED_BYTES
+              : queuedBytes + line.length <= MAX_QUEUED_BYTES / 2 && tryAcquire(line.length, now);
+      if (isAdmitted) {
         queue.add(line);
         queuedBytes += line.length;
         notifyAll();
+      } else {
+        droppedCount++;
+        unreportedCount++;
       }
     }
   }
 
-  /// Even a client without credentials can send requests that fail. They get only half of the
-  /// queue, so that they cannot displace the record of a write.
-  private static int queueLimitBytes(Result result) {
-    return switch (result) {
-      case Result.Applied applied -> MAX_QUEUED_BYTES;
-      case Result.Succeeded succeeded -> MAX_QUEUED_BYTES;
-      case Result.Unknown unknown -> MAX_QUEUED_BYTES;
-      case Result.Denied denied -> MAX_QUEUED_BYTES / 2;
-      case Result.Failed failed -> MAX_QUEUED_BYTES / 2;
-      case Result.Canceled canceled -> MAX_QUEUED_BYTES / 2;
-    };
+  /// Takes `bytes` from the token bucket of the records without effect, if it holds that many.
+  @GuardedBy("this")
+  private boolean tryAcquire(int bytes, Instant now) {
+    long elapsedMillis = Math.max(0, now.toEpochMilli() - lastRefillMillis);
+    lastRefillMillis = now.toEpochMilli();
+    tokenBytes = Math.min(BURST_BYTES, tokenBytes + elapsedMillis * REFILL_BYTES_PER_MILLI);
+    if (tokenBytes < bytes) {
+      return false;
+    }
+    tokenBytes -= bytes;
+    return true;
   }
 
   /// Announces a write whose outcome is not known yet.
@@ -141,7 +163,10 @@ public final class AuditLog implements AutoCloseable {
   /// Waits for the next lines. Returns an empty list once the log is closed and drained.
   private synchronized List<byte[]> take() throws InterruptedException {
     while (queue.isEmpty() && !isClosed) {
-      wait();
+      wait(GAP_REPORT_INTERVAL.toMillis());
+      if (unreportedCount > 0) {
+        break;
+      }
     }
     List<byte[]> lines = queue;
     if (unreportedCount > 0) {

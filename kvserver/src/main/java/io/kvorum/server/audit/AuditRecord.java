@@ -20,6 +20,11 @@ public record AuditRecord(
 
   /// The outcome of a request. Errors must not quote the request.
   public sealed interface Result {
+    /// Returns false if the request is known to have been rejected or canceled.
+    default boolean mayHaveEffect() {
+      return !(this instanceof Denied || this instanceof Failed || this instanceof Canceled);
+    }
+
     /// A write took effect.
     record Applied(ApplyResult.Applied applied) implements Result {}
 

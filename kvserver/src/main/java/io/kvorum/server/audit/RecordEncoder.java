@@ -117,7 +117,8 @@ final class RecordEncoder {
       writeText("principal", record.principal().get());
     }
     json.writeStringField("address", record.address());
-    writeKeys(keys(record), maxKeysBytes(record.result()));
+    writeKeys(
+        keys(record), record.result().mayHaveEffect() ? MAX_KEYS_BYTES : MAX_REJECTED_KEYS_BYTES);
     writeArguments(record.request());
     switch (record.result()) {
       case Result.Applied(var applied) -> writeApplied(applied);
@@ -134,14 +135,6 @@ final class RecordEncoder {
             && record.result() instanceof Result.Applied(var applied)
         ? KeyOperation.executedBy(txn, (TxnResponse) applied.response())
         : KeyOperation.requestedBy(record.request());
-  }
-
-  private static int maxKeysBytes(Result result) {
-    return result instanceof Result.Applied
-            || result instanceof Result.Succeeded
-            || result instanceof Result.Unknown
-        ? MAX_KEYS_BYTES
-        : MAX_REJECTED_KEYS_BYTES;
   }
 
   private void writeKeys(List<KeyOperation> operations, int maxBytes) throws IOException {

@@ -12,10 +12,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,6 +51,15 @@ class AuditLogIT {
         "unix",
         PutRequest.newBuilder().setKey(copyFromUtf8(key)).build(),
         new AuditRecord.Result.Succeeded());
+  }
+
+  private static AuditRecord denialOf(AuditRecord write) {
+    return new AuditRecord(
+        write.method(),
+        write.principal(),
+        write.address(),
+        write.request(),
+        new AuditRecord.Result.Denied("etcdserver: user name is empty"));
   }
 
   private static void flood(AuditLog log) {
@@ -91,13 +102,7 @@ class AuditLogIT {
   void queueFloodedWithDenials_writesAppended_noneIsDropped() throws Exception {
     createFifo();
     AuditRecord write = record("k".repeat(RecordEncoder.MAX_STRING_BYTES));
-    AuditRecord denial =
-        new AuditRecord(
-            write.method(),
-            write.principal(),
-            write.address(),
-            write.request(),
-            new AuditRecord.Result.Denied("etcdserver: user name is empty"));
+    AuditRecord denial = denialOf(write);
     try (AuditLog log = open()) {
       IntStream.range(0, FLOOD_RECORDS).forEach(_ -> log.append(denial));
       long droppedDenials = log.droppedCount();
@@ -106,6 +111,23 @@ class AuditLogIT {
 
       assertThat(log.droppedCount()).isPositive().isEqualTo(droppedDenials);
     }
+  }
+
+  @Test
+  void denials_appendedAtAnyRate_fillTheFileSlowlyAndAreAllCounted() throws Exception {
+    AuditRecord denial = denialOf(record("k".repeat(RecordEncoder.MAX_STRING_BYTES)));
+    AtomicLong millis = new AtomicLong();
+
+    try (AuditLog log = AuditLog.open(file, () -> Instant.ofEpochMilli(millis.get()))) {
+      for (int second = 0; second < 10; second++) {
+        millis.addAndGet(1_000);
+        IntStream.range(0, 1_000).forEach(_ -> log.append(denial));
+        long appended = 1_000L * (second + 1);
+        await(() -> AuditLines.read(file).stream().mapToLong(AuditLogIT::weight).sum() == appended);
+      }
+    }
+
+    assertThat(Files.size(file)).isBetween(1L << 20, 2L << 20);
   }
 
   @Test
