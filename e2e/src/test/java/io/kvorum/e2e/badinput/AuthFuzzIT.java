@@ -91,8 +91,11 @@ class AuthFuzzIT {
         }
       };
 
-  /// The message gRPC returns when a handler throws.
-  private static final String HANDLER_ERROR_MESSAGE = "Application error processing RPC";
+  /// The messages for a handler that throws: gRPC's own, and the member's.
+  private static final List<String> HANDLER_ERROR_MESSAGES =
+      List.of(
+          "Application error processing RPC",
+          "kvorum: the call failed unexpectedly; see the member's log");
 
   private static final ByteString READ_REQUEST =
       RangeRequest.newBuilder().setKey(bytes("ordinary/0")).build().toByteString();
@@ -285,7 +288,8 @@ class AuthFuzzIT {
         var _ = ClientCalls.blockingUnaryCall(caller, raw, CallOptions.DEFAULT, request);
         return Status.OK;
       } catch (StatusRuntimeException rejection) {
-        assertThat(rejection.getStatus().getDescription()).isNotEqualTo(HANDLER_ERROR_MESSAGE);
+        assertThat(String.valueOf(rejection.getStatus().getDescription()))
+            .isNotIn(HANDLER_ERROR_MESSAGES);
         return rejection.getStatus();
       }
     }

@@ -11,6 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.kvorum.server.net.CallStream;
 import io.kvorum.server.net.HttpExchange;
+import io.kvorum.server.rpc.UnexpectedFailures;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,8 +38,6 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
       ByteBuffer.wrap("{}".getBytes(StandardCharsets.US_ASCII)).asReadOnlyBuffer();
   private static final Status DEADLINE_EXCEEDED =
       Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-  private static final Status APPLICATION_ERROR =
-      Status.UNKNOWN.withDescription("Application error processing RPC"); // as in grpc-java
 
   private final ServerMethodDefinition<ReqT, RespT> method;
   private final Descriptors.MethodDescriptor schema;
@@ -123,7 +122,7 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
             task.run();
           } catch (RuntimeException | Error e) {
             log.atError().setCause(e).log("gateway call failed");
-            fail(APPLICATION_ERROR);
+            fail(UnexpectedFailures.STATUS);
           }
         });
   }

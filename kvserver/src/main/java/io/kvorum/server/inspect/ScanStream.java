@@ -4,20 +4,16 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
-import io.kvorum.mvcc.rocks.HistoryGapException;
-import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.ResponseMemoryLimiter;
 import io.kvorum.server.rpc.ServiceContext;
+import io.kvorum.server.rpc.UnexpectedFailures;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Runs a [Scan] and sends its responses (decision 54).
 ///
@@ -30,11 +26,6 @@ import org.slf4j.LoggerFactory;
 /// The caller is authenticated once, so the scan survives the expiry of its token, but each step
 /// checks its permissions again. Confined to the call's event loop, except for [#runStep].
 final class ScanStream<T> {
-  private static final Logger LOG = LoggerFactory.getLogger(ScanStream.class);
-
-  private static final Status UNEXPECTED_FAILURE =
-      Status.INTERNAL.withDescription("kvorum: the call failed unexpectedly; see the member's log");
-
   /// The stored keys by which a step can overshoot: the last item, the position at which to resume,
   /// and the end of a page. They are not charged to the client until the step reaches the loop.
   private static final int EXTRA_KEYS_PER_STEP = 3;
@@ -135,12 +126,9 @@ final class ScanStream<T> {
       }
     } catch (StatusRuntimeException e) {
       loop.execute(() -> fail(e.getStatus()));
-    } catch (StorageException | HistoryGapException | InvariantViolationException e) {
-      throw e; // the member cannot be trusted to continue
     } catch (RuntimeException | StackOverflowError e) {
-      // A step only reads, so a bug in decoding, matching or formatting has damaged nothing.
-      LOG.atError().setCause(e).log("scan failed unexpectedly");
-      loop.execute(() -> fail(UNEXPECTED_FAILURE));
+      Status status = UnexpectedFailures.toStatus(e);
+      loop.execute(() -> fail(status));
     }
   }
 

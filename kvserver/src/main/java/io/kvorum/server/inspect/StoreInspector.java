@@ -29,6 +29,7 @@ import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ServiceContext;
+import io.kvorum.server.rpc.UnexpectedFailures;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
@@ -100,6 +101,9 @@ public final class StoreInspector {
           .forEach(selector -> response.addRevisions(timeline.time(timeline.resolve(selector))));
     } catch (StatusRuntimeException e) {
       reply.fail(e.getStatus());
+      return;
+    } catch (RuntimeException e) {
+      reply.fail(UnexpectedFailures.toStatus(e));
       return;
     }
     reply.send(response.build());

@@ -17,6 +17,7 @@ import io.kvorum.server.rpc.AccessControl;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ServiceContext.Pools;
+import io.kvorum.server.rpc.UnexpectedFailures;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -160,6 +161,8 @@ final class ReadExecutor {
       reply.fail(refused.getStatus());
     } catch (CallClosedException e) {
       // The call is closed, so there is nothing to send.
+    } catch (RuntimeException | StackOverflowError e) {
+      reply.fail(UnexpectedFailures.toStatus(e));
     }
   }
 

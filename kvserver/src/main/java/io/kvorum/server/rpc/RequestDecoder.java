@@ -226,7 +226,7 @@ final class RequestDecoder {
           if (denial.isPresent()) {
             reject(denial.get());
           } else {
-            handler.onMessage(request);
+            runOrReject(() -> handler.onMessage(request));
           }
           if (!clientSendsOneMessage()) {
             account.charge(-chargedBytes); // the handler charges for whatever it retains
@@ -235,6 +235,14 @@ final class RequestDecoder {
         case Decoded.Invalid<ReqT>(var status) -> reject(status);
         case Decoded.Compressed<ReqT> compressed ->
             throw new IllegalStateException("unexpected compressed message");
+      }
+    }
+
+    private void runOrReject(Runnable event) {
+      try {
+        event.run();
+      } catch (RuntimeException | StackOverflowError e) {
+        reject(UnexpectedFailures.toStatus(e));
       }
     }
 
@@ -254,14 +262,14 @@ final class RequestDecoder {
     public void onHalfClose() {
       deadline.ifPresent(UnaryDeadline::onRequestReceived);
       if (!call.isAborted()) {
-        handler.onHalfClose();
+        runOrReject(handler::onHalfClose);
       }
     }
 
     @Override
     public void onReady() {
       if (!call.isAborted()) {
-        handler.onReady();
+        runOrReject(handler::onReady);
       }
     }
 

@@ -101,6 +101,8 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     } catch (IOException e) {
       return new Decoded.Invalid<>(
           Status.INTERNAL.withDescription("grpc: failed to read the request").withCause(e));
+    } catch (RuntimeException | StackOverflowError e) {
+      return new Decoded.Invalid<>(UnexpectedFailures.toStatus(e));
     }
   }
 

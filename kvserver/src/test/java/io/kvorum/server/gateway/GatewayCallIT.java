@@ -121,7 +121,7 @@ class GatewayCallIT {
     try (Socket socket = post("/v3/kv/put")) {
       assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
           .startsWith("HTTP/1.1 500 ")
-          .endsWith("{\"code\":2,\"message\":\"Application error processing RPC\"}");
+          .contains("{\"code\":13,\"message\":\"kvorum: the call failed unexpectedly;");
     }
   }
 

@@ -17,6 +17,9 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.KeepAliveResult;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -57,6 +60,25 @@ class ClientServicesIT {
   @AfterEach
   void stop() {
     fixture.close();
+  }
+
+  @Test
+  void handler_throwsUnexpectedly_failsItsCallWithInternalAndIsCounted() throws Exception {
+    var buggy =
+        new AdminGrpc.AdminImplBase() {
+          @Override
+          public void doctor(DoctorRequest request, StreamObserver<DoctorResponse> observer) {
+            throw new StackOverflowError();
+          }
+        };
+    try (var server = ApiServerFixture.serving(directory.resolve("other"), _ -> buggy)) {
+      var admin = AdminGrpc.newBlockingStub(server.channel());
+
+      Status status = Calls.failureOf(() -> admin.doctor(DoctorRequest.getDefaultInstance()));
+
+      assertThat(status.getCode()).isEqualTo(Status.Code.INTERNAL);
+      assertThat(server.meters.events).contains("Doctor handled Internal");
+    }
   }
 
   @Test
