@@ -1,22 +1,29 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.invariant.FileOperations;
 import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.proto.mvcc.KeyValue;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 
-/// Verifies the input as a backup, without the digest check, which would reject every mutation.
+/// Verifies and restores the input as a backup, without the digest check, which would reject every
+/// mutation. Also parses it as the log of a directory that etcdutl has restored.
 class BackupFuzzTest implements FuzzTarget {
-  private final Path file;
+  /// Creating a store is slow, so only one in this many inputs is restored.
+  private static final int RESTORE_PERIOD = 32;
 
-  BackupFuzzTest() throws IOException {
-    file = Files.createTempFile("backup-fuzz-", ".db");
-  }
+  private final Path directory = Files.createTempDirectory("backup-fuzz-");
+  private final Path file = directory.resolve("backup");
+
+  BackupFuzzTest() throws IOException {}
 
   @Override
   public List<byte[]> seeds() {
@@ -24,6 +31,9 @@ class BackupFuzzTest implements FuzzTarget {
         new TestBackup(1024)
             .compacted(3)
             .put("meta", "storageVersion", "3.7.0".getBytes(StandardCharsets.US_ASCII));
+    backup.put("lease", "\0\0\0\0\0\0\0\7", new byte[] {0x08, 7, 0x10, 60});
+    backup.put("authUsers", "u", new byte[] {0x0a, 1, 'u', 0x1a, 1, 'r'});
+    backup.put("authRoles", "r", new byte[] {0x0a, 1, 'r', 0x12, 3, 0x12, 1, 'k'});
     for (int main = 2; main <= 30; main++) {
       backup.putNewKey(main, "key-" + main, "v".repeat(main == 15 ? 1500 : main));
     }
@@ -34,21 +44,40 @@ class BackupFuzzTest implements FuzzTarget {
 
   @Override
   public void fuzz(byte[] input) throws IOException {
+    try {
+      var _ = EtcdWalReader.read(new ByteArrayInputStream(input));
+    } catch (IOException _) {
+      // rejected
+    }
     Files.write(file, input);
     try {
       var _ = BackupVerifier.verify(file, DigestPolicy.IGNORED);
       try (BackupFile backup = BackupFile.open(file, DigestPolicy.IGNORED)) {
-        var _ = backup.latestRevision();
+        var revisions =
+            new StoreRestorer.Revisions(backup.compactedRevision(), backup.latestRevision());
+        if (Arrays.hashCode(input) % RESTORE_PERIOD == 0) {
+          restore(backup, revisions);
+        }
       }
     } catch (CorruptBackupException _) {
       // rejected
     }
   }
 
+  private void restore(BackupFile backup, StoreRestorer.Revisions revisions) throws IOException {
+    Path store = directory.resolve("db");
+    try {
+      StoreRestorer.create(store, StoreOptions.defaults(), backup, revisions, 1, _ -> {}, _ -> {})
+          .close();
+    } finally {
+      FileOperations.deleteTree(store);
+    }
+  }
+
   @Override
   public void close() {
     try {
-      Files.delete(file);
+      FileOperations.deleteTree(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -87,6 +87,11 @@ final class RunningMember implements AutoCloseable {
     http.shutdownNow();
     channel.shutdownNow();
     member.close();
+    assertNotStopped();
+  }
+
+  /// Asserts that the member has neither failed nor been removed.
+  void assertNotStopped() {
     assertThat(embedded.exitCodes()).isEmpty();
   }
 }

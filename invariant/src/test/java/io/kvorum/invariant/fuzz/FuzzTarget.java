@@ -8,9 +8,9 @@ import org.junit.jupiter.api.Test;
 
 /// Code that parses outside input, as a target for coverage-guided fuzzing.
 ///
-/// An implementation is named `*FuzzTest`, and has a constructor without parameters. `e2e/fuzz`
-/// runs it under Jazzer, and keeps the inputs that reached new code in its [Corpus]. As a unit
-/// test, it replays its seeds and that corpus. One instance receives many inputs, one at a time,
+/// An implementation is named `*FuzzTest` or `*FuzzIT`, and has a constructor without parameters.
+/// `e2e/fuzz` runs it under Jazzer, and keeps the inputs that reached new code in its [Corpus]. As
+/// a test, it replays its seeds and that corpus. One instance receives many inputs, one at a time,
 /// and is then closed.
 public interface FuzzTarget extends AutoCloseable {
   /// The stack size that the launcher gives every thread of a member.

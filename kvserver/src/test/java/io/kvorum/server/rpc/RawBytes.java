@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /// A pass-through marshaller that lets tests send malformed messages.
-final class RawBytes implements MethodDescriptor.Marshaller<ByteString> {
+public final class RawBytes implements MethodDescriptor.Marshaller<ByteString> {
   @Override
   public InputStream stream(ByteString bytes) {
     return bytes.newInput();
