@@ -12,4 +12,8 @@ public final class TestJwts {
       throws IOException {
     return JwtTokenProvider.create(kind, () -> issuedAtSeconds).issue(user).orElseThrow();
   }
+
+  public static void loadKeys(TokenKind.Jwt kind) throws IOException {
+    JwtTokenProvider.create(kind, () -> 0);
+  }
 }

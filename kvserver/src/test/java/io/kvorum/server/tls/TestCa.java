@@ -131,16 +131,21 @@ public final class TestCa {
   }
 
   /// Writes a CRL that revokes the given certificates.
-  @SuppressWarnings("JavaUtilDate") // the builder takes no other type
   void revoke(Path crlFile, X509Bundle... revoked) throws Exception {
+    Files.write(crlFile, crl(root, revoked));
+  }
+
+  /// Returns a CRL in DER format.
+  @SuppressWarnings("JavaUtilDate") // the builder takes no other type
+  static byte[] crl(X509Bundle issuer, X509Bundle... revoked) throws Exception {
     X509v2CRLBuilder entries = new X509v2CRLBuilder(new X500Name("CN=test authority"), new Date());
     for (X509Bundle one : revoked) {
       entries.addCRLEntry(
           one.getCertificate().getSerialNumber(), new Date(), CRLReason.keyCompromise);
     }
     ContentSigner signer =
-        new JcaContentSignerBuilder("SHA256withECDSA").build(root.getKeyPair().getPrivate());
-    Files.write(crlFile, entries.build(signer).getEncoded());
+        new JcaContentSignerBuilder("SHA256withECDSA").build(issuer.getKeyPair().getPrivate());
+    return entries.build(signer).getEncoded();
   }
 
   /// Returns a member configuration that presents the certificate and requires one issued by this
