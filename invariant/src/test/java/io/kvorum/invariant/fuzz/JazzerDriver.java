@@ -13,16 +13,16 @@ public final class JazzerDriver {
 
   private JazzerDriver() {}
 
-  /// Creates the target, and writes its corpus to the fuzzer's working directory.
+  /// Creates the target, and writes its corpus to `corpus` in the working directory.
   ///
-  /// @param arguments the target's class name, and the directory
+  /// @param arguments the target's class name
   public static void fuzzerInitialize(String[] arguments) throws Exception {
     Constructor<? extends FuzzTarget> constructor =
         Class.forName(arguments[0]).asSubclass(FuzzTarget.class).getDeclaredConstructor();
     constructor.setAccessible(true);
     target = constructor.newInstance();
     for (Map.Entry<String, byte[]> input : Corpus.of(target).entrySet()) {
-      Files.write(Path.of(arguments[1], input.getKey()), input.getValue());
+      Files.write(Path.of("corpus", input.getKey()), input.getValue());
     }
   }
 

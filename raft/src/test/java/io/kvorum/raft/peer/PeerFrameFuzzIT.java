@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 
 /// Feeds an input to every decoder of the peer protocol, both as one frame and as a stream of them.
-class PeerFrameFuzzTest implements FuzzTarget {
+class PeerFrameFuzzIT implements FuzzTarget {
   private static final int MAX_BYTES = 1 << 20;
   private static final ByteBufAllocator ALLOCATOR = new UnpooledByteBufAllocator(false);
 
