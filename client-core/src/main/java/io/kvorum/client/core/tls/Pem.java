@@ -30,6 +30,9 @@ public final class Pem {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
+  /// A `Name: value` line inside a block.
+  private static final Pattern HEADER = Pattern.compile("^[^:\\r\\n]*+:.*", Pattern.MULTILINE);
+
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
 
   private static final String ENCRYPTED = "ENCRYPTED PRIVATE KEY";
@@ -162,7 +165,8 @@ public final class Pem {
     Matcher matcher = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
     while (matcher.find()) {
       boolean isEncrypted = matcher.group(2).contains("Proc-Type: 4,ENCRYPTED");
-      blocks.add(new Block(isEncrypted ? ENCRYPTED : matcher.group(1), matcher.group(2)));
+      String base64 = HEADER.matcher(matcher.group(2)).replaceAll("");
+      blocks.add(new Block(isEncrypted ? ENCRYPTED : matcher.group(1), base64));
     }
     return blocks;
   }

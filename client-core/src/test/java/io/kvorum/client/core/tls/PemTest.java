@@ -144,6 +144,16 @@ class PemTest {
   }
 
   @Test
+  void blocksWithHeaders_read_ignoresHeaders() throws Exception {
+    X509Bundle own = selfSigned(Algorithm.ecp256);
+    String text = own.getCertificatePEM() + own.getPrivateKeyPEM();
+    byte[] file = bytes(text.replaceAll("-----BEGIN .*", "$0\nComment: a note\n"));
+
+    assertThat(Pem.certificates(file)).containsExactly(own.getCertificate());
+    assertThat(Pem.keyMatches(Pem.privateKey(file), own.getCertificate())).isTrue();
+  }
+
+  @Test
   void corruptCertificate_read_isRejected() {
     assertThatThrownBy(
             () ->
