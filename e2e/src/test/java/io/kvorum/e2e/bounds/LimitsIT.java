@@ -1,0 +1,88 @@
+package io.kvorum.e2e.bounds;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import io.kvorum.proto.admin.AdminProto;
+import io.kvorum.proto.election.V3ElectionProto;
+import io.kvorum.proto.etcd.RpcProto;
+import io.kvorum.proto.lock.V3LockProto;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Drives every gRPC method at the limits of key size, value size and count, against three members
+/// with the smallest supported heap. Then compacts, kills and restarts them. A request may be
+/// rejected, but no member may exit (decision 19).
+@Tag("soak")
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+class LimitsIT {
+  /// The smallest heap that the launcher chooses, with its options.
+  private static final List<String> JVM_OPTIONS =
+      List.of(
+          "-Xms32m",
+          "-Xmx" + LimitsClient.HEAP_MIB + "m",
+          "-XX:NewSize=18m",
+          "-Xss512k",
+          "-XX:+UseCompactObjectHeaders",
+          "-XX:+ExitOnOutOfMemoryError");
+
+  @TempDir private Path directory;
+
+  /// The default key limit, and one that lets a key fill a request.
+  @ParameterizedTest
+  @ValueSource(ints = {32 << 10, 1_400_000})
+  void smallestHeap_everyMethodAtItsLimits_noMemberExits(int maxKeyBytes) throws Exception {
+    try (Cluster cluster = start(directory, maxKeyBytes)) {
+      LimitsClient client = new LimitsClient(cluster, maxKeyBytes);
+      KvLimits kv = new KvLimits(client);
+
+      // The state that members keep on the heap stays at its limit for the rest of the test.
+      new AuthLimits(client).run();
+      new LeaseLimits(client).run();
+      kv.run();
+      new AdminLimits(client).run();
+      new ClusterLimits(client, cluster).run();
+      kv.compact();
+      assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
+      cluster.members().forEach(ClusterMember::kill);
+      cluster.start();
+
+      kv.verify();
+      assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
+      assertThat(client.calledMethods()).containsAll(allMethods());
+    }
+  }
+
+  /// The long election timeout lengthens the request timeout, for slow machines.
+  static Cluster start(Path directory, int maxKeyBytes) throws IOException {
+    List<String> command = new ArrayList<>(ServerKind.KVORUM.command());
+    command.addAll(command.indexOf("-cp"), JVM_OPTIONS);
+    return Cluster.builder(directory)
+        .command(command)
+        .flags("--max-key-bytes=" + maxKeyBytes, "--election-timeout=10000", "--bcrypt-cost=4")
+        .start();
+  }
+
+  private static List<String> allMethods() {
+    return Stream.of(
+            RpcProto.getDescriptor(),
+            V3LockProto.getDescriptor(),
+            V3ElectionProto.getDescriptor(),
+            AdminProto.getDescriptor())
+        .flatMap(file -> file.getServices().stream())
+        .flatMap(service -> service.getMethods().stream())
+        .map(method -> method.getService().getFullName() + "/" + method.getName())
+        .toList();
+  }
+}
