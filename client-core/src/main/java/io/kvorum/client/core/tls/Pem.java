@@ -27,8 +27,11 @@ import java.util.regex.Pattern;
 
 /// Parses PEM certificates and keys, as written by openssl, cfssl and cert-manager.
 public final class Pem {
+  /// Both markers start a line, so a block that is commented out does not match.
   private static final Pattern BLOCK =
-      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
+      Pattern.compile(
+          "^-----BEGIN ([A-Z0-9 ]+)-----(.*?)^-----END \\1-----",
+          Pattern.DOTALL | Pattern.MULTILINE | Pattern.UNIX_LINES);
 
   /// A `Name: value` line inside a block.
   private static final Pattern HEADER = Pattern.compile("^[^:\\r\\n]*+:.*", Pattern.MULTILINE);
@@ -68,9 +71,12 @@ public final class Pem {
     List<X509Certificate> certificates = new ArrayList<>();
     for (Block block : blocks(file)) {
       if (block.type.endsWith("CERTIFICATE")) {
-        certificates.add(
-            (X509Certificate)
-                factory.generateCertificate(new ByteArrayInputStream(block.content())));
+        ByteArrayInputStream content = new ByteArrayInputStream(block.content());
+        certificates.add((X509Certificate) factory.generateCertificate(content));
+        if (content.available() > 0) { // they might forbid trusting it
+          throw new CertificateException(
+              "a certificate is followed by extra data, such as OpenSSL's trust settings");
+        }
       }
     }
     if (certificates.isEmpty()) {

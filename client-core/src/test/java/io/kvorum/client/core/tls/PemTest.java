@@ -154,6 +154,27 @@ class PemTest {
   }
 
   @Test
+  void commentedOutCertificate_read_isIgnored() throws Exception {
+    X509Bundle current = selfSigned(Algorithm.ecp256);
+    String retired = selfSigned(Algorithm.ecp256).getCertificatePEM().replaceAll("(?m)^", "# ");
+
+    assertThat(Pem.certificates(bytes(retired + current.getCertificatePEM())))
+        .containsExactly(current.getCertificate());
+  }
+
+  @Test
+  void certificateWithOpenSslTrustSettings_read_isRejected() throws Exception {
+    byte[] certificate = selfSigned(Algorithm.ecp256).getCertificate().getEncoded();
+    byte[] withSettings = Arrays.copyOf(certificate, certificate.length + 2);
+    withSettings[certificate.length] = 0x30; // an empty sequence
+    String file =
+        "-----BEGIN TRUSTED CERTIFICATE-----\n%s\n-----END TRUSTED CERTIFICATE-----\n"
+            .formatted(Base64.getMimeEncoder().encodeToString(withSettings));
+
+    assertThatThrownBy(() -> Pem.certificates(bytes(file))).hasMessageContaining("trust settings");
+  }
+
+  @Test
   void corruptCertificate_read_isRejected() {
     assertThatThrownBy(
             () ->
