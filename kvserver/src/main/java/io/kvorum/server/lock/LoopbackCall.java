@@ -5,6 +5,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 
@@ -38,9 +40,15 @@ final class LoopbackCall<ReqT, RespT, M> extends ServerCall<ReqT, RespT> {
     return call.response;
   }
 
+  /// Copies the response, as the network would. Its keys can be slices of a log entry, which a
+  /// waiting call would otherwise keep on the heap.
   @Override
   public void sendMessage(RespT message) {
-    response.complete(method.parseResponse(serverMethod.streamResponse(message)));
+    try (InputStream encoded = serverMethod.streamResponse(message)) {
+      response.complete(method.parseResponse(new ByteArrayInputStream(encoded.readAllBytes())));
+    } catch (IOException e) {
+      response.completeExceptionally(e);
+    }
   }
 
   @Override

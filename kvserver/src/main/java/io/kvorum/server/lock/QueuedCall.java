@@ -13,7 +13,6 @@ import io.kvorum.client.core.coordination.RequestSequencer;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.ResponseHeader;
-import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.server.lock.CallScopedStoreFactory.CallScopedStore;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
@@ -40,12 +39,13 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
 
   /// The call's key in the queue.
   ///
-  /// @param response the response to the request that enqueued it
-  private record Entry(QueuedKey key, TxnResponse response) {
+  /// @param header the header of the response to the request that enqueued it
+  /// @param isNew whether that request created the key
+  private record Entry(QueuedKey key, ResponseHeader header, boolean isNew) {
     /// Returns a transaction that deletes the key, unless another call has written it since.
     Txn deleteTxn() {
       KeyRange keyRange = KeyRange.key(key.key());
-      long writeRevision = response.getHeader().getRevision();
+      long writeRevision = header.getRevision();
       return Txn.when(Guard.modRevision(keyRange, CompareResult.EQUAL, writeRevision))
           .then(Delete.of(keyRange));
     }
@@ -92,7 +92,9 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
         reply,
         enqueueResult -> {
           QueuedKey current = QueuedKey.fromEnqueueResponse(name, enqueueResult);
-          entry = Optional.of(new Entry(current, enqueueResult));
+          entry =
+              Optional.of(
+                  new Entry(current, enqueueResult.getHeader(), enqueueResult.getSucceeded()));
           isEnqueued = true;
           if (isClosed) {
             dequeue();
@@ -112,7 +114,7 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
     if (!reply.isCancelled()) { // otherwise, [#onClose] deletes the key
       Entry current = entry.orElseThrow();
       entry = Optional.empty();
-      ResponseHeader enqueueResult = current.response().getHeader();
+      ResponseHeader enqueueResult = current.header();
       reply.send(
           responseFactory.create(current.key(), enqueueResult, hasWaited ? header : enqueueResult));
     }
@@ -135,8 +137,7 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
   }
 
   private void dequeue() {
-    Optional<Entry> current =
-        entry.filter(candidate -> candidate.response().getSucceeded() || hasWaited);
+    Optional<Entry> current = entry.filter(candidate -> candidate.isNew() || hasWaited);
     if (current.isPresent()) {
       // The caller may have lost permission to delete the key, but others are waiting on it.
       Txn deletion = current.get().deleteTxn();
