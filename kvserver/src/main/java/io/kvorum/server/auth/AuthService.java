@@ -45,6 +45,7 @@ import io.kvorum.replica.auth.PasswordHasher;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.proto.command.AuthChange;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.config.MemberConfig.TokenKind;
@@ -79,6 +80,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private final ResponseHeaders headers;
   private final AccessControl access;
   private final Authenticator authenticator;
+  private final long maxHeapBytes = HeapLimits.forCurrentJvm().maxAuthBytes();
 
   /// @param tokens the result of [#tokenProvider]
   public AuthService(ServiceContext context, TokenProvider tokens, int bcryptCost) {
@@ -258,7 +260,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       Reply<RespT> reply,
       Function<ResponseHeader, RespT> response) {
     writeExecutor.propose(
-        LogCommand.newBuilder().setAuthChange(change.apply(AuthChange.newBuilder())),
+        LogCommand.newBuilder()
+            .setAuthChange(change.apply(AuthChange.newBuilder().setMaxHeapBytes(maxHeapBytes))),
         reply,
         (applied, header) -> response.apply(header));
   }

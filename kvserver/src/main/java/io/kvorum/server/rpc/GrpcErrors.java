@@ -37,8 +37,8 @@ public final class GrpcErrors {
   /// Returned for a cluster downgrade request, which etcd would accept.
   public static final Status DOWNGRADE_UNSUPPORTED =
       failedPrecondition(
-          "kvorum: downgrading a cluster is not supported; start a new one on the older version and copy"
-              + " the keys to it with 'kvorum mirror'");
+          "kvorum: downgrading a cluster is not supported; start a new one on the older version and"
+              + " copy the keys to it with 'kvorum mirror'");
 
   public static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
@@ -129,6 +129,8 @@ public final class GrpcErrors {
       case Rejection.KeyNotFound keyNotFound -> KEY_NOT_FOUND;
       case Rejection.RetainedValuesTooLarge valuesTooLarge -> REQUEST_TOO_LARGE;
       case Rejection.NoSpace noSpace -> NO_SPACE;
+      case Rejection.TooManyAlarms tooManyAlarms ->
+          Status.RESOURCE_EXHAUSTED.withDescription("kvorum: too many alarms");
       case Rejection.Corrupt corrupt ->
           Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
       case Rejection.Membership(var error) -> toStatus(error);
@@ -184,6 +186,10 @@ public final class GrpcErrors {
       case NOT_ENABLED -> failedPrecondition("etcdserver: authentication is not enabled");
       case AUTH_FAILED ->
           invalidArgument("etcdserver: authentication failed, invalid user ID or password");
+      case STORE_FULL ->
+          Status.RESOURCE_EXHAUSTED.withDescription(
+              "kvorum: too many users, roles and permissions; delete some, or give the members a"
+                  + " larger heap");
       case NO_PASSWORD -> // etcd has no code for this error either
           Status.UNKNOWN.withDescription(
               "auth: authentication failed, password was given for no password user");

@@ -40,6 +40,9 @@ import java.util.Optional;
 ///
 /// Confined to the `apply` thread.
 public final class AuthCommands {
+  /// A bcrypt hash in Base64 has 80 characters, but clients can supply any string.
+  private static final int MAX_USUAL_HASH_LENGTH = 128;
+
   private final SimpleTokenProvider tokens;
   private final LeaseWriterCache leaseWriterCache = new LeaseWriterCache();
   private AuthState state; // as of the last command; may be ahead of what readers see
@@ -116,6 +119,9 @@ public final class AuthCommands {
   }
 
   public ApplyResult execute(AuthChange change, ApplyContext applyContext) {
+    if (exceedsHeapLimit(change)) {
+      return new ApplyResult.Rejected(new Rejection.Auth(AuthError.STORE_FULL));
+    }
     ApplyBatch batch = applyContext.batch();
     Optional<AuthError> rejection =
         switch (change.getChangeCase()) {
@@ -137,6 +143,19 @@ public final class AuthCommands {
     return rejection.isPresent()
         ? new ApplyResult.Rejected(new Rejection.Auth(rejection.get()))
         : new ApplyResult.Applied(AuthChange.getDefaultInstance(), batch.currentRevision());
+  }
+
+  /// Revoking access and changing a password always remain possible.
+  private boolean exceedsHeapLimit(AuthChange change) {
+    boolean grows =
+        change.hasUserAdd()
+            || change.hasUserGrantRole()
+            || change.hasRoleAdd()
+            || change.hasRoleGrantPermission()
+            || change.getUserChangePassword().getHashedPassword().length() > MAX_USUAL_HASH_LENGTH;
+    return grows
+        && change.getMaxHeapBytes() > 0
+        && state.heapBytes() + change.getSerializedSize() > change.getMaxHeapBytes();
   }
 
   private Optional<AuthError> enable(ApplyBatch batch) {

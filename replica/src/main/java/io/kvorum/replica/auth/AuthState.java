@@ -2,6 +2,7 @@ package io.kvorum.replica.auth;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.kvorum.invariant.InvariantViolationException;
 import io.kvorum.lease.LeaseId;
@@ -40,6 +41,8 @@ public final class AuthState {
   public static final String ROOT = "root";
 
   private static final int FORMAT_VERSION = 1;
+  private static final int ENTRY_BYTES = 256;
+  private static final int ELEMENT_BYTES = 96;
   private static final AuthStatus INITIAL_STATUS =
       AuthStatus.newBuilder().setVersion(FORMAT_VERSION).setRevision(1).build();
   private static final ByteString STATUS_KEY = ByteString.copyFromUtf8("s");
@@ -168,6 +171,25 @@ public final class AuthState {
   /// Returns all roles, sorted by name.
   public List<Role> roles() {
     return List.copyOf(roles.values());
+  }
+
+  /// Estimates the heap size of all users and roles. The result depends only on their content, so
+  /// it is the same on every member.
+  long heapBytes() {
+    long bytes = 0;
+    for (Role role : roles.values()) {
+      bytes += heapBytes(role, role.getKeyPermissionCount());
+    }
+    for (Account account : accounts.values()) {
+      int spans = account.readable().spanCount() + account.writable().spanCount();
+      bytes += heapBytes(account.user(), account.user().getRolesCount() + spans);
+    }
+    return bytes;
+  }
+
+  /// A name is held as bytes and as a string, which can take two bytes per character.
+  private static long heapBytes(MessageLite userOrRole, int elements) {
+    return ENTRY_BYTES + 3L * userOrRole.getSerializedSize() + (long) ELEMENT_BYTES * elements;
   }
 
   /// Authorizes a request. Returns the reason if it is denied, or empty if it is allowed.

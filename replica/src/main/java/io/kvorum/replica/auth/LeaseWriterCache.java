@@ -14,10 +14,13 @@ import java.util.function.BooleanSupplier;
 ///
 /// The cache never changes the outcome of a check. Confined to the `apply` thread.
 final class LeaseWriterCache {
-  /// The cache is cleared when it reaches this size.
-  private static final int MAX_LEASES = 10_000;
+  /// The cache is cleared when this much has been added to it.
+  private static final int MAX_BYTES = 2 << 20;
+
+  private static final int ENTRY_BYTES = 192;
 
   private final Map<LeaseId, NavigableSet<String>> writersByLease = new TreeMap<>();
+  private long addedBytes;
 
   /// Returns whether a user can write all keys of a lease.
   ///
@@ -30,9 +33,10 @@ final class LeaseWriterCache {
     if (!scan.getAsBoolean()) {
       return false;
     }
-    if (writersByLease.size() >= MAX_LEASES) {
-      writersByLease.clear();
+    if (addedBytes >= MAX_BYTES) {
+      invalidateAll();
     }
+    addedBytes += ENTRY_BYTES + 2L * user.length();
     writersByLease.computeIfAbsent(lease, key -> new TreeSet<>()).add(user);
     return true;
   }
@@ -48,5 +52,6 @@ final class LeaseWriterCache {
   /// Clears the cache after a change to users or roles.
   void invalidateAll() {
     writersByLease.clear();
+    addedBytes = 0;
   }
 }

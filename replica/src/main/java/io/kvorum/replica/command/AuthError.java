@@ -33,5 +33,7 @@ public enum AuthError {
   /// The user does not exist or the password is wrong.
   AUTH_FAILED,
   /// The user was created without a password and cannot use password authentication.
-  NO_PASSWORD
+  NO_PASSWORD,
+  /// Users and roles would take more heap than the proposer allows.
+  STORE_FULL
 }

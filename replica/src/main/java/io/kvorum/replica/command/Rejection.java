@@ -33,6 +33,9 @@ public sealed interface Rejection {
   /// The replicated CORRUPT alarm is active.
   record Corrupt() implements Rejection {}
 
+  /// The limit on active alarms of one type has been reached.
+  record TooManyAlarms() implements Rejection {}
+
   /// The change is invalid for the current membership.
   record Membership(MembershipError error) implements Rejection {}
 

@@ -86,6 +86,11 @@ public record HeapLimits(long heapBytes) {
     return Math.max(heapBytes / 16, (heapBytes - RESERVED_BYTES) / 8 * 3) / LEASE_BYTES;
   }
 
+  /// Returns the estimated size of all users and roles at which this member rejects new ones.
+  public long maxAuthBytes() {
+    return heapBytes / 12;
+  }
+
   private long scale(long minimum, long defaults) {
     long span = DEFAULT_HEAP_BYTES - SMALL_HEAP_BYTES;
     long excess = Math.clamp(heapBytes - SMALL_HEAP_BYTES, 0, span);

@@ -26,6 +26,9 @@ import java.util.OptionalLong;
 ///
 /// Confined to the `apply` thread.
 public final class AlarmCommands {
+  /// As in etcd, a client can raise an alarm for any member ID.
+  private static final int MAX_ALARMS_PER_TYPE = 256;
+
   private Alarms alarms;
 
   public AlarmCommands(Alarms initial) {
@@ -37,6 +40,9 @@ public final class AlarmCommands {
   }
 
   public ApplyResult execute(AlarmRequest request, ApplyContext applyContext) {
+    if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE && exceedsLimit(request)) {
+      return new ApplyResult.Rejected(new Rejection.TooManyAlarms());
+    }
     List<AlarmMember> members =
         switch (request.getAction()) {
           case GET -> list(request.getAlarm());
@@ -84,6 +90,12 @@ public final class AlarmCommands {
       return Optional.of(new Rejection.NoSpace());
     }
     return Optional.empty();
+  }
+
+  private boolean exceedsLimit(AlarmRequest request) {
+    List<AlarmMember> active = alarms.ofType(request.getAlarm());
+    return active.size() >= MAX_ALARMS_PER_TYPE
+        && active.stream().noneMatch(alarm -> alarm.getMemberID() == request.getMemberID());
   }
 
   private List<AlarmMember> list(AlarmType type) {

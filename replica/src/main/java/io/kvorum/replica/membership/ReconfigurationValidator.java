@@ -19,6 +19,9 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 public final class ReconfigurationValidator {
+  /// The total length of a member's peer URLs, which every member keeps on the heap.
+  private static final int MAX_URLS_LENGTH = 4 << 10;
+
   /// How long a member must have been connected to count as healthy.
   private static final Duration HEALTH_INTERVAL = Duration.ofSeconds(5);
 
@@ -51,7 +54,9 @@ public final class ReconfigurationValidator {
 
   /// Validates peer URLs and returns the reason to reject them, if any.
   public static Optional<MembershipError> validateUrls(List<String> peerUrls) {
-    return peerUrls.isEmpty() || !peerUrls.stream().allMatch(ListenUrl::isValid)
+    return peerUrls.isEmpty()
+            || peerUrls.stream().mapToLong(String::length).sum() > MAX_URLS_LENGTH
+            || !peerUrls.stream().allMatch(ListenUrl::isValid)
         ? Optional.of(MembershipError.INVALID_URLS)
         : Optional.empty();
   }

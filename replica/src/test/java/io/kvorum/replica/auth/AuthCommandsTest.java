@@ -118,6 +118,40 @@ class AuthCommandsTest {
     assertRejected(AuthChanges.revoke("writer", "a", ""), AuthError.PERMISSION_NOT_GRANTED);
   }
 
+  private static LogCommand.Builder limited(LogCommand.Builder command) {
+    command.getAuthChangeBuilder().setMaxHeapBytes(64 << 10);
+    return command;
+  }
+
+  @Test
+  void usersAndRoles_atHeapLimit_canShrinkButNotGrow() {
+    String longName = "n".repeat(10_000);
+    enableAuth();
+    fixture.executeSuccessfully(limited(AuthChanges.addUser(longName)));
+    fixture.executeSuccessfully(AuthChanges.addRole(longName + longName));
+
+    assertRejected(limited(AuthChanges.addUser("bob")), AuthError.STORE_FULL);
+    assertRejected(limited(AuthChanges.addRole("reader")), AuthError.STORE_FULL);
+    assertRejected(limited(AuthChanges.grantRole("alice", "root")), AuthError.STORE_FULL);
+    assertRejected(
+        limited(AuthChanges.grant("writer", allow(READ, "b", ""))), AuthError.STORE_FULL);
+    fixture.executeSuccessfully(limited(AuthChanges.changePassword("alice")));
+    fixture.executeSuccessfully(limited(AuthChanges.deleteRole(longName + longName)));
+    fixture.executeSuccessfully(limited(AuthChanges.addUser("bob")));
+  }
+
+  @Test
+  void permissions_sharedByUsers_countOncePerUser() {
+    fixture.executeSuccessfully(AuthChanges.addRole("shared"));
+    for (int i = 0; i < 30; i++) {
+      fixture.executeSuccessfully(AuthChanges.grant("shared", allow(READWRITE, "key" + i, "")));
+      fixture.executeSuccessfully(AuthChanges.addUser("user" + i));
+      fixture.executeSuccessfully(AuthChanges.grantRole("user" + i, "shared"));
+    }
+
+    assertRejected(limited(AuthChanges.addUser("bob")), AuthError.STORE_FULL);
+  }
+
   @Test
   void root_whileAuthEnabled_cannotBeRemoved() {
     enableAuth();

@@ -54,6 +54,20 @@ class AlarmCommandsTest {
   }
 
   @Test
+  void alarms_atLimitOfOneType_rejectOnlyNewAlarmsOfThatType() {
+    for (int member = 1; member <= 256; member++) {
+      alarm(AlarmAction.ACTIVATE, member, AlarmType.NOSPACE);
+    }
+    AlarmRequest.Builder another =
+        AlarmRequest.newBuilder().setAction(AlarmAction.ACTIVATE).setAlarm(AlarmType.NOSPACE);
+
+    assertThat(fixture.executeRejected(LogCommand.newBuilder().setAlarm(another)))
+        .isEqualTo(new Rejection.TooManyAlarms());
+    assertThat(alarm(AlarmAction.ACTIVATE, 1, AlarmType.NOSPACE)).hasSize(1);
+    assertThat(alarm(AlarmAction.ACTIVATE, 1, AlarmType.CORRUPT)).hasSize(1);
+  }
+
+  @Test
   void alarms_listed_areSortedByMemberUnsignedAndFilteredByType() {
     alarm(AlarmAction.ACTIVATE, -2, AlarmType.NOSPACE);
     alarm(AlarmAction.ACTIVATE, 7, AlarmType.CORRUPT);

@@ -41,6 +41,14 @@ class ReconfigurationValidatorTest {
     }
   }
 
+  @Test
+  void peerUrls_longerThanLimitInTotal_areInvalid() {
+    List<String> urls = IntStream.range(1000, 1400).mapToObj(port -> "http://a:" + port).toList();
+
+    assertThat(ReconfigurationValidator.validateUrls(urls.subList(0, 300))).isEmpty();
+    assertThat(ReconfigurationValidator.validateUrls(urls)).contains(MembershipError.INVALID_URLS);
+  }
+
   private void connect(int... peers) {
     for (int peer : peers) {
       connections.onConnected(new MemberId(peer), INCOMING);
