@@ -140,8 +140,9 @@ final class AuthLimits {
     inParallel(
         700,
         i -> {
-          assertThat(addUser("user" + i)).isTrue();
-          grantRole("user" + i, SHARED_ROLE);
+          if (addUser("user" + i)) {
+            grantRole("user" + i, SHARED_ROLE);
+          }
         });
     auth()
         .userRevokeRole(

@@ -40,9 +40,6 @@ import java.util.Optional;
 ///
 /// Confined to the `apply` thread.
 public final class AuthCommands {
-  /// A bcrypt hash in Base64 has 80 characters, but clients can supply any string.
-  private static final int MAX_USUAL_HASH_LENGTH = 128;
-
   private final SimpleTokenProvider tokens;
   private final LeaseWriterCache leaseWriterCache = new LeaseWriterCache();
   private AuthState state; // as of the last command; may be ahead of what readers see
@@ -151,8 +148,7 @@ public final class AuthCommands {
         change.hasUserAdd()
             || change.hasUserGrantRole()
             || change.hasRoleAdd()
-            || change.hasRoleGrantPermission()
-            || change.getUserChangePassword().getHashedPassword().length() > MAX_USUAL_HASH_LENGTH;
+            || change.hasRoleGrantPermission();
     return grows
         && change.getMaxHeapBytes() > 0
         && state.heapBytes() + change.getSerializedSize() > change.getMaxHeapBytes();
