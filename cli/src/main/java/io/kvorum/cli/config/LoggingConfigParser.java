@@ -3,6 +3,7 @@ package io.kvorum.cli.config;
 import io.kvorum.cli.logging.LogConfig;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.snakeyaml.engine.v2.api.Load;
@@ -29,7 +30,7 @@ final class LoggingConfigParser {
   }
 
   private static LogConfig.LogLevel parseLevel(String text) throws InvalidFlagException {
-    return switch (text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
       case "debug" -> LogConfig.LogLevel.DEBUG;
       case "info", "" -> LogConfig.LogLevel.INFO;
       case "warn", "warning" -> LogConfig.LogLevel.WARN;

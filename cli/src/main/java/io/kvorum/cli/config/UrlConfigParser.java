@@ -2,7 +2,6 @@ package io.kvorum.cli.config;
 
 import io.kvorum.server.KvorumServerBuilder;
 import java.net.URI;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -29,10 +28,11 @@ final class UrlConfigParser {
     URI[] peerUrls = flagValues.getUris("initial-advertise-peer-urls");
     if (!flagValues.isSet("initial-advertise-peer-urls")
         && defaultHost.isPresent()
-        && Arrays.stream(listenPeerUrls).anyMatch(url -> "0.0.0.0".equals(url.getHost()))) {
+        && listenPeerUrls.length > 0
+        && "0.0.0.0".equals(listenPeerUrls[0].getHost())) {
       String host = defaultHost.get();
       notices.add(Notice.info("detected default host for advertise", Notice.field("host", host)));
-      peerUrls[0] = URI.create(peerUrls[0].toString().replace("localhost", host));
+      peerUrls[0] = URI.create("http://" + host + ":" + listenPeerUrls[0].getPort());
     }
     builder
         .advertiseClientUrls(flagValues.getUris("advertise-client-urls"))

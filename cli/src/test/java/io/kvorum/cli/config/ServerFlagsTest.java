@@ -255,7 +255,8 @@ class ServerFlagsTest {
         "--listen-metrics-urls=https://127.0.0.1:1|client TLS key/cert (--cert-file, --key-file)"
             + " must be provided for metrics secure url",
         "--cert-file=c|--cert-file and --key-file must both be set",
-        "--tls-min-version=TLS1.1|unexpected TLS version \"TLS1.1\" (must be one of: TLS1.2, TLS1.3)",
+        "--tls-min-version=TLS1.1|unexpected TLS version \"TLS1.1\" (must be one of: TLS1.2,"
+            + " TLS1.3)",
         "--cipher-suites=TLS_NONE|unexpected TLS cipher suite \"TLS_NONE\"",
         "--cipher-suites=TLS_RSA_WITH_RC4_128_SHA"
             + "|none of the cipher suites is supported: [TLS_RSA_WITH_RC4_128_SHA]",
@@ -290,8 +291,8 @@ class ServerFlagsTest {
         "--auth-token=jwt,sign-method=RS256,ttl=5|auth: invalid auth options",
         "--auth-token=jwt,priv-key=k|auth: invalid auth signature method",
         "--auth-token=jwt,sign-method=none|auth: invalid auth signature method",
-        "--discovery=http://example.com/t|--discovery is unsupported: v2 discovery has been removed; use"
-            + " --discovery-token and --discovery-endpoints",
+        "--discovery=http://example.com/t|--discovery is unsupported: v2 discovery has been"
+            + " removed; use --discovery-token and --discovery-endpoints",
         "--discovery-srv=a/b|--discovery-srv is not a valid domain name: a/b",
         "--discovery-token=t|both --discovery-token and --discovery-endpoints must be set",
         "--discovery-endpoints=a:1|both --discovery-token and --discovery-endpoints must be set",
@@ -455,10 +456,10 @@ class ServerFlagsTest {
 
   @Test
   void wildcardListener_noAdvertisedUrl_advertisesTheDefaultHost() {
-    MemberConfig config = config("--name=n1", "--listen-peer-urls=http://0.0.0.0:2380");
+    MemberConfig config = config("--name=n1", "--listen-peer-urls=http://0.0.0.0:2480");
 
-    assertThat(config.identity().advertisedUrls().peerUrls()).hasToString("[http://10.9.8.7:2380]");
-    assertThat(config.identity().cluster()).hasToString("n1=http://10.9.8.7:2380");
+    assertThat(config.identity().advertisedUrls().peerUrls()).hasToString("[http://10.9.8.7:2480]");
+    assertThat(config.identity().cluster()).hasToString("n1=http://10.9.8.7:2480");
   }
 
   @ParameterizedTest

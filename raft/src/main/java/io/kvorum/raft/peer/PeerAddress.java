@@ -33,16 +33,17 @@ public record PeerAddress(SocketAddress socket, Security security) {
 
   /// Parses a peer URL; empty if it is malformed or has an unsupported scheme.
   public static Optional<PeerAddress> parse(String url) {
-    int colon = url.indexOf("://");
+    int colon = url.indexOf(":/");
     if (colon < 0) {
       return Optional.empty();
     }
+    String path = url.substring(colon + 1).replaceFirst("^//", "");
     try {
       return switch (url.substring(0, colon).toLowerCase(Locale.ROOT)) {
         case "http" -> parseInet(url, Security.PLAINTEXT);
         case "https" -> parseInet(url, Security.TLS);
-        case "unix" -> parseUnix(url.substring(colon + 3), Security.PLAINTEXT);
-        case "unixs" -> parseUnix(url.substring(colon + 3), Security.TLS);
+        case "unix" -> parseUnix(path, Security.PLAINTEXT);
+        case "unixs" -> parseUnix(path, Security.TLS);
         default -> Optional.empty();
       };
     } catch (IllegalArgumentException e) {

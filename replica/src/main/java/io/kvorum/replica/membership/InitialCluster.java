@@ -50,6 +50,9 @@ public record InitialCluster(
       throws ListenUrl.InvalidUrlException {
     NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
     for (String entry : spec.split(",", -1)) {
+      if (entry.isEmpty() && spec.contains("=")) { // a stray comma, as templates often leave
+        continue;
+      }
       int separator = entry.indexOf('=');
       String name = separator < 0 ? entry.strip() : entry.substring(0, separator).strip();
       String url = separator < 0 ? "" : entry.substring(separator + 1).strip();

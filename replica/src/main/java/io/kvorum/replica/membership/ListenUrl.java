@@ -76,7 +76,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
 
   /// Parses one URL, which must not have a path.
   public static ListenUrl parse(String value) throws InvalidUrlException {
-    int colon = value.indexOf("://");
+    int colon = value.indexOf(":/");
     if (colon < 0) {
       throw new InvalidUrlException("URL scheme must be http, https, unix, or unixs: " + value);
     }
@@ -92,7 +92,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
 
   private static ListenUrl parseUnix(Scheme scheme, String value, int colon)
       throws InvalidUrlException {
-    String path = value.substring(colon + 3);
+    String path = value.substring(colon + 1).replaceFirst("^//", "");
     if (path.isEmpty()) {
       throw new InvalidUrlException("URL address does not have the form \"host:port\": " + value);
     }

@@ -70,6 +70,11 @@ class InitialClusterTest {
   }
 
   @Test
+  void emptyEntries_parsed_areIgnored() throws Exception {
+    assertThat(InitialCluster.parse(",n1=" + LOCAL_URL + ",")).containsOnlyKeys("n1");
+  }
+
+  @Test
   void repeatedName_parsed_collectsItsUrls() throws Exception {
     InitialCluster cluster =
         cluster("n1=http://10.0.0.1:2380,n1=http://10.0.0.3:2380", InitialCluster.State.NEW);

@@ -43,6 +43,7 @@ class ListenUrlTest {
     "http://127.0.0.1:2379, 127.0.0.1:2379",
     "http://[::1]:2379, [::1]:2379",
     "unix://localhost:20000, localhost:20000",
+    "unix:/run/kvorum.sock, /run/kvorum.sock",
   })
   void url_parsed_hasTheAddressThatClientsDial(String text, String address) throws Exception {
     assertThat(ListenUrl.parse(text).address()).isEqualTo(address);
