@@ -2,6 +2,7 @@ package io.kvorum.server;
 
 import static io.kvorum.server.ConfigException.check;
 
+import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
@@ -269,6 +270,9 @@ final class ConfigResolver {
   }
 
   private MemberConfig.Requests requests() {
+    if (!HeapLimits.forCurrentJvm().isSupported()) {
+      log.warn("the heap is smaller than 128 MiB, so concurrent large requests can exhaust it");
+    }
     if (effectiveRequestBytes() < settings.maxRequestBytes) {
       log.atWarn()
           .addKeyValue("max-request-bytes", settings.maxRequestBytes)

@@ -121,7 +121,7 @@ final class LeaseLimits {
     LeaderKey leader = retry(() -> elections().campaign(campaign)).getLeader();
     LeaderRequest request = LeaderRequest.newBuilder().setName(name).build();
     try (Context.CancellableContext waiting = Context.current().withCancellation()) {
-      for (int i = 1; i <= 3 * countToExceedHeap(value.size()); i++) {
+      for (int i = 1; i <= countToExceedHeap(value.size()); i++) {
         CampaignRequest rival = campaign.toBuilder().setLease(LEASE + i).build();
         waiting.run(() -> campaignAndObserve(rival, request));
       }

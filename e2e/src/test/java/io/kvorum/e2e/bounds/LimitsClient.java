@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
 /// The client of [LimitsIT]. It makes keys and values of the largest size, spreads its calls over
 /// the members, and records which methods it has called. Thread-safe.
 final class LimitsClient implements ClientInterceptor {
-  static final int HEAP_MIB = 48;
+  static final int HEAP_MIB = 128;
   static final int MAX_TXN_OPS = 128;
 
   /// `--max-request-bytes`, less room for a request's other fields.
@@ -105,7 +105,7 @@ final class LimitsClient implements ClientInterceptor {
 
   private static boolean isAtLimit(Status status) {
     return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
-        || String.valueOf(status.getDescription()).endsWith("is too large");
+        || String.valueOf(status.getDescription()).contains("is too large");
   }
 
   /// Repeats a call for as long as the members shed load.

@@ -27,12 +27,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("soak")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class LimitsIT {
-  /// The smallest heap that the launcher chooses, with its options.
+  /// The launcher's options for a member with 512 MiB of memory.
   private static final List<String> JVM_OPTIONS =
       List.of(
           "-Xms32m",
           "-Xmx" + LimitsClient.HEAP_MIB + "m",
           "-XX:NewSize=18m",
+          "-XX:NewRatio=4",
           "-Xss512k",
           "-XX:+UseCompactObjectHeaders",
           "-XX:+ExitOnOutOfMemoryError");

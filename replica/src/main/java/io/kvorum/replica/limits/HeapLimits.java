@@ -29,6 +29,12 @@ public record HeapLimits(long heapBytes) {
     return new HeapLimits(Runtime.getRuntime().maxMemory());
   }
 
+  /// Returns whether the heap is large enough for all limits at their minimums, which requires
+  /// `-Xmx128m`. The JVM reports up to an eighth less.
+  public boolean isSupported() {
+    return heapBytes >= SMALL_HEAP_BYTES / 8 * 7;
+  }
+
   /// Scales the byte limits of the Raft node.
   public RaftNodeOptions raftOptions(MemberId self, RaftOptions core, Duration tick) {
     RaftOptions.Replication replication = core.replication();
