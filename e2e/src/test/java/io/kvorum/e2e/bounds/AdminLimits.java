@@ -76,8 +76,8 @@ final class AdminLimits {
             .setRangeEnd(rangeEnd(prefix))
             .setPrevKv(true)
             .build();
-    attempt(() -> client.kv().deleteRange(request));
-    assertThat(client.kv().deleteRange(request).getDeleted()).isZero();
+    attempt(() -> retry(() -> client.kv().deleteRange(request)));
+    assertThat(retry(() -> client.kv().deleteRange(request)).getDeleted()).isZero();
   }
 
   private void compare(ByteString prefix, RevisionSelector before) {

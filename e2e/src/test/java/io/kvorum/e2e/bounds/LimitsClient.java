@@ -108,10 +108,12 @@ final class LimitsClient implements ClientInterceptor {
         || String.valueOf(status.getDescription()).contains("is too large");
   }
 
-  /// Repeats a call for as long as the members shed load.
+  /// Repeats a call for as long as the members shed load or are busy applying.
   static <T> T retry(Supplier<T> call) {
     return await("a call to be admitted")
-        .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).endsWith("too many requests"))
+        .atMost(Duration.ofMinutes(5))
+        .ignoreExceptionsMatching(
+            e -> String.valueOf(e.getMessage()).matches(".*(too many requests|request timed out)"))
         .until(call::get, _ -> true);
   }
 
