@@ -80,8 +80,9 @@ final class KvLimits {
     return RangeRequest.newBuilder().setKey(bytes(prefix)).setRangeEnd(rangeEnd(prefix));
   }
 
+  /// Unlimited ranges are read one at a time, because the test's own heap cannot hold several.
   private void read(String prefix) {
-    burst(() -> client.kv().range(range(prefix).build()).getCount());
+    attempt(() -> client.kv().range(range(prefix).build()).getCount());
     burst(() -> drain(client.kv().rangeStream(range(prefix).build())));
     for (RangeRequest.SortTarget target :
         List.of(
@@ -90,10 +91,9 @@ final class KvLimits {
             RangeRequest.SortTarget.VALUE)) {
       RangeRequest.Builder sorted =
           range(prefix).setSortTarget(target).setSortOrder(RangeRequest.SortOrder.DESCEND);
-      for (int limit : List.of(0, 3)) {
-        RangeRequest request = sorted.setLimit(limit).build();
-        burst(() -> client.kv().range(request).getCount());
-      }
+      attempt(() -> client.kv().range(sorted.build()).getCount());
+      RangeRequest limited = sorted.setLimit(3).build();
+      burst(() -> client.kv().range(limited).getCount());
     }
   }
 

@@ -66,12 +66,10 @@ final class LimitsClient implements ClientInterceptor {
     return bytes(prefix.substring(0, prefix.length() - 1) + "0");
   }
 
-  /// Returns `size` bytes that differ from those for other indexes only at the end.
+  /// Returns `size` bytes that start with the prefix and the index.
   static ByteString padded(String prefix, int index, int size) {
-    ByteString suffix = bytes("%06d".formatted(index));
-    return bytes(prefix)
-        .concat(PADDING.substring(0, size - prefix.length() - suffix.size()))
-        .concat(suffix);
+    ByteString start = bytes(prefix + "%06d".formatted(index));
+    return start.concat(PADDING.substring(0, size - start.size()));
   }
 
   /// Returns how many items of a size it takes to exceed the heap.
@@ -105,7 +103,8 @@ final class LimitsClient implements ClientInterceptor {
 
   private static boolean isAtLimit(Status status) {
     return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
-        || String.valueOf(status.getDescription()).contains("is too large");
+        || String.valueOf(status.getDescription())
+            .matches(".*(is too large|exceeds the read budget).*");
   }
 
   /// Repeats a call for as long as the members shed load or are busy applying.
