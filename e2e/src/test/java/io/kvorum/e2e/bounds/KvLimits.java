@@ -12,6 +12,7 @@ import static io.kvorum.e2e.bounds.LimitsClient.padded;
 import static io.kvorum.e2e.bounds.LimitsClient.rangeEnd;
 import static io.kvorum.e2e.bounds.LimitsClient.retry;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -175,17 +176,20 @@ final class KvLimits {
   }
 
   /// `--max-key-bytes` does not apply to watchers.
-  private void createLongWatchers() throws StatusException, InterruptedException {
+  private void createLongWatchers() {
     var call = WatchGrpc.newBlockingV2Stub(client.channel()).watch();
-    for (int i = 0; i < countToExceedHeap(MAX_PAYLOAD_BYTES); i++) {
-      call.write(
-          create(
-              WatchCreateRequest.newBuilder()
-                  .setKey(padded("a", i, MAX_PAYLOAD_BYTES / 2))
-                  .setRangeEnd(padded("b", i, MAX_PAYLOAD_BYTES / 2))));
-      assertThat(call.read().getCreated()).isTrue();
-    }
-    call.cancel("done", null);
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < countToExceedHeap(MAX_PAYLOAD_BYTES); i++) {
+                call.write(
+                    create(
+                        WatchCreateRequest.newBuilder()
+                            .setKey(padded("a", i, MAX_PAYLOAD_BYTES / 2))
+                            .setRangeEnd(padded("b", i, MAX_PAYLOAD_BYTES / 2))));
+                assertThat(call.read().getCreated()).isTrue();
+              }
+            })
+        .hasMessageContaining("too many requests");
   }
 
   private static WatchRequest create(WatchCreateRequest.Builder request) {

@@ -140,15 +140,15 @@ final class LimitsClient implements ClientInterceptor {
     }
   }
 
-  /// Attempts a call twice on each member, all at once.
+  /// Attempts a call three times at once, two of them on the same member.
   static void burst(Supplier<?> call) {
-    inParallel(6, _ -> attempt(call));
+    inParallel(3, _ -> attempt(call));
   }
 
-  /// Returns a channel to the next member.
+  /// Returns a channel to a member, moving on to the next one after every other call.
   Channel channel() {
     List<ClusterMember> members = cluster.members();
-    return channel(members.get(nextMember.getAndIncrement() % members.size()));
+    return channel(members.get(nextMember.getAndIncrement() / 2 % members.size()));
   }
 
   Channel channel(ClusterMember member) {
