@@ -13,7 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LocksRequest;
@@ -62,7 +64,19 @@ final class LeaseLimits {
     inspect();
     attempt(() -> locks().unlock(UnlockRequest.newBuilder().setKey(name("locks/", 0)).build()));
     elect();
-    leases().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
+    retry(this::revoke);
+  }
+
+  /// The lease is gone if an earlier attempt has timed out and taken effect.
+  private boolean revoke() {
+    try {
+      return leases().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build()).hasHeader();
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   private LeaseGrpc.LeaseBlockingStub leases() {

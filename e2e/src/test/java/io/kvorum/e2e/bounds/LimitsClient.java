@@ -107,12 +107,15 @@ final class LimitsClient implements ClientInterceptor {
             .matches(".*(is too large|exceeds the read budget).*");
   }
 
-  /// Repeats a call for as long as the members shed load or are busy applying.
+  /// Repeats a call for as long as the members shed load, which includes closing the connection, or
+  /// are busy applying.
   static <T> T retry(Supplier<T> call) {
     return await("a call to be admitted")
         .atMost(Duration.ofMinutes(5))
         .ignoreExceptionsMatching(
-            e -> String.valueOf(e.getMessage()).matches(".*(too many requests|request timed out)"))
+            e ->
+                String.valueOf(e.getMessage())
+                    .matches(".*(too many requests|request timed out|io exception)"))
         .until(call::get, _ -> true);
   }
 

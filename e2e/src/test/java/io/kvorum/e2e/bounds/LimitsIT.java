@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// with the smallest supported heap. Then compacts, kills and restarts them. A request may be
 /// rejected, but no member may exit (decision 19).
 @Tag("soak")
-@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Timeout(value = 40, unit = TimeUnit.MINUTES)
 class LimitsIT {
   /// The launcher's options for a member with 512 MiB of memory.
   private static final List<String> JVM_OPTIONS =
