@@ -43,7 +43,7 @@ class LongKeysIT {
             directory,
             Map.of("_JAVA_OPTIONS", "-Xmx64m -XX:NewSize=8m -XX:MaxNewSize=16m"),
             "--max-key-bytes=1500000",
-            "--election-timeout=10000");
+            "--election-timeout=50000");
     channel = server.newChannel();
   }
 
