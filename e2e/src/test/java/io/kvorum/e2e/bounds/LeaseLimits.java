@@ -12,7 +12,10 @@ import static io.kvorum.e2e.bounds.LimitsClient.retry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -20,6 +23,7 @@ import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.election.CampaignRequest;
+import io.kvorum.proto.election.CampaignResponse;
 import io.kvorum.proto.election.ElectionGrpc;
 import io.kvorum.proto.election.LeaderKey;
 import io.kvorum.proto.election.LeaderRequest;
@@ -152,7 +156,11 @@ final class LeaseLimits {
 
   /// Leaves both calls open, unless they are rejected.
   private void campaignAndObserve(CampaignRequest campaign, LeaderRequest observe) {
-    var _ = ElectionGrpc.newFutureStub(client.channel()).campaign(campaign);
+    ClientCall<CampaignRequest, CampaignResponse> call =
+        client.channel().newCall(ElectionGrpc.getCampaignMethod(), CallOptions.DEFAULT);
+    call.start(new ClientCall.Listener<>() {}, new Metadata());
+    call.sendMessage(campaign);
+    call.halfClose();
     attempt(() -> elections().observe(observe).next());
   }
 }
