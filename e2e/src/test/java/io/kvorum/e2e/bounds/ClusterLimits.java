@@ -9,6 +9,7 @@ import static io.kvorum.e2e.bounds.LimitsClient.countToExceedHeap;
 import static io.kvorum.e2e.bounds.LimitsClient.drain;
 import static io.kvorum.e2e.bounds.LimitsClient.inParallel;
 import static io.kvorum.e2e.bounds.LimitsClient.padded;
+import static io.kvorum.e2e.bounds.LimitsClient.retry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -129,7 +130,8 @@ final class ClusterLimits {
         3 * countToExceedHeap(MAX_PAYLOAD_BYTES),
         i -> {
           ByteString key = padded("", i, MAX_PAYLOAD_BYTES).concat(bytes("/a/b"));
-          attempt(() -> client.kv().range(RangeRequest.newBuilder().setKey(key).build()));
+          RangeRequest range = RangeRequest.newBuilder().setKey(key).build();
+          retry(() -> attempt(() -> client.kv().range(range)));
         });
     burst(() -> admin().top(TopRequest.newBuilder().setLimit(100).build()));
     burst(() -> admin().clients(ClientsRequest.newBuilder().setLimit(1_000).build()));
