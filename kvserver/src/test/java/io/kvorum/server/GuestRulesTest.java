@@ -64,6 +64,12 @@ class GuestRulesTest {
         "java.nio.file.*\\.getFileStores?\\(.*", "java.io.File.get(Usable|Free|Total)Space.*");
   }
 
+  /// The result has the first and last key of every file, which together can exceed the heap.
+  @Test
+  void fileMetadata_isNeverCopiedFromRocksDb() {
+    assertNeverUsed("org.rocksdb.RocksDB.get(LiveFiles|ColumnFamily)MetaData.*");
+  }
+
   /// These methods report an I/O error by returning null.
   @Test
   void directories_areNeverListedWithJavaIoFile() {

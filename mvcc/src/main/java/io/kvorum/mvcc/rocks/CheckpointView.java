@@ -13,7 +13,6 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -67,7 +66,7 @@ public final class CheckpointView implements StateView, AutoCloseable {
       throw e;
     }
     try {
-      view.checkFileSizes(directory);
+      view.checkFileSizes();
       return view;
     } catch (IOException e) {
       view.close();
@@ -82,13 +81,34 @@ public final class CheckpointView implements StateView, AutoCloseable {
   }
 
   /// Checks file sizes up front; RocksDB only does so when it reads a file.
-  private void checkFileSizes(Path directory) throws IOException {
-    for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
-      Path path = directory.resolve(file.fileName().substring(1)); // strip the leading slash
-      long size = Files.size(path);
-      if (size != file.size()) {
-        throw StorageException.corruption("%s has %d bytes, expected %d", path, size, file.size());
+  private void checkFileSizes() throws IOException {
+    long actual = 0;
+    for (Path file : sstFiles()) {
+      actual += Files.size(file);
+    }
+    long expected = 0;
+    try {
+      for (ColumnFamilyHandle family : handles) {
+        expected += db.getLongProperty(family, "rocksdb.live-sst-files-size");
       }
+    } catch (RocksDBException e) {
+      throw StorageException.of("read the size of the files", e);
+    }
+    if (actual != expected) {
+      throw StorageException.corruption(
+          "the SST files have %d bytes, expected %d", actual, expected);
+    }
+  }
+
+  /// Lists only the names. RocksDB's metadata would copy two keys of every file onto the heap.
+  private List<Path> sstFiles() {
+    try {
+      return db.getLiveFiles(/* flushMemtable= */ false).files.stream()
+          .filter(name -> name.endsWith(".sst"))
+          .map(name -> Path.of(db.getName(), name))
+          .toList();
+    } catch (RocksDBException e) {
+      throw StorageException.of("list the files", e);
     }
   }
 
@@ -110,9 +130,9 @@ public final class CheckpointView implements StateView, AutoCloseable {
   public void verifyChecksumsOnDisk(Runnable throttle) {
     try (Options direct = new Options().setUseDirectReads(true);
         Options buffered = new Options()) {
-      for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
+      for (Path file : sstFiles()) {
         throttle.run();
-        String path = file.path() + file.fileName();
+        String path = file.toString();
         try {
           verifySstFile(path, direct);
         } catch (StorageException e) {
