@@ -33,25 +33,25 @@
   </scm>
 
   <modules>
-    <module>invariant</module>
+    <module>common</module>
     <module>proto</module>
     <module>raft</module>
     <module>lease</module>
-    <module>client-core</module>
+    <module>client-java/core</module>
     <module>replica</module>
-    <module>backup</module>
-    <module>console</module>
+    <module>kvserver/backup</module>
+    <module>kvserver/console</module>
     <module>kvserver</module>
     <module>cli</module>
     <module>embedded/natives</module>
     <module>embedded</module>
     <module>client-java</module>
-    <module>client-grpc</module>
-    <module>testkit</module>
-    <module>testcontainers</module>
-    <module>examples</module>
-    <module>bom</module>
-    <module>spring-boot-starter</module>
+    <module>client-java/grpc</module>
+    <module>embedded/testkit</module>
+    <module>embedded/testcontainers</module>
+    <module>client-java/examples</module>
+    <module>deploy/bom</module>
+    <module>client-java/spring-boot-starter</module>
     <module>e2e</module>
     <module>mvcc</module>
     <module>benchmarks</module>
@@ -63,7 +63,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A placeholder, until the project has a public repository. See RELEASING.md. -->
     <repository.url>https://repository.invalid/kvorum</repository.url>
-    <!-- The modules that are published set this to false, and are listed in bom/pom.xml. -->
+    <!-- The modules that are published set this to false, and are listed in deploy/bom/pom.xml. -->
     <internal>true</internal>
     <maven.deploy.skip>${internal}</maven.deploy.skip>
     <!-- The default suits applications that embed the server. Programs and tests use the current JDK. -->
@@ -737,7 +737,7 @@
     <profile>
       <id>consumers</id>
       <modules>
-        <module>consumers</module>
+        <module>e2e/consumers</module>
       </modules>
     </profile>
     <!-- Writes a JaCoCo report for all modules to target/coverage. -->

@@ -84,7 +84,9 @@ build() {
   shift 3
   say "building (once; later starts skip this) ..."
   unfinished="$root/target/build.unfinished"
-  [ ! -e "$unfinished" ] || rm -rf "$root"/*/target/classes "$root"/*/target/test-classes "$root"/*/target/*.jar "$root"/*/target/dist
+  for output in "$root"/*/target "$root"/*/*/target; do
+    [ ! -e "$unfinished" ] || rm -rf "$output/classes" "$output/test-classes" "$output"/*.jar "$output/dist"
+  done
   rm -rf "$root/$module/target/dist"
   touch "$unfinished"
   log="$root/target/build.log"

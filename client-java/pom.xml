@@ -227,7 +227,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- The tests are compiled against the unshaded core. The projects in consumers/ test the jar. -->
+          <!-- The tests are compiled against the unshaded core. The projects in e2e/consumers test the jar. -->
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
         </configuration>
       </plugin>

@@ -49,8 +49,8 @@ jobs:
         with:
           name: reports
           path: |
-            */target/surefire-reports
-            */target/failsafe-reports
-            console/target/playwright-reports
-            consumers/target/build/projects/build.log
+            ./**/target/surefire-reports
+            ./**/target/failsafe-reports
+            kvserver/console/target/playwright-reports
+            e2e/consumers/target/build/projects/build.log
             target/coverage

@@ -43,7 +43,7 @@ class TestTiersTest {
     // Follow dependencies through test code only.
     ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
     try (Stream<Path> directories =
-        Files.find(ROOT, 3, (path, _) -> path.endsWith("target/test-classes"))) {
+        Files.find(ROOT, 4, (path, _) -> path.endsWith("target/test-classes"))) {
       return new ClassFileImporter().importPaths(directories.toList());
     }
   }

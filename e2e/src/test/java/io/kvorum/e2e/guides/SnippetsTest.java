@@ -29,8 +29,8 @@ class SnippetsTest {
   void everyJavaSnippet_inDocument_isPartOfATest(String document) throws IOException {
     String tests =
         read("e2e/src/test/java/io/kvorum/e2e", "{guides/*IT.java,clients/ContainersIT.java}")
-            + read("spring-boot-starter/src/test/java", "**IT.java")
-            + read("examples/src/main/java", "**.java");
+            + read("client-java/spring-boot-starter/src/test/java", "**IT.java")
+            + read("client-java/examples/src/main/java", "**.java");
 
     assertThat(snippets(document, "java"))
         .filteredOn(snippet -> !tests.contains(normalize(snippet)))
@@ -41,7 +41,7 @@ class SnippetsTest {
   @ParameterizedTest
   @MethodSource("documents")
   void everyDependencySnippet_inDocument_isPartOfAProject(String document) throws IOException {
-    String projects = read("consumers/projects", "*/pom.xml") + read("e2e/pom.xml");
+    String projects = read("e2e/consumers/projects", "*/pom.xml") + read("e2e/pom.xml");
 
     assertThat(snippets(document, "xml"))
         .filteredOn(snippet -> !projects.contains(normalize(snippet)))
