@@ -164,7 +164,7 @@
     <dependencies>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>kvorum-invariant</artifactId>
+        <artifactId>kvorum-common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

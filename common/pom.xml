@@ -8,8 +8,8 @@
     <artifactId>kvorum</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
-  <artifactId>kvorum-invariant</artifactId>
-  <name>Kvorum :: invariant</name>
+  <artifactId>kvorum-common</artifactId>
+  <name>Kvorum :: common</name>
 
   <dependencies>
     <dependency>

@@ -297,7 +297,7 @@
         </dependency>
         <dependency>
           <groupId>io.kvorum</groupId>
-          <artifactId>kvorum-invariant</artifactId>
+          <artifactId>kvorum-common</artifactId>
           <optional>true</optional>
         </dependency>
         <dependency>

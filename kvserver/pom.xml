@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-invariant</artifactId>
+      <artifactId>kvorum-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
@@ -294,7 +294,7 @@
       <dependencies>
         <dependency>
           <groupId>io.kvorum</groupId>
-          <artifactId>kvorum-invariant</artifactId>
+          <artifactId>kvorum-common</artifactId>
           <scope>test</scope>
           <version>${project.version}</version>
           <type>test-jar</type>

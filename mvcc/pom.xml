@@ -14,7 +14,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-invariant</artifactId>
+      <artifactId>kvorum-common</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>

@@ -15,7 +15,7 @@
     <!-- The exclusions keep gRPC and Netty off this module's class path. -->
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-invariant</artifactId>
+      <artifactId>kvorum-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

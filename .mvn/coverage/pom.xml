@@ -24,7 +24,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-invariant</artifactId>
+      <artifactId>kvorum-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

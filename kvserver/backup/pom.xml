@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-invariant</artifactId>
+      <artifactId>kvorum-common</artifactId>
     </dependency>
     <!-- The exclusions keep gRPC and Netty off this module's class path. -->
     <dependency>
@@ -122,7 +122,7 @@
       <dependencies>
         <dependency>
           <groupId>io.kvorum</groupId>
-          <artifactId>kvorum-invariant</artifactId>
+          <artifactId>kvorum-common</artifactId>
           <scope>test</scope>
           <version>${project.version}</version>
           <type>test-jar</type>

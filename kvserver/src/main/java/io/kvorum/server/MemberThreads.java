@@ -1,6 +1,6 @@
 package io.kvorum.server;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.net.NettyEventLoops;

@@ -1,6 +1,6 @@
 package io.kvorum.server;
 
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.server.bootstrap.Bootstrapper;
 

@@ -1,7 +1,7 @@
 package io.kvorum.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.repair.StoreRepair;

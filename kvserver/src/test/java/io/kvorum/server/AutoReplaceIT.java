@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.replica.data.StoreIdentity;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.AuthTable;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.StoredRecord;
 
 /// Loads an empty store with another store's data: first the key-values at its compacted revision,

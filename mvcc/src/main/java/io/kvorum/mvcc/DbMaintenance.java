@@ -1,7 +1,7 @@
 package io.kvorum.mvcc;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.mvcc.PurgeQueue.Task;
 import io.kvorum.mvcc.rocks.BlobGarbageCollector;
 import io.kvorum.mvcc.rocks.ColumnFamily;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.StateRecord;
 
 /// A mutable copy of the [StateRecord] counters, updated while a batch is applied. Confined to the

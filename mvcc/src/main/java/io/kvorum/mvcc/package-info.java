@@ -7,8 +7,8 @@
 /// [io.kvorum.mvcc.BulkLoader] builds a store from a backup.
 ///
 /// This package is independent of Raft, gRPC and lease expiration. It may depend on
-/// `io.kvorum.mvcc.rocks`, protobuf's `ByteString` and `io.kvorum.invariant`. It is deterministic
-/// (no clocks, randomness or unordered iteration), so the same log produces the same bytes on every
+/// `io.kvorum.mvcc.rocks`, protobuf's `ByteString` and `io.kvorum.common`. It is deterministic (no
+/// clocks, randomness or unordered iteration), so the same log produces the same bytes on every
 /// member.
 ///
 /// Start with [io.kvorum.mvcc.MvccStore]. The write path continues in [io.kvorum.mvcc.WriteTxn] and

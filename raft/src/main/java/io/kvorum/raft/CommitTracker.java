@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.util.List;
 
 /// Tracks the commit and apply progress of the log, with the invariant `applied ≤ applying ≤

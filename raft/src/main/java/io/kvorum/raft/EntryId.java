@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 
 /// Identifies a log entry. If two logs contain an entry with the same ID, they are identical up to
 /// and including that entry (the Log Matching Property, Raft §5.3).

@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 
 /// The type of a log entry's payload.
 public enum EntryKind {

@@ -1,7 +1,7 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.Invariant;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.PeerProgress.Mode;
 import java.util.ArrayDeque;

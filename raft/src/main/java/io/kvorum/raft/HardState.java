@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 
 /// The state that must survive a crash in addition to the log. The term and vote must be durable
 /// before any message that depends on them is sent; a change to the commit index alone does not

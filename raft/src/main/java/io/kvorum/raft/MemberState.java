@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;

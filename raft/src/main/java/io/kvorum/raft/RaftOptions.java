@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 
 /// Timeouts and limits for [RaftCore].
 public record RaftOptions(

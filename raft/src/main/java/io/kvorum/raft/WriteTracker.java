@@ -1,6 +1,6 @@
 package io.kvorum.raft;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;

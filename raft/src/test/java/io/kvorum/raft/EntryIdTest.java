@@ -3,7 +3,7 @@ package io.kvorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.membership.MemberId;
 import org.junit.jupiter.api.Test;
 

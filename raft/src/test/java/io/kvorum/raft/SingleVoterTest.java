@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.Ready.ReadIndexResult.Aborted;
 import io.kvorum.raft.Ready.ReadIndexResult.Confirmed;
 import io.kvorum.raft.Ready.RejectedProposal;

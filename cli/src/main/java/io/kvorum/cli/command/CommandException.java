@@ -1,6 +1,6 @@
 package io.kvorum.cli.command;
 
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 
 /// Fails a command with a message for the user and an [ExitCode].
 public final class CommandException extends RuntimeException {

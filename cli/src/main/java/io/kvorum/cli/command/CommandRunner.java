@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.config.GoDuration;
 import io.kvorum.cli.output.UnsupportedFormatException;
 import io.kvorum.client.core.RpcException;
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.kvorum.cli.command;
 
 import io.grpc.Status;
 import io.kvorum.client.core.RpcException;
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import javax.net.ssl.SSLException;

@@ -6,7 +6,7 @@ import io.kvorum.cli.config.YamlReader.Mapping;
 import io.kvorum.cli.config.YamlReader.Node;
 import io.kvorum.cli.config.YamlReader.Scalar;
 import io.kvorum.cli.config.YamlReader.Sequence;
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;

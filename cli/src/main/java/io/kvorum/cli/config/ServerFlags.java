@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
 import io.kvorum.cli.logging.LogConfig;
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

@@ -5,7 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.kvorum.cli.config.GoDuration;
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.ZoneOffset;

@@ -1,6 +1,6 @@
 package io.kvorum.cli.server;
 
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.LogRolledBackException;

@@ -7,7 +7,7 @@ import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.cli.logging.LogSetup;
 import io.kvorum.cli.logging.LoggingSetupException;
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.server.ConfigException;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;

@@ -9,7 +9,7 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.core.MaintenanceClient;
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;

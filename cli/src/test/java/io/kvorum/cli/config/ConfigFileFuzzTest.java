@@ -3,7 +3,7 @@ package io.kvorum.cli.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.common.fuzz.FuzzTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

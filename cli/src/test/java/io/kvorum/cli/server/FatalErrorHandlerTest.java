@@ -2,7 +2,7 @@ package io.kvorum.cli.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.replica.command.IncompatibleVersionException;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
 import java.io.ByteArrayOutputStream;

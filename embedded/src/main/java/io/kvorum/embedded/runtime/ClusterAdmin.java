@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.embedded.KvorumException;
-import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.proto.command.LogCommand;

@@ -3,13 +3,13 @@ package io.kvorum.embedded.runtime;
 import static java.util.stream.Collectors.toMap;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.Threads;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.KvorumException;
 import io.kvorum.embedded.runtime.fault.FaultInjector;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
-import io.kvorum.invariant.ErrorMessages;
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.Threads;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.PasswordHasher;
 import io.kvorum.server.ConnectionOptions;

@@ -1,12 +1,12 @@
 package io.kvorum.embedded.runtime;
 
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.Threads;
 import io.kvorum.embedded.KvorumException;
 import io.kvorum.embedded.runtime.ServerRunner.Exit;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
 import io.kvorum.embedded.runtime.logging.RecentLogs;
 import io.kvorum.embedded.runtime.logging.RecentLogs.Warnings;
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.Threads;
 import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.ServerAdmin;
 import java.io.Closeable;

@@ -1,7 +1,7 @@
 package io.kvorum.embedded.runtime;
 
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.embedded.KvorumException;
-import io.kvorum.invariant.ErrorMessages;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.ServerAdmin;

@@ -1,7 +1,7 @@
 package io.kvorum.backup;
 
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.kvorum.backup;
 
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;

@@ -1,6 +1,6 @@
 package io.kvorum.backup;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

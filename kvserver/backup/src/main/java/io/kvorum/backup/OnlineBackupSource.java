@@ -1,8 +1,8 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.checkpoint.CheckpointReader;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;

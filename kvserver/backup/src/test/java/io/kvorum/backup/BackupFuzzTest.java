@@ -1,8 +1,8 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.fuzz.FuzzTarget;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.io.ByteArrayInputStream;

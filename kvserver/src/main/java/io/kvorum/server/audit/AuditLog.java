@@ -1,8 +1,8 @@
 package io.kvorum.server.audit;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.invariant.ErrorMessages;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.Threads;
 import io.kvorum.server.audit.AuditRecord.Result;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.kvorum.server.bootstrap;
 
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
 

@@ -1,7 +1,7 @@
 package io.kvorum.server.bootstrap;
 
 import io.kvorum.client.core.SrvRecord;
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.ListenUrl.Scheme;

@@ -2,7 +2,7 @@ package io.kvorum.server.bootstrap;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import java.time.Duration;

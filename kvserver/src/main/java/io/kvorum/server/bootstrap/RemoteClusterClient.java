@@ -1,6 +1,6 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.MemberIds;

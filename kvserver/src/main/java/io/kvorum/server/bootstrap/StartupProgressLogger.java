@@ -1,6 +1,6 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,7 @@
 package io.kvorum.server.clients;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.OwnerThread;
+import io.kvorum.common.OwnerThread;
 import io.kvorum.server.admission.LoadCounter;
 import io.kvorum.server.admission.LoadCounter.MessageKind;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.kvorum.server.kv;
 
 import com.google.protobuf.CodedOutputStream;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.replica.kv.RangeConverter;

@@ -3,7 +3,7 @@ package io.kvorum.server.lease;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;

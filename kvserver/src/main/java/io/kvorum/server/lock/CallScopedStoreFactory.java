@@ -11,7 +11,7 @@ import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.client.core.coordination.CoordinationStore;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.watch.WatchEvent;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.mvcc.watch.WatchMessage;

@@ -3,7 +3,7 @@ package io.kvorum.server.net;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.net.SimpleHttpResponse.Header;
 import io.kvorum.server.tls.Tls;

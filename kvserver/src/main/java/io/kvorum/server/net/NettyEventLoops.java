@@ -1,7 +1,7 @@
 package io.kvorum.server.net;
 
-import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Invariant;
+import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.admission.FairExecutor;
 import io.netty.channel.EventLoopGroup;

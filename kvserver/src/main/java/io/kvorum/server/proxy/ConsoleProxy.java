@@ -4,7 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.kvorum.client.core.ForwardingClient;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc;

@@ -1,6 +1,6 @@
 package io.kvorum.server.repair;
 
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.SnapshotMetadata;

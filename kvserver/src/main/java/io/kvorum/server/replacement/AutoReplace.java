@@ -1,7 +1,7 @@
 package io.kvorum.server.replacement;
 
-import io.kvorum.invariant.ErrorMessages;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.log.LogOptions;

@@ -1,6 +1,6 @@
 package io.kvorum.server.replacement;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.server.config.MemberConfig.TlsConfig;

@@ -4,7 +4,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.server.net.CallStream;
 import java.time.Duration;
 import java.util.Optional;

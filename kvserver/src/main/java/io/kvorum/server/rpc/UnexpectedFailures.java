@@ -1,7 +1,7 @@
 package io.kvorum.server.rpc;
 
 import io.grpc.Status;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.StorageException;
 import org.slf4j.Logger;

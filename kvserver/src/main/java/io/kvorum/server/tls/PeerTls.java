@@ -1,6 +1,6 @@
 package io.kvorum.server.tls;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerTlsProvider;
 import io.kvorum.server.config.MemberConfig.TlsConfig;

@@ -1,7 +1,7 @@
 package io.kvorum.server.tls;
 
 import io.kvorum.client.core.tls.Der;
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.math.BigInteger;

@@ -1,8 +1,8 @@
 package io.kvorum.server.tls;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.ErrorMessages;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.Threads;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.PolicyTrustManager.TlsRole;
 import io.netty.channel.Channel;

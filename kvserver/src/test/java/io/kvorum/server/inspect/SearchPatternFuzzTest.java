@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.common.fuzz.FuzzTarget;
 import io.kvorum.proto.admin.SearchRequest;
 import java.util.List;
 import java.util.stream.Stream;

@@ -3,7 +3,7 @@ package io.kvorum.server.inspect;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.common.fuzz.FuzzTarget;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.proto.admin.ValueOptions;
 import java.util.List;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.StatusRuntimeException;
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.StoreCorruptor;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.proto.admin.AdminGrpc;

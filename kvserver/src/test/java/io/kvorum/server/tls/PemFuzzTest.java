@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.core.tls.CertificateVerifier;
 import io.kvorum.client.core.tls.Pem;
-import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.common.fuzz.FuzzTarget;
 import io.kvorum.server.auth.TestJwts;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;

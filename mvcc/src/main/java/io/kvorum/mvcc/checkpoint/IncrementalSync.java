@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.checkpoint;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.checkpoint;
 
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.checkpoint.CheckpointReader.IoConsumer;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.io.BufferedOutputStream;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;

@@ -1,7 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.nio.ByteBuffer;
 
 /// Encodes values sequentially into an array of precomputed size (spec/mvcc.md §2).

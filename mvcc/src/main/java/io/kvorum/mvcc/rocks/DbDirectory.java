@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import org.jspecify.annotations.Nullable;
 
 /// Accessors for the `meta` column family, which holds the state record and small replicated

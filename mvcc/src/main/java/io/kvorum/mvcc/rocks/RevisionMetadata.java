@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 
 /// When, by whom and why a revision was created. Stored in the revision's first history entry
 /// (spec/mvcc.md §2.3).

@@ -2,9 +2,9 @@ package io.kvorum.mvcc.rocks;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.Invariant;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.nio.file.Path;
 
 /// Options for a [StateDb].

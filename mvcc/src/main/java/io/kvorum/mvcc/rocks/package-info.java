@@ -8,7 +8,7 @@
 /// [io.kvorum.mvcc.rocks.StateBatch] and [io.kvorum.mvcc.rocks.BlockCountTracker] are confined to
 /// the `apply` thread. Any thread can read a [io.kvorum.mvcc.rocks.SnapshotView] until its last
 /// reference is released. [io.kvorum.mvcc.rocks.StateDb] is reference counted and closes last. This
-/// package may depend only on RocksDB and `io.kvorum.invariant`.
+/// package may depend only on RocksDB and `io.kvorum.common`.
 ///
 /// Start with [io.kvorum.mvcc.rocks.ColumnFamily], then [io.kvorum.mvcc.rocks.StoredRecord],
 /// [io.kvorum.mvcc.rocks.HistoryEntry] and [io.kvorum.mvcc.rocks.StateDb].

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.watch.SizingPass.Result;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.util.Collection;
 
 /// An index of an event loop's synced watchers, and their shared position. All revisions below the

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 
 /// Memory and work limits for the watch hub.
 ///

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.invariant.OwnerThread;
+import io.kvorum.common.OwnerThread;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.watch.CreateWatchRequest.Option;

@@ -1,6 +1,6 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.KeyRange;
 import java.util.List;
 import java.util.function.Consumer;

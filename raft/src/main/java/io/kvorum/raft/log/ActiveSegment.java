@@ -1,6 +1,6 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.log.FrameBuffer.FrameContext;
 import java.io.Closeable;
 import java.io.IOException;

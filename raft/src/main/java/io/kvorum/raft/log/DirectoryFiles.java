@@ -5,8 +5,8 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;

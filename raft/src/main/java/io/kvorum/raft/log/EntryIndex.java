@@ -1,6 +1,6 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.util.Arrays;
 
 /// A sparse index from entry index to the location of a frame on disk.

@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.SegmentReader.ReadResult;

@@ -1,6 +1,6 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

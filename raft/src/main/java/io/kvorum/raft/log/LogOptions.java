@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Invariant;
+import io.kvorum.common.Threads;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 

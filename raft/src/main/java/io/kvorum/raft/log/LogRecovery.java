@@ -1,6 +1,6 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.SnapshotMetadata;

@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Invariant;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Persist;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.kvorum.raft.log;
 
-import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.OwnerThread;
+import io.kvorum.common.Invariant;
+import io.kvorum.common.OwnerThread;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;

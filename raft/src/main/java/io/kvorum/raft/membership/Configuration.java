@@ -1,6 +1,6 @@
 package io.kvorum.raft.membership;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;

@@ -3,7 +3,7 @@
 /// configuration.
 ///
 /// This package is pure: no threads, clocks, I/O, logging or randomness. It depends only on
-/// `io.kvorum.invariant`. Start reading at [io.kvorum.raft.membership.Configuration].
+/// `io.kvorum.common`. Start reading at [io.kvorum.raft.membership.Configuration].
 @NullMarked
 package io.kvorum.raft.membership;
 

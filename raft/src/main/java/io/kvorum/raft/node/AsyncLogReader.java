@@ -1,6 +1,6 @@
 package io.kvorum.raft.node;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Ready.LogRead;
 import io.kvorum.raft.log.LogCompactedException;

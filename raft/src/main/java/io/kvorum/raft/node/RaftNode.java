@@ -1,8 +1,8 @@
 package io.kvorum.raft.node;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.Invariant;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Invariant;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input;

@@ -1,6 +1,6 @@
 package io.kvorum.raft.node;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.membership.MemberId;
 import java.time.Duration;

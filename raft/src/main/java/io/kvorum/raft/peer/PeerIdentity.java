@@ -1,6 +1,6 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.membership.MemberId;
 import java.util.OptionalLong;
 import java.util.UUID;

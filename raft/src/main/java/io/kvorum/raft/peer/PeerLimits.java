@@ -1,6 +1,6 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.time.Duration;
 
 /// Limits and timeouts for the peer transport.

@@ -1,7 +1,7 @@
 package io.kvorum.raft.peer;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeCodec.Purpose;

@@ -1,6 +1,6 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import io.netty.bootstrap.Bootstrap;

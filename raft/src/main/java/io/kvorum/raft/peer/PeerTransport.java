@@ -1,6 +1,6 @@
 package io.kvorum.raft.peer;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;

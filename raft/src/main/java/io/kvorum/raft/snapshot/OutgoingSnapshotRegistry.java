@@ -1,6 +1,6 @@
 package io.kvorum.raft.snapshot;
 
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;

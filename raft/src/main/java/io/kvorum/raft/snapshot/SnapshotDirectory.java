@@ -1,6 +1,6 @@
 package io.kvorum.raft.snapshot;
 
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;

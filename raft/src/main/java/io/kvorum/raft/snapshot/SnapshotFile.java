@@ -1,6 +1,6 @@
 package io.kvorum.raft.snapshot;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 
 /// A file in a snapshot. Name validation prevents it from escaping the snapshot directory.
 public record SnapshotFile(String name, long sizeBytes) {

@@ -1,6 +1,6 @@
 package io.kvorum.raft.snapshot;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import java.time.Duration;
 
 /// Limits and timeouts for sending snapshots.

@@ -1,7 +1,7 @@
 package io.kvorum.raft.snapshot;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.SnapshotMetadata;

@@ -1,8 +1,8 @@
 package io.kvorum.raft.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.Threads;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;

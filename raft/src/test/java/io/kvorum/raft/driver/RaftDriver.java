@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.RaftRecoveryException;
 import java.io.BufferedReader;

@@ -9,7 +9,7 @@ import static io.kvorum.raft.log.LogFixture.mark;
 import static io.kvorum.raft.log.LogFixture.open;
 import static io.kvorum.raft.log.LogFixture.write;
 
-import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.common.fuzz.FuzzTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -6,7 +6,7 @@ import static io.kvorum.raft.peer.PeerFixture.SECOND;
 import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.fuzz.FuzzTarget;
+import io.kvorum.common.fuzz.FuzzTarget;
 import io.kvorum.raft.peer.WireCodec.Decoded;
 import io.kvorum.raft.snapshot.SnapshotMessage;
 import io.netty.buffer.ByteBuf;

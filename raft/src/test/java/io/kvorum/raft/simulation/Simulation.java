@@ -1,6 +1,6 @@
 package io.kvorum.raft.simulation;
 
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.RaftRecoveryException;

@@ -1,6 +1,6 @@
 package io.kvorum.replica.apply;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.SnapshotMetadata;

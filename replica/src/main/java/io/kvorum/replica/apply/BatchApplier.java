@@ -1,6 +1,6 @@
 package io.kvorum.replica.apply;
 
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.MvccStore;

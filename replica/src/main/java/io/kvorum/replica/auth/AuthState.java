@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.auth.Permission;

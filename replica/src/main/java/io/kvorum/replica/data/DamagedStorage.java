@@ -1,6 +1,6 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.OfflineLog;

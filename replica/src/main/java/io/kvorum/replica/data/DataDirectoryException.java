@@ -1,6 +1,6 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.ErrorMessages;
+import io.kvorum.common.ErrorMessages;
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when the data directory cannot be opened or created without operator intervention. The

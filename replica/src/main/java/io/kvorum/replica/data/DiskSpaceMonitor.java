@@ -1,6 +1,6 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

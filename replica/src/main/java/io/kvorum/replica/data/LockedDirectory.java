@@ -1,7 +1,7 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.PrivateFiles;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.peer.KnownPeers;

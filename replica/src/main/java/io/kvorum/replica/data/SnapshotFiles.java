@@ -1,6 +1,6 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.FileOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.EntryId;

@@ -1,7 +1,7 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.rocks.StorageException;

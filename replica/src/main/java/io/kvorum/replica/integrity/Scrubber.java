@@ -1,7 +1,7 @@
 package io.kvorum.replica.integrity;
 
-import io.kvorum.invariant.FileOperations;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.Threads;
 import io.kvorum.mvcc.CheckpointVerifier;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;

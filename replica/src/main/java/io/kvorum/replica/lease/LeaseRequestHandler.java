@@ -1,6 +1,6 @@
 package io.kvorum.replica.lease;
 
-import io.kvorum.invariant.OwnerThread;
+import io.kvorum.common.OwnerThread;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseDeadlines;

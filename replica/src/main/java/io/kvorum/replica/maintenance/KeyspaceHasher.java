@@ -1,7 +1,7 @@
 package io.kvorum.replica.maintenance;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.Threads;
 import io.kvorum.mvcc.HashResult;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;

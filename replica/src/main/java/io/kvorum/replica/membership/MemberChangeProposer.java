@@ -1,7 +1,7 @@
 package io.kvorum.replica.membership;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.ConfigChange;

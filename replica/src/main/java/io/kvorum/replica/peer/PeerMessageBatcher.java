@@ -2,7 +2,7 @@ package io.kvorum.replica.peer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec;
 import io.kvorum.replica.proto.peer.CallRequest;

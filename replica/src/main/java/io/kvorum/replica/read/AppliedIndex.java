@@ -1,7 +1,7 @@
 package io.kvorum.replica.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.invariant.Invariant;
+import io.kvorum.common.Invariant;
 import io.kvorum.replica.proposal.CallbackBatch;
 import java.util.Comparator;
 import java.util.PriorityQueue;

@@ -3,7 +3,7 @@ package io.kvorum.replica.state;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.replica.command.IncompatibleVersionException;
 
 /// The keys of the replicated metadata that the server stores in the `meta` column family,

@@ -1,7 +1,7 @@
 package io.kvorum.replica.state;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;

@@ -3,7 +3,7 @@ package io.kvorum.replica.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.MvccStore;

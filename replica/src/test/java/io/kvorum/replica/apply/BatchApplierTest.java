@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.invariant.InvariantViolationException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.ChangeSet;

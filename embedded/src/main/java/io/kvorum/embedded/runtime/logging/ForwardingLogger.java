@@ -1,7 +1,7 @@
 package io.kvorum.embedded.runtime.logging;
 
-import io.kvorum.invariant.ErrorMessages;
-import io.kvorum.invariant.Threads;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.Threads;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package io.kvorum.embedded.runtime.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.common.Threads;
 import io.kvorum.embedded.runtime.logging.RecentLogs.Warnings;
-import io.kvorum.invariant.Threads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

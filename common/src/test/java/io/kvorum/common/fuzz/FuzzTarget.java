@@ -1,4 +1,4 @@
-package io.kvorum.invariant.fuzz;
+package io.kvorum.common.fuzz;
 
 import java.util.List;
 import java.util.Map;

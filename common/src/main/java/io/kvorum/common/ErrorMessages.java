@@ -1,4 +1,4 @@
-package io.kvorum.invariant;
+package io.kvorum.common;
 
 import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;

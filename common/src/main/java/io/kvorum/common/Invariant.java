@@ -1,4 +1,4 @@
-package io.kvorum.invariant;
+package io.kvorum.common;
 
 import com.google.errorprone.annotations.FormatMethod;
 import com.google.errorprone.annotations.FormatString;

@@ -1,4 +1,4 @@
-package io.kvorum.invariant;
+package io.kvorum.common;
 
 import org.jspecify.annotations.Nullable;
 

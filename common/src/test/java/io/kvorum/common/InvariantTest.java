@@ -1,4 +1,4 @@
-package io.kvorum.invariant;
+package io.kvorum.common;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,6 +1,6 @@
 /// Support for the coverage-guided fuzzers of all modules. Start at
-/// [io.kvorum.invariant.fuzz.FuzzTarget].
+/// [io.kvorum.common.fuzz.FuzzTarget].
 @NullMarked
-package io.kvorum.invariant.fuzz;
+package io.kvorum.common.fuzz;
 
 import org.jspecify.annotations.NullMarked;

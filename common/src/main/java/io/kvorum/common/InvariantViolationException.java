@@ -1,4 +1,4 @@
-package io.kvorum.invariant;
+package io.kvorum.common;
 
 /// Thrown when an internal invariant is violated. This is fatal: the process must not send,
 /// acknowledge or write anything afterward.
