@@ -157,6 +157,17 @@ public interface Kvorum extends AutoCloseable {
     /// Automatically compacts history that is older than `retention`. Default: never.
     Builder historyRetention(Duration retention);
 
+    /// Sets a flag of `kvorum server` on every member, as in `set("quota-backend-bytes",
+    /// "1048576")`. It overrides whatever the other methods imply for that flag, so use those for
+    /// the name, the data directory, the URLs, and TLS if [Member] is to report them. The flags for
+    /// logging and `config-file` concern the process, and are rejected.
+    ///
+    /// @param name the flag's name, without dashes in front
+    /// @param value the value, written as on the command line
+    /// @throws IllegalArgumentException if the name is unknown or the value is malformed. [#start]
+    ///   reports a value that is out of range or conflicts with another
+    Builder set(String name, String value);
+
     /// Sets the listener that is called when a member has stopped because of a disk error, an
     /// internal error, or its removal from the cluster. By then, the member has released its ports
     /// and its data directory. The listener runs on a thread of its own, and may call

@@ -1,5 +1,11 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
+import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.config.Settings.ENABLE_GRPC_GATEWAY;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
@@ -102,15 +108,18 @@ final class ApiServer implements AutoCloseable {
             replica::isLearner,
             replica::clusterState,
             api.quota().quotaBytes(),
-            config.reportedVersion(),
-            config.gates()));
+            config.get(ETCD_VERSION),
+            config.get(FEATURE_GATES)));
     if (port != null) {
       port.close(); // opened by reportRejections()
       port = null;
       tls.ifPresent(Tls::close);
     }
     tls = startTls();
-    tracing = config.observability().traces().map(TracingInterceptor::create);
+    tracing =
+        config.get(ENABLE_DISTRIBUTED_TRACING)
+            ? Optional.of(TracingInterceptor.create(config))
+            : Optional.empty();
     ListenerSpec.GrpcServices services =
         api.bind(watches, this::connections, defragmentTask(), tracing, auditLog, hooks);
     HttpEndpoints http = httpEndpoints(services);
@@ -151,7 +160,10 @@ final class ApiServer implements AutoCloseable {
             ? config.identity().advertisedUrls().clientUrls()
             : listeners.httpUrls();
     return urls.stream()
-        .filter(url -> listeners.http().isConsoleEnabled() && !url.scheme().isUnixSocket())
+        .filter(
+            url ->
+                HttpEndpoints.HttpAccess.of(config).isConsoleEnabled()
+                    && !url.scheme().isUnixSocket())
         .map(url -> url.scheme() + "://" + url.address() + "/ui/")
         .findFirst();
   }
@@ -176,11 +188,11 @@ final class ApiServer implements AutoCloseable {
 
   private HttpEndpoints httpEndpoints(ListenerSpec.GrpcServices services) {
     Optional<Gateway> gateway =
-        config.listeners().http().isGatewayEnabled()
+        config.get(ENABLE_GRPC_GATEWAY)
             ? Optional.of(new Gateway(services, this::isCertificateAuthEnabled))
             : Optional.empty();
     return new HttpEndpoints(
-        config.listeners().http(),
+        HttpEndpoints.HttpAccess.of(config),
         new MemberProbes(
             replica.storage().store(),
             replica,
@@ -189,7 +201,7 @@ final class ApiServer implements AutoCloseable {
             replica.disk()),
         metrics,
         new HttpEndpoints.BodySuppliers(
-            () -> VersionJson.forClients(config.reportedVersion(), replica.clusterState()),
+            () -> VersionJson.forClients(config.get(ETCD_VERSION), replica.clusterState()),
             this::debugVarsJson,
             metrics::scrape),
         gateway,
@@ -197,7 +209,7 @@ final class ApiServer implements AutoCloseable {
   }
 
   private boolean isCertificateAuthEnabled() {
-    return config.requests().auth().clientCertAuth()
+    return config.get(CLIENT_CERT_AUTH)
         && replica.storage().store().auth(AuthState::of).isEnabled();
   }
 
@@ -205,7 +217,9 @@ final class ApiServer implements AutoCloseable {
   /// to other members if etcd's `StopGRPCServiceOnDefrag` feature gate is enabled.
   private Runnable defragmentTask() {
     Runnable task = metrics.instrumentDefragmentation(replica.storage().store()::defragment);
-    return config.gates().isEnabled("StopGRPCServiceOnDefrag") ? withServingPaused(task) : task;
+    return config.get(FEATURE_GATES).isEnabled("StopGRPCServiceOnDefrag")
+        ? withServingPaused(task)
+        : task;
   }
 
   private Runnable withServingPaused(Runnable task) {

@@ -1,5 +1,17 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
+import static io.kvorum.server.config.Settings.BCRYPT_COST;
+import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
+import static io.kvorum.server.config.Settings.SNAPSHOT_DIR;
+import static io.kvorum.server.config.Settings.SNAPSHOT_INTERVAL;
+import static io.kvorum.server.config.Settings.SNAPSHOT_KEEP;
+
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.kvorum.backup.BackupDirectory;
@@ -47,6 +59,7 @@ import io.kvorum.server.rpc.TracingInterceptor;
 import io.kvorum.server.rpc.WriteExecutor;
 import io.kvorum.server.watch.WatchService;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -82,7 +95,7 @@ final class ClientApi {
     this.metrics = metrics;
     this.threads = threads;
     this.store = replica.storage().store();
-    this.quota = new StorageQuota(config.storage().quotaBytes().orElse(-1), store::sizeBytes);
+    this.quota = new StorageQuota(config.quotaBytes().orElse(-1), store::sizeBytes);
     this.backups = new OnlineBackupSource(store, replica.storage().tempDirectory());
   }
 
@@ -106,21 +119,20 @@ final class ClientApi {
       Optional<AuditLog> auditLog,
       ServerHooks hooks)
       throws StartupException {
-    MemberConfig.Requests requests = config.requests();
     TokenProvider tokens = tokenProvider();
     ServiceContext context = createContext(tokens, tracing);
 
     var kv =
         new KvService(
-            context, requests.sizes(), requests.maxTxnOperations(), metrics.readRecorder());
-    var watch = WatchService.create(context, watches, requests, threads.scheduler());
+            context, config.requestSizes(), config.get(MAX_TXN_OPS), metrics.readRecorder());
+    var watch = WatchService.create(context, watches, config, threads.scheduler());
     var leases =
         new LeaseService(
             context,
             metrics.instrumentLeases(cluster.lessor()),
             kv::sendWithLeaseKeys,
             grantPolicy(),
-            config.consensus().requestTimeout());
+            config.requestTimeout());
     var members =
         new ClusterService(
             context,
@@ -130,13 +142,13 @@ final class ClientApi {
     var maintenance =
         new MaintenanceService(
             context,
-            config.reportedVersion(),
+            config.get(ETCD_VERSION),
             cluster.leadershipTransferManager(),
             cluster.hasher(),
             backups,
             metrics.backupRecorder(),
             defragmentation);
-    var auth = new AuthService(context, tokens, requests.auth().bcryptCost());
+    var auth = new AuthService(context, tokens, config.get(BCRYPT_COST));
     var load = new LoadRecorder(context.nanoClock());
     var clients =
         new ClientInspector(context, cluster.fanOut(), load, connections, watch, new Random());
@@ -150,8 +162,8 @@ final class ClientApi {
                 context,
                 InstantSource.system(),
                 cluster.monitor()::hasClockDrift,
-                requests.sizes(),
-                requests.maxTxnOperations()),
+                config.requestSizes(),
+                config.get(MAX_TXN_OPS)),
             clients,
             doctor,
             members));
@@ -159,7 +171,7 @@ final class ClientApi {
     services.replaceAll(service -> () -> ServerInterceptors.intercept(service, load));
     var calls =
         new ClientServices(
-            context, requests.sizes(), replica.reads()::whenReady, metrics.calls(), auditLog);
+            context, config.requestSizes(), replica.reads()::whenReady, metrics.calls(), auditLog);
 
     threads.scheduleAtFixedRate(TICK_MILLIS, nowNanos -> context.readBudget().tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, nowNanos -> watch.tick());
@@ -167,14 +179,13 @@ final class ClientApi {
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, nowNanos -> maintenance.tick());
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, quota::tick);
     threads.scheduleAtFixedRate(
-        config.consensus().electionTimeout().toMillis(), nowNanos -> calls.onElectionTimeout());
+        config.get(ELECTION_TIMEOUT).toMillis(), nowNanos -> calls.onElectionTimeout());
     return calls.bind(services, tracing, List.of(metrics.trafficTracerFactory(), load));
   }
 
   private TokenProvider tokenProvider() throws StartupException {
     try {
-      return AuthService.tokenProvider(
-          config.requests().auth().tokens(), replica.applier().tokens());
+      return AuthService.tokenProvider(config.tokens(), replica.applier().tokens());
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -190,7 +201,7 @@ final class ClientApi {
             replica.self(),
             () -> replica.raft().status().term());
     var reads = new ReadIndexBarrier(metrics.instrumentReads(readIndex), replica, loops);
-    var access = new AccessControl(store, tokens, config.requests().auth().clientCertAuth(), reads);
+    var access = new AccessControl(store, tokens, config.get(CLIENT_CERT_AUTH), reads);
     WriteExecutor.Submitter submitter =
         metrics.instrumentWrites(
             WriteExecutor.pipeline(
@@ -201,9 +212,9 @@ final class ClientApi {
                 replica.self(),
                 threads.pools().bulkReads(),
                 replica::clusterState,
-                config.consensus().requestTimeout(),
+                config.requestTimeout(),
                 nanoClock));
-    submitter = new KeySizeLimiter(submitter, config.requests().maxKeyBytes());
+    submitter = new KeySizeLimiter(submitter, config.get(MAX_KEY_BYTES));
     if (tracing.isPresent()) {
       submitter = tracing.get().instrument(submitter);
     }
@@ -217,7 +228,7 @@ final class ClientApi {
             access,
             cluster.monitor()::rejectsGrowth);
     var readBudget =
-        new ReadBudget(ReadBudget.Limits.ofBytes(config.requests().readMemoryBytes()), nanoClock);
+        new ReadBudget(ReadBudget.Limits.ofBytes(config.get(READ_MEMORY_BYTES)), nanoClock);
     return new ServiceContext(
         store,
         quota,
@@ -235,7 +246,7 @@ final class ClientApi {
   }
 
   private LeaseService.GrantPolicy grantPolicy() {
-    long minTtlSeconds = (3 * config.consensus().electionTimeout().toMillis() + 1999) / 2000;
+    long minTtlSeconds = (3 * config.get(ELECTION_TIMEOUT).toMillis() + 1999) / 2000;
     long maxLeases = HeapLimits.forCurrentJvm().maxLeases();
     return new LeaseService.GrantPolicy(
         minTtlSeconds,
@@ -246,8 +257,8 @@ final class ClientApi {
   /// Starts auto-compaction, scheduled backups and the recovery from a full store, if they are
   /// configured.
   void scheduleMaintenance() {
-    scheduleQuotaRecovery(config.storage().quotaRecovery());
-    config.storage().backups().ifPresent(this::scheduleBackups);
+    scheduleQuotaRecovery();
+    config.get(SNAPSHOT_DIR).ifPresent(this::scheduleBackups);
     compactionPolicy()
         .ifPresent(
             schedule -> {
@@ -261,9 +272,9 @@ final class ClientApi {
             });
   }
 
-  private void scheduleQuotaRecovery(MemberConfig.QuotaRecovery recovery) {
+  private void scheduleQuotaRecovery() {
     AutomaticActions actions = metrics.health().actions();
-    if (recovery.autoDisarm()) {
+    if (config.get(AUTO_DISARM_NOSPACE)) {
       var disarmer =
           new AlarmDisarmer(
               replica.self(),
@@ -275,7 +286,7 @@ final class ClientApi {
       threads.scheduleAtFixedRate(
           SLOW_TICK_MILLIS, nowNanos -> disarmer.tick(nowNanos, replica.raft().status().role()));
     }
-    if (recovery.compactNearQuota()) {
+    if (config.compactsNearQuota()) {
       var compactor =
           new QuotaCompactor(
               replica.self(),
@@ -290,12 +301,11 @@ final class ClientApi {
     }
   }
 
-  private void scheduleBackups(MemberConfig.Backups settings) {
+  private void scheduleBackups(Path directory) {
     BackupScheduler schedule =
         new BackupScheduler(
-            settings.interval(),
-            new BackupDirectory(
-                settings.directory(), config.identity().name(), settings.retainCount()),
+            config.get(SNAPSHOT_INTERVAL),
+            new BackupDirectory(directory, config.identity().name(), config.get(SNAPSHOT_KEEP)),
             backups,
             file -> BackupVerifier.verify(file, DigestPolicy.REQUIRED),
             threads.pools().backups(),
@@ -306,7 +316,7 @@ final class ClientApi {
 
   private Optional<CompactionPolicy> compactionPolicy() {
     long nowNanos = threads.nanoClock().getAsLong();
-    return switch (config.storage().compaction()) {
+    return switch (config.compaction()) {
       case MemberConfig.AutoCompaction.Off() -> Optional.empty();
       case MemberConfig.AutoCompaction.Periodic(var retention) ->
           Optional.of(new CompactionPolicy.Periodic(retention, nowNanos));

@@ -1,5 +1,13 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.COMPACT_HASH_CHECK_TIME;
+import static io.kvorum.server.config.Settings.CORRUPT_CHECK_TIME;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.MAX_LEARNERS;
+import static io.kvorum.server.config.Settings.RESERVE_DISK_SPACE;
+import static io.kvorum.server.config.Settings.STRICT_RECONFIG_CHECK;
+
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.LocalPeerHandler;
@@ -15,6 +23,7 @@ import io.kvorum.replica.maintenance.KeyspaceHasher;
 import io.kvorum.replica.maintenance.PeerHashFetcher;
 import io.kvorum.replica.membership.ClusterVersionMonitor;
 import io.kvorum.replica.membership.LeadershipTransferManager;
+import io.kvorum.replica.membership.ReconfigurationChecks;
 import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.membership.ReplacementPromoter;
 import io.kvorum.replica.peer.PeerBroadcaster;
@@ -26,6 +35,7 @@ import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.doctor.HealthReporter;
 import io.kvorum.server.peer.AdminFanOut;
 import io.kvorum.server.repair.RepairSource;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -56,15 +66,17 @@ final class ClusterServices implements AutoCloseable {
       Executor background,
       LongSupplier nanoClock,
       Lifecycle lifecycle) {
-    MemberConfig.Consensus consensus = config.consensus();
-    MemberConfig.CorruptionCheckConfig checkConfig = config.checks();
+    Duration compactionCheckInterval =
+        config.get(FEATURE_GATES).isEnabled("CompactHashCheck")
+            ? config.get(COMPACT_HASH_CHECK_TIME)
+            : Duration.ZERO;
     PeerResponse.Version localVersion =
-        new PeerResponse.Version(config.reportedVersion(), FeatureLevel.latest());
+        new PeerResponse.Version(config.get(ETCD_VERSION), FeatureLevel.latest());
     this.hasher =
         lifecycle.add(
             new KeyspaceHasher(
                 replica.storage().store(),
-                checkConfig.compactionInterval().isZero()
+                compactionCheckInterval.isZero()
                     ? KeyspaceHasher.CompactionHashing.DISABLED
                     : KeyspaceHasher.CompactionHashing.ENABLED,
                 lifecycle::fail));
@@ -85,13 +97,15 @@ final class ClusterServices implements AutoCloseable {
             localLessor,
             replica.peers().rpc(),
             replica.raft()::status,
-            ForwardingLessor.Limits.of(consensus.requestTimeout()),
+            ForwardingLessor.Limits.of(config.requestTimeout()),
             nanoClock);
     this.reconfigurationValidator =
         new ReconfigurationValidator(
             replica.self(),
-            consensus.reconfigurationChecks(),
-            consensus.maxLearners(),
+            config.get(STRICT_RECONFIG_CHECK)
+                ? ReconfigurationChecks.STRICT
+                : ReconfigurationChecks.OFF,
+            config.get(MAX_LEARNERS),
             replica::clusterState,
             replica.peers().connections());
     this.leadershipTransferManager =
@@ -100,7 +114,7 @@ final class ClusterServices implements AutoCloseable {
             replica.raft(),
             replica::clusterState,
             replica.peers().connections(),
-            consensus.requestTimeout());
+            config.requestTimeout());
     this.replacementPromoter =
         new ReplacementPromoter(
             replica.raft(),
@@ -115,7 +129,7 @@ final class ClusterServices implements AutoCloseable {
                         "promoted member %s, which has replaced a voter"
                             .formatted(new MemberId(learner.getId()))));
     this.peerHashFetcher =
-        new PeerHashFetcher(hasher, broadcaster, consensus.requestTimeout(), nanoClock);
+        new PeerHashFetcher(hasher, broadcaster, config.requestTimeout(), nanoClock);
     this.corruptionChecker =
         new CorruptionChecker(
             hasher,
@@ -124,7 +138,7 @@ final class ClusterServices implements AutoCloseable {
             replica.raft()::status,
             new CorruptAlarm(replica::clusterState, replica.proposals()),
             new CorruptionChecker.Intervals(
-                checkConfig.interval(), checkConfig.compactionInterval()));
+                config.get(CORRUPT_CHECK_TIME), compactionCheckInterval));
     this.versionMonitor =
         new ClusterVersionMonitor(
             localVersion,
@@ -137,7 +151,7 @@ final class ClusterServices implements AutoCloseable {
         new DiskSpaceMonitor(
             replica.storage().directory(),
             store::sizeBytes,
-            config.storage().reservesDiskSpace() ? store::flushAsync : () -> {},
+            config.get(RESERVE_DISK_SPACE) ? store::flushAsync : () -> {},
             background,
             nanoClock.getAsLong());
     this.integrity =

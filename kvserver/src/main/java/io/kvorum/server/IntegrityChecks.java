@@ -1,5 +1,8 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.DIVERGENCE_CHECK_INTERVAL;
+import static io.kvorum.server.config.Settings.SCRUB_INTERVAL;
+
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.integrity.CorruptionLatch;
@@ -43,7 +46,7 @@ final class IntegrityChecks implements AutoCloseable {
             new DivergenceMonitor.Sources(
                 replica.self(), replica.applier()::stateHashes, voters, this::poll),
             new DivergenceMonitor.Options(
-                config.checks().divergenceInterval(), config.storage().autoRepair()),
+                config.get(DIVERGENCE_CHECK_INTERVAL), config.isAutoRepairEnabled()),
             new CorruptAlarm(replica::clusterState, replica.proposals()),
             lifecycle::fail,
             nanoClock.getAsLong());
@@ -56,7 +59,7 @@ final class IntegrityChecks implements AutoCloseable {
                 voters,
                 replica.peers().connections()::isConnectedFor,
                 lifecycle::fail),
-            config.checks().scrubInterval(),
+            config.get(SCRUB_INTERVAL),
             new Scrubber.Sources(
                 replica::clusterState,
                 () -> disks.dataSpace().isNearlyFull(),

@@ -1,5 +1,13 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.AUDIT_LOG;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
+import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
+import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
+
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -69,9 +77,9 @@ final class Member implements AutoCloseable {
     log.atInfo()
         .addKeyValue("name", config.identity().name())
         .addKeyValue("data-dir", config.identity().dataDirectory())
-        .addKeyValue("etcd-version", config.reportedVersion())
-        .addKeyValue("snapshot-count", config.storage().snapshotEntries())
-        .addKeyValue("snapshot-catchup-entries", config.storage().catchUpEntries())
+        .addKeyValue("etcd-version", config.get(ETCD_VERSION))
+        .addKeyValue("snapshot-count", config.get(SNAPSHOT_COUNT))
+        .addKeyValue("snapshot-catchup-entries", config.get(SNAPSHOT_CATCHUP_ENTRIES))
         .log("starting an etcd server");
     try {
       Member member = new Member(config, hooks, actions, lifecycle);
@@ -101,7 +109,7 @@ final class Member implements AutoCloseable {
       throws StartupException {
     this.config = config;
     this.lifecycle = lifecycle;
-    this.metrics = new ServerMetrics(config.observability(), actions, CLOCK);
+    this.metrics = new ServerMetrics(config, actions, CLOCK);
     this.autoReplace = AutoReplace.of(config, actions, CLOCK);
     this.storage = lifecycle.add(openStorage());
     lifecycle.add(this::skipFlushIfFailed);
@@ -139,7 +147,7 @@ final class Member implements AutoCloseable {
   }
 
   private Optional<AuditLog> openAuditLog() throws StartupException {
-    Optional<Path> path = config.observability().auditLog();
+    Optional<Path> path = config.get(AUDIT_LOG);
     if (path.isEmpty()) {
       return Optional.empty();
     }
@@ -155,9 +163,7 @@ final class Member implements AutoCloseable {
   static LogOptions logOptions(MemberConfig config) {
     return LogOptions.defaults(CLOCK)
         .withSync(
-            config.storage().durability() == MemberConfig.Durability.NO_FSYNC
-                ? LogOptions.SyncMode.NEVER
-                : LogOptions.SyncMode.ALWAYS);
+            config.get(UNSAFE_NO_FSYNC) ? LogOptions.SyncMode.NEVER : LogOptions.SyncMode.ALWAYS);
   }
 
   /// Replays the log, then connects to the peers.
@@ -198,8 +204,7 @@ final class Member implements AutoCloseable {
     } else {
       cluster
           .leadershipTransferManager()
-          .transferBeforeShutdown(
-              config.consensus().electionTimeout(), config.consensus().heartbeatInterval());
+          .transferBeforeShutdown(config.get(ELECTION_TIMEOUT), config.get(HEARTBEAT_INTERVAL));
     }
   }
 

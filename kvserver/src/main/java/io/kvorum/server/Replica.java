@@ -1,5 +1,11 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
+import static io.kvorum.server.config.Settings.PRE_VOTE;
+import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.ChangeSet;
@@ -103,7 +109,6 @@ final class Replica implements ServingState {
       LongSupplier nanoClock,
       Lifecycle lifecycle)
       throws StartupException {
-    MemberConfig.Consensus consensus = config.consensus();
     long bootEpoch = storage.identity().bootEpoch();
     this.config = config;
     this.storage = storage;
@@ -113,7 +118,7 @@ final class Replica implements ServingState {
     this.proposalTracker =
         new ProposalTracker(
             new ProposalId.Proposer(self(), bootEpoch),
-            ProposalLimits.of(consensus.electionTimeout()).withSizes(config.requests().sizes()),
+            ProposalLimits.of(config.get(ELECTION_TIMEOUT)).withSizes(config.requestSizes()),
             new ProposalRouter(),
             new ApplyBacklog(),
             nanoClock,
@@ -132,12 +137,12 @@ final class Replica implements ServingState {
         new LinearizableReads(
             raft::readIndex,
             appliedIndex,
-            ReadLimits.of(consensus.requestTimeout()),
+            ReadLimits.of(config.requestTimeout()),
             nanoClock,
             bootEpoch << BOOT_EPOCH_SHIFT);
     this.flushScheduler =
         new FlushScheduler(
-            config.storage().snapshotEntries(),
+            config.get(SNAPSHOT_COUNT),
             appliedIndex::get,
             storage.store()::flushAsync,
             storage.store().appliedIndex(),
@@ -147,7 +152,7 @@ final class Replica implements ServingState {
             new DiskMonitor.RaftHooks(
                 raft::diskLatency, raft::reportStateStoreBlocked, raft::reportStateStoreResumed),
             storage.store()::pendingWrite,
-            consensus.heartbeatInterval().multipliedBy(electionTimeoutTicks()));
+            config.get(HEARTBEAT_INTERVAL).multipliedBy(electionTimeoutTicks()));
     this.removalHandler = new MemberRemovalHandler(nanoClock, lifecycle::notifyRemoved);
     this.knownPeersListener = metrics.membershipListener(self());
     PeerTls peerTls = lifecycle.add(startPeerTls(metrics));
@@ -163,7 +168,7 @@ final class Replica implements ServingState {
                 nanoClock));
     this.replacementValidator =
         new ReplacementValidator(
-            raft::status, applier::clusterState, peers.connections(), consensus.electionTimeout());
+            raft::status, applier::clusterState, peers.connections(), config.get(ELECTION_TIMEOUT));
     this.memberChangeProposer = new MemberChangeProposer(raft, replacementValidator::validate);
     this.changes =
         new ChangeRouter(
@@ -171,12 +176,12 @@ final class Replica implements ServingState {
             memberChangeProposer,
             peers.rpc(),
             proposalTracker,
-            consensus.requestTimeout());
+            config.requestTimeout());
     this.snapshots =
         lifecycle.add(
             new SnapshotCoordinator(
                 storage,
-                config.storage().catchUpEntries(),
+                config.get(SNAPSHOT_CATCHUP_ENTRIES),
                 peers.snapshots(),
                 raft,
                 metrics.snapshots(),
@@ -184,11 +189,8 @@ final class Replica implements ServingState {
   }
 
   private ApplyLimits applyLimits() {
-    MemberConfig.Consensus consensus = config.consensus();
-    ApplyLimits limits = ApplyLimits.of(consensus.electionTimeout(), consensus.requestTimeout());
-    return config.requests().auth().tokens() instanceof TokenKind.Simple(var ttl)
-        ? limits.withTokenTtl(ttl)
-        : limits;
+    ApplyLimits limits = ApplyLimits.of(config.get(ELECTION_TIMEOUT), config.requestTimeout());
+    return config.tokens() instanceof TokenKind.Simple(var ttl) ? limits.withTokenTtl(ttl) : limits;
   }
 
   private RaftNode createRaftNode(LongSupplier nanoClock) throws StartupException {
@@ -215,22 +217,20 @@ final class Replica implements ServingState {
 
   /// Raft measures time in ticks. As in etcd, one tick is one heartbeat interval.
   private RaftNodeOptions raftOptions() {
-    MemberConfig.Consensus consensus = config.consensus();
     RaftOptions core = RaftOptions.defaults();
-    long cachedEntries = Math.min(config.storage().catchUpEntries(), Integer.MAX_VALUE);
+    long cachedEntries = Math.min(config.get(SNAPSHOT_CATCHUP_ENTRIES), Integer.MAX_VALUE);
     return HeapLimits.forCurrentJvm()
         .raftOptions(
             self(),
             core.withElection(
-                    new RaftOptions.Election(electionTimeoutTicks(), 1, consensus.preVote(), true))
+                    new RaftOptions.Election(electionTimeoutTicks(), 1, config.get(PRE_VOTE), true))
                 .withRetention(
                     new RaftOptions.Retention((int) cachedEntries, core.retention().bytes())),
-            consensus.heartbeatInterval());
+            config.get(HEARTBEAT_INTERVAL));
   }
 
   private int electionTimeoutTicks() {
-    MemberConfig.Consensus consensus = config.consensus();
-    return Math.toIntExact(consensus.electionTimeout().dividedBy(consensus.heartbeatInterval()));
+    return Math.toIntExact(config.get(ELECTION_TIMEOUT).dividedBy(config.get(HEARTBEAT_INTERVAL)));
   }
 
   MemberId self() {

@@ -1,5 +1,9 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
+
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.PeerHashFetcher;
 import io.kvorum.server.bootstrap.Bootstrapper;
@@ -67,7 +71,7 @@ final class StartupChecks {
   ///
   /// @throws StartupException if a peer has different data at the same revision
   void checkInitialHash() throws StartupException {
-    if (config.checks().initialCheck() == MemberConfig.CorruptionCheckConfig.InitialCheck.DISABLED
+    if (!config.get(FEATURE_GATES).isEnabled("InitialCorruptCheck")
         || replica.storage().isFirstStart()) {
       return;
     }
@@ -91,8 +95,8 @@ final class StartupChecks {
 
   /// Waits up to [#MAX_ELECTION_TIMEOUTS] election timeouts for all peers to connect.
   private void awaitConnections() throws InterruptedException {
-    long pollMillis = config.consensus().heartbeatInterval().toMillis();
-    long timeoutMillis = MAX_ELECTION_TIMEOUTS * config.consensus().electionTimeout().toMillis();
+    long pollMillis = config.get(HEARTBEAT_INTERVAL).toMillis();
+    long timeoutMillis = MAX_ELECTION_TIMEOUTS * config.get(ELECTION_TIMEOUT).toMillis();
     for (long waitedMillis = 0;
         waitedMillis < timeoutMillis && !allPeersConnected();
         waitedMillis += pollMillis) {

@@ -15,7 +15,8 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingValues;
 import java.io.BufferedReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,9 +121,10 @@ class EmbeddedMemoryBoundsIT {
     private Application() {}
 
     public static void main(String[] arguments) throws Exception {
-      KvorumServerBuilder builder =
+      KvorumServer.Builder builder =
           KvorumServer.builder().dataDir(Path.of(arguments[0])).ephemeralPorts();
-      assertThat(builder.directMemoryBytes()).isLessThan(Runtime.getRuntime().maxMemory());
+      assertThat(MemberConfig.directMemoryBytes(new SettingValues()))
+          .isLessThan(Runtime.getRuntime().maxMemory());
       try (KvorumServer server = builder.start()) {
         System.out.println(server.endpoint().getAuthority());
         System.in.readAllBytes();

@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.Ports;
 import io.kvorum.server.StartupException;
@@ -92,12 +93,12 @@ class EmbeddingIT {
       cluster.put(initialMember.name, List.of(URI.create(initialMember.peerUrl())));
     }
     return KvorumServer.builder()
-        .name(address.name)
+        .set("name", address.name)
         .dataDir(directory.resolve(address.name))
-        .listenClientUrls(URI.create("http://127.0.0.1:" + address.clientPort))
-        .listenPeerUrls(URI.create(address.peerUrl()))
-        .initialCluster(cluster)
-        .unsafeNoFsync(true)
+        .set("listen-client-urls", "http://127.0.0.1:" + address.clientPort)
+        .set("listen-peer-urls", address.peerUrl())
+        .set("initial-cluster", EmbeddedMember.initialCluster(cluster))
+        .set("unsafe-no-fsync", "true")
         .onFailure(failures::add)
         .onRemoval(() -> failures.add(new AssertionError("removed")))
         .start();

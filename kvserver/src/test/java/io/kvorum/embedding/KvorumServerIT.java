@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.Member;
-import io.kvorum.server.ConfigException;
-import io.kvorum.server.ConnectionOptions;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.config.ConfigException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,12 +18,12 @@ import org.junit.jupiter.api.io.TempDir;
 class KvorumServerIT {
   @TempDir private Path directory;
 
-  private KvorumServerBuilder builder(String name) {
+  private KvorumServer.Builder builder(String name) {
     return KvorumServer.builder()
-        .name(name)
+        .set("name", name)
         .dataDir(directory.resolve(name))
         .ephemeralPorts()
-        .unsafeNoFsync(true);
+        .set("unsafe-no-fsync", "true");
   }
 
   private static RpcClient connect(KvorumServer server) {
@@ -48,7 +46,7 @@ class KvorumServerIT {
 
   @Test
   void closedServer_builderStartedAgain_keepsItsData() throws Exception {
-    KvorumServerBuilder builder = builder("a");
+    KvorumServer.Builder builder = builder("a");
     try (KvorumServer server = builder.start();
         RpcClient client = connect(server)) {
       client.kv().put("greeting", "hello").join();
@@ -64,10 +62,10 @@ class KvorumServerIT {
   @Test
   void joinedMember_removed_notifiesItsListener() throws Exception {
     CountDownLatch removed = new CountDownLatch(1);
-    try (KvorumServer first = builder("first").strictReconfigCheck(false).start();
+    try (KvorumServer first = builder("first").set("strict-reconfig-check", "false").start();
         KvorumServer _ =
             builder("second")
-                .join(ConnectionOptions.to(first.endpoint().toString()))
+                .set("join", first.endpoint().toString())
                 .onRemoval(removed::countDown)
                 .start();
         RpcClient client = connect(first)) {
@@ -93,14 +91,14 @@ class KvorumServerIT {
 
   @Test
   void invalidValue_set_isRejectedImmediately() {
-    assertThatThrownBy(() -> builder("a").listenClientUrls(URI.create("ftp://127.0.0.1:1")))
+    assertThatThrownBy(() -> builder("a").set("listen-client-urls", "ftp://127.0.0.1:1"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("URL scheme must be");
   }
 
   @Test
   void conflictingSettings_started_failsBeforeCreatingFiles() {
-    KvorumServerBuilder builder = builder("a").heartbeatInterval(Duration.ofSeconds(1));
+    KvorumServer.Builder builder = builder("a").set("heartbeat-interval", "1000");
 
     assertThatThrownBy(builder::start)
         .isInstanceOf(ConfigException.class)

@@ -71,7 +71,7 @@ class AccessControlIT {
 
   @BeforeEach
   void start() throws Exception {
-    member = new RunningMember(directory, builder -> builder.bcryptCost(4));
+    member = new RunningMember(directory, builder -> builder.set("bcrypt-cost", "4"));
     client = member.channel(protocol);
     kv = KVGrpc.newBlockingStub(client);
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(client);

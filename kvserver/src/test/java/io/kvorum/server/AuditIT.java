@@ -83,7 +83,12 @@ class AuditIT {
     file = directory.resolve("audit.log");
     member =
         new RunningMember(
-            directory, builder -> builder.auditLog(file).bcryptCost(4).unsafeNoFsync(true));
+            directory,
+            builder ->
+                builder
+                    .set("audit-log", file.toString())
+                    .set("bcrypt-cost", "4")
+                    .set("unsafe-no-fsync", "true"));
     var auth = AuthGrpc.newBlockingStub(member.channel());
     for (String name : List.of("root", "alice")) {
       var _ =
@@ -425,7 +430,8 @@ class AuditIT {
       txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i + "\0".repeat(500))));
     }
 
-    try (RunningMember blocked = new RunningMember(directory, builder -> builder.auditLog(fifo))) {
+    try (RunningMember blocked =
+        new RunningMember(directory, builder -> builder.set("audit-log", fifo.toString()))) {
       for (int i = 0; i < 150; i++) {
         var _ = KVGrpc.newBlockingStub(blocked.channel()).txn(txn.build());
       }
@@ -439,7 +445,10 @@ class AuditIT {
   void missingDirectory_memberStarted_fails(@TempDir Path directory) {
     Path missing = directory.resolve("missing/audit.log");
 
-    assertThatThrownBy(() -> new RunningMember(directory, builder -> builder.auditLog(missing)))
+    assertThatThrownBy(
+            () ->
+                new RunningMember(
+                    directory, builder -> builder.set("audit-log", missing.toString())))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("cannot open the audit log");
   }

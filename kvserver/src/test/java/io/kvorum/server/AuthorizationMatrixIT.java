@@ -48,7 +48,6 @@ import io.kvorum.server.tls.TestCa;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -249,17 +248,19 @@ class AuthorizationMatrixIT {
     member =
         embedded
             .builder(List.of(embedded))
-            .listenClientUrls(
-                URI.create("http://127.0.0.1:" + embedded.clientPort()),
-                URI.create("https://127.0.0.1:" + tlsPort))
-            .clientTls(
-                TlsOptions.of(own.certificate(), own.key())
+            .set(
+                "listen-client-urls",
+                "http://127.0.0.1:" + embedded.clientPort() + ",https://127.0.0.1:" + tlsPort)
+            .setAll(
+                TlsFlags.of(own.certificate(), own.key())
                     .withTrustedCa(ca.certificate())
-                    .withClientCertAuth(true))
-            .jwtTokens(
-                JwtOptions.of("HS256")
-                    .withPrivateKey(Files.writeString(directory.resolve("secret"), SECRET)))
-            .bcryptCost(4)
+                    .withClientCertAuth()
+                    .forClients())
+            .set(
+                "auth-token",
+                "jwt,sign-method=HS256,priv-key="
+                    + Files.writeString(directory.resolve("secret"), SECRET))
+            .set("bcrypt-cost", "4")
             .start();
     plaintextChannel = connect(embedded.clientPort(), InsecureChannelCredentials.create());
     json = new JsonChannel(HttpClient.newHttpClient(), "127.0.0.1:" + embedded.clientPort(), "");

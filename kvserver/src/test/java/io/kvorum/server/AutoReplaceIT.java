@@ -87,11 +87,16 @@ class AutoReplaceIT {
 
     run(
         builder(a())
-            .initialCluster(
-                Map.of(
-                    "a", List.of(URI.create(a().peerUrl())),
-                    "b", List.of(URI.create(cluster.get(1).peerUrl())),
-                    "gone", List.of(URI.create("http://127.0.0.1:" + Ports.free())))));
+            .set(
+                "initial-cluster",
+                EmbeddedMember.initialCluster(
+                    Map.of(
+                        "a",
+                        List.of(URI.create(a().peerUrl())),
+                        "b",
+                        List.of(URI.create(cluster.get(1).peerUrl())),
+                        "gone",
+                        List.of(URI.create("http://127.0.0.1:" + Ports.free()))))));
 
     assertThat(currentId()).isNotEqualTo(oldId);
   }
@@ -113,7 +118,7 @@ class AutoReplaceIT {
   void corruptFile_startedWithoutInitialCluster_isSetAside(String file) throws Exception {
     Files.write(directory.resolve(file), new byte[] {-1, -2, -3});
 
-    run(builder(a()).initialCluster(Map.of()));
+    run(builder(a()).set("initial-cluster", ""));
 
     assertSetAside();
   }
@@ -144,7 +149,8 @@ class AutoReplaceIT {
   void secondProcess_nameOfALiveVoter_fails() throws Exception {
     EmbeddedMember twin = EmbeddedMember.in(directory.resolve("twin"), "b");
 
-    assertThatThrownBy(twin.builder(List.of(twin, cluster.getLast())).autoReplace(true)::start)
+    assertThatThrownBy(
+            twin.builder(List.of(twin, cluster.getLast())).set("auto-replace", "true")::start)
         .hasMessageContaining("is already running at " + cluster.get(1).peerUrl());
   }
 
@@ -158,7 +164,7 @@ class AutoReplaceIT {
       }
     }
 
-    assertThatThrownBy(sole.builder(List.of(sole)).autoReplace(true)::start)
+    assertThatThrownBy(sole.builder(List.of(sole)).set("auto-replace", "true")::start)
         .hasMessageContaining("no peers to recover from");
   }
 
@@ -170,7 +176,7 @@ class AutoReplaceIT {
   }
 
   /// Starts the member, checks that it has the data, and stops it.
-  private static void run(KvorumServerBuilder builder) throws StartupException {
+  private static void run(KvorumServer.Builder builder) throws StartupException {
     try (KvorumServer server = builder.start();
         RpcClient local = RpcClient.of(server.endpoints())) {
       assertThat(local.kv().get(Get.of("key").serializable()).join().getCount()).isEqualTo(1);
@@ -184,11 +190,11 @@ class AutoReplaceIT {
     return members.stream().filter(m -> m.getName().equals("a")).findFirst().orElseThrow().getID();
   }
 
-  private static KvorumServerBuilder builder(EmbeddedMember member) {
+  private static KvorumServer.Builder builder(EmbeddedMember member) {
     return member
         .builder(cluster)
-        .autoReplace(true)
-        .walDir(directory.resolve(member.name() + "-wal"));
+        .set("auto-replace", "true")
+        .set("wal-dir", directory.resolve(member.name() + "-wal").toString());
   }
 
   private static EmbeddedMember a() {

@@ -53,7 +53,7 @@ class ClientAdmissionIT {
 
   @BeforeEach
   void start() throws Exception {
-    runningMember = new RunningMember(directory, builder -> builder.bcryptCost(4));
+    runningMember = new RunningMember(directory, builder -> builder.set("bcrypt-cost", "4"));
   }
 
   @AfterEach

@@ -59,15 +59,15 @@ class ClientCertAuthIT {
   /// Starts a member that trusts the CA.
   private void start() throws Exception {
     TlsConfig.KeyPair server = ca.issue("server", "127.0.0.1");
-    start(TlsOptions.of(server.certificate(), server.key()).withTrustedCa(ca.certificate()));
+    start(TlsFlags.of(server.certificate(), server.key()).withTrustedCa(ca.certificate()));
   }
 
-  private void start(TlsOptions tls) throws Exception {
+  private void start(TlsFlags tls) throws Exception {
     member =
         embedded
             .builder(List.of(embedded))
-            .listenClientUrls(URI.create("https://127.0.0.1:" + embedded.clientPort()))
-            .clientTls(tls.withClientCertAuth(true))
+            .set("listen-client-urls", "https://127.0.0.1:" + embedded.clientPort())
+            .setAll(tls.withClientCertAuth().forClients())
             .start();
     enableAuth(AuthGrpc.newBlockingStub(connect("root")));
   }
@@ -211,7 +211,7 @@ class ClientCertAuthIT {
   /// With `--auto-tls`, a member accepts any certificate, including self-signed ones.
   @Test
   void unverifiedCertificate_namedRoot_isAnonymous() throws Exception {
-    start(TlsOptions.selfSigned());
+    start(TlsFlags.selfSigned());
 
     assertThat(putError(connect("root"), "a")).isEqualTo("etcdserver: user name is empty");
   }

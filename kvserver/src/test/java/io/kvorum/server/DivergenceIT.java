@@ -94,7 +94,7 @@ class DivergenceIT {
 
   @Test
   void twoVoters_entryAppliedDifferently_alarmNamesNeither() throws Exception {
-    startWithAlteredValue(2, builder -> builder.divergenceCheckInterval(Duration.ofMillis(100)));
+    startWithAlteredValue(2, builder -> builder.set("divergence-check-interval", "100ms"));
 
     applyDifferently();
 
@@ -128,7 +128,10 @@ class DivergenceIT {
 
   @Test
   void healthyMembers_compactedDefragmentedAndCaughtUp_areConfirmedAndScrubbed() throws Exception {
-    start(3, builder -> frequent(builder).snapshotCount(10).snapshotCatchUpEntries(1));
+    start(
+        3,
+        builder ->
+            frequent(builder).set("snapshot-count", "10").set("snapshot-catchup-entries", "1"));
     Node first = nodes.getFirst();
     Node lagging = nodes.getLast();
     lagging.stop();
@@ -163,13 +166,11 @@ class DivergenceIT {
         .isGreaterThan(nowSeconds - 1);
   }
 
-  private static KvorumServerBuilder frequent(KvorumServerBuilder builder) {
-    return builder
-        .divergenceCheckInterval(Duration.ofMillis(100))
-        .scrubInterval(Duration.ofMillis(500));
+  private static KvorumServer.Builder frequent(KvorumServer.Builder builder) {
+    return builder.set("divergence-check-interval", "100ms").set("scrub-interval", "500ms");
   }
 
-  private void start(int size, UnaryOperator<KvorumServerBuilder> settings) throws Exception {
+  private void start(int size, UnaryOperator<KvorumServer.Builder> settings) throws Exception {
     for (int i = 0; i < size; i++) {
       nodes.add(new Node(EmbeddedMember.in(directory, "n" + i)));
     }
@@ -182,7 +183,7 @@ class DivergenceIT {
 
   /// Starts a cluster, and returns the member on which the value of `key` has been altered.
   @CanIgnoreReturnValue
-  private Node startWithAlteredValue(int size, UnaryOperator<KvorumServerBuilder> settings)
+  private Node startWithAlteredValue(int size, UnaryOperator<KvorumServer.Builder> settings)
       throws Exception {
     start(size, settings);
     put("key", "right");
@@ -269,12 +270,12 @@ class DivergenceIT {
     }
 
     @CanIgnoreReturnValue
-    Node start(UnaryOperator<KvorumServerBuilder> settings) throws StartupException {
-      KvorumServerBuilder builder =
+    Node start(UnaryOperator<KvorumServer.Builder> settings) throws StartupException {
+      KvorumServer.Builder builder =
           member
               .builder(nodes.stream().map(node -> node.member).toList())
-              .electionTimeout(Duration.ofSeconds(1))
-              .autoRepair(false)
+              .set("election-timeout", "1000")
+              .set("auto-repair", "false")
               .onFailure(failures::add);
       server = settings.apply(builder).start();
       channel =

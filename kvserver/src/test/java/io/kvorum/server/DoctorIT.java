@@ -135,9 +135,9 @@ class DoctorIT {
         .getToken();
   }
 
-  private static KvorumServer start(KvorumServerBuilder builder) {
+  private static KvorumServer start(KvorumServer.Builder builder) {
     try {
-      return builder.electionTimeout(Duration.ofSeconds(1)).bcryptCost(4).start();
+      return builder.set("election-timeout", "1000").set("bcrypt-cost", "4").start();
     } catch (StartupException e) {
       throw new AssertionError(e);
     }
@@ -231,7 +231,7 @@ class DoctorIT {
   @Test
   void smallQuota_filledWithHistory_reportsCompactionThenQuotaThenTheAlarm() throws Exception {
     try (RunningMember member =
-        new RunningMember(directory, builder -> builder.quotaBackendBytes(1_000_000))) {
+        new RunningMember(directory, builder -> builder.set("quota-backend-bytes", "1000000"))) {
       Channel channel = member.channel(ApiProtocol.JSON);
       put(channel, 430_000);
       long revision = put(channel, 430_000);
@@ -270,13 +270,13 @@ class DoctorIT {
         start(
             member
                 .builder(List.of(member))
-                .listenClientUrls(exposed, URI.create("https://127.0.0.1:" + Ports.free()))
-                .advertiseClientUrls(URI.create("http://127.0.0.1:" + member.clientPort()))
-                .clientTls(expiringIn(ca, "client", Duration.ofHours(84)))
-                .peerTls(expiringIn(ca, "peer", Duration.ofHours(-60)))
-                .periodicCompaction(Duration.ofHours(1))
-                .unsafeNoFsync(false)
-                .backups(BackupOptions.in(backups))));
+                .set("listen-client-urls", exposed + ",https://127.0.0.1:" + Ports.free())
+                .set("advertise-client-urls", "http://127.0.0.1:" + member.clientPort())
+                .setAll(expiringIn(ca, "client", Duration.ofHours(84)).forClients())
+                .setAll(expiringIn(ca, "peer", Duration.ofHours(-60)).forPeers())
+                .set("auto-compaction-retention", "1h")
+                .set("unsafe-no-fsync", "false")
+                .set("snapshot-dir", backups.toString())));
 
     DoctorResponse response =
         awaitDiagnosis(
@@ -295,13 +295,12 @@ class DoctorIT {
     assertThat(response.getMembers(0).getDiskLatencyMicros()).isPositive();
   }
 
-  private static TlsOptions expiringIn(TestCa ca, String name, Duration remaining)
-      throws Exception {
+  private static TlsFlags expiringIn(TestCa ca, String name, Duration remaining) throws Exception {
     Instant expiry = Instant.now().plus(remaining);
     TlsConfig.KeyPair files =
         ca.issue(
             name,
             new CertificateBuilder().notBefore(expiry.minus(Duration.ofDays(90))).notAfter(expiry));
-    return TlsOptions.of(files.certificate(), files.key());
+    return TlsFlags.of(files.certificate(), files.key());
   }
 }

@@ -7,7 +7,6 @@ import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,11 +26,12 @@ class Ed25519ClientIT {
     try (KvorumServer _ =
             member
                 .builder(List.of(member))
-                .listenClientUrls(URI.create(url))
-                .clientTls(
-                    TlsOptions.of(runningMember.certificate(), runningMember.key())
+                .set("listen-client-urls", url)
+                .setAll(
+                    TlsFlags.of(runningMember.certificate(), runningMember.key())
                         .withTrustedCa(ca.certificate())
-                        .withClientCertAuth(true))
+                        .withClientCertAuth()
+                        .forClients())
                 .start();
         RpcClient client =
             RpcClient.builder(url)

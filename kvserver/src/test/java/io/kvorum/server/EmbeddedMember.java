@@ -4,12 +4,12 @@ import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /// The name, data directory, and ports of a member that runs in the test's JVM.
 ///
@@ -21,24 +21,31 @@ public record EmbeddedMember(
         name, directory.resolve(name), Ports.free(), Ports.free(), new CopyOnWriteArrayList<>());
   }
 
+  /// Formats the value of `--initial-cluster`.
+  public static String initialCluster(Map<String, List<URI>> peerUrls) {
+    return peerUrls.entrySet().stream()
+        .flatMap(member -> member.getValue().stream().map(url -> member.getKey() + "=" + url))
+        .collect(Collectors.joining(","));
+  }
+
   /// Returns the internal configuration with which the builder would start a server.
-  public static MemberConfig resolve(KvorumServerBuilder builder) {
-    return new ConfigResolver(builder).resolve(UnaryOperator.identity());
+  public static MemberConfig resolve(KvorumServer.Builder builder) {
+    return MemberConfig.of(builder.settings, UnaryOperator.identity());
   }
 
   /// Returns a builder for this member, with short timeouts and without `fsync`.
-  public KvorumServerBuilder builder(List<EmbeddedMember> initialMembers) {
+  public KvorumServer.Builder builder(List<EmbeddedMember> initialMembers) {
     Map<String, List<URI>> cluster = new TreeMap<>();
     initialMembers.forEach(member -> cluster.put(member.name, List.of(url(member.peerPort))));
     return KvorumServer.builder()
-        .name(name)
+        .set("name", name)
         .dataDir(data)
-        .listenClientUrls(url(clientPort))
-        .listenPeerUrls(url(peerPort))
-        .initialCluster(cluster)
-        .heartbeatInterval(Duration.ofMillis(20))
-        .electionTimeout(Duration.ofMillis(200))
-        .unsafeNoFsync(true)
+        .set("listen-client-urls", url(clientPort).toString())
+        .set("listen-peer-urls", url(peerPort).toString())
+        .set("initial-cluster", initialCluster(cluster))
+        .set("heartbeat-interval", "20")
+        .set("election-timeout", "200")
+        .set("unsafe-no-fsync", "true")
         .onFailure(_ -> exitCodes.add(1))
         .onRemoval(() -> exitCodes.add(0));
   }

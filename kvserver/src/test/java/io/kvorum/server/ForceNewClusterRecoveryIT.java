@@ -66,20 +66,22 @@ class ForceNewClusterRecoveryIT {
     peerUrl = "http://127.0.0.1:" + Ports.free();
   }
 
-  private KvorumServerBuilder builder() {
+  private KvorumServer.Builder builder() {
     return KvorumServer.builder()
-        .name("a")
+        .set("name", "a")
         .dataDir(directory.resolve("data"))
-        .listenClientUrls(URI.create(clientUrl))
-        .listenPeerUrls(URI.create(peerUrl))
-        .initialCluster(
-            Map.of(
-                "a",
-                List.of(URI.create(peerUrl)),
-                "b",
-                List.of(URI.create("http://127.0.0.1:" + oldPeerPort)),
-                "c",
-                List.of(URI.create("http://127.0.0.1:2"))));
+        .set("listen-client-urls", clientUrl)
+        .set("listen-peer-urls", peerUrl)
+        .set(
+            "initial-cluster",
+            EmbeddedMember.initialCluster(
+                Map.of(
+                    "a",
+                    List.of(URI.create(peerUrl)),
+                    "b",
+                    List.of(URI.create("http://127.0.0.1:" + oldPeerPort)),
+                    "c",
+                    List.of(URI.create("http://127.0.0.1:2")))));
   }
 
   private MemberConfig config() {
@@ -87,7 +89,7 @@ class ForceNewClusterRecoveryIT {
   }
 
   private MemberConfig forceNewClusterConfig() {
-    return EmbeddedMember.resolve(builder().forceNewCluster(true));
+    return EmbeddedMember.resolve(builder().set("force-new-cluster", "true"));
   }
 
   private interface StorageAction {

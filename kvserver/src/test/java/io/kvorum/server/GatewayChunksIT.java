@@ -41,7 +41,7 @@ class GatewayChunksIT {
 
   @BeforeEach
   void start() throws Exception {
-    member = new RunningMember(directory, builder -> builder.maxTxnOps(1000));
+    member = new RunningMember(directory, builder -> builder.set("max-txn-ops", "1000"));
     kv = KVGrpc.newBlockingStub(member.channel());
     socket = member.connect();
     socket.setSoTimeout(60_000);

@@ -43,7 +43,7 @@ class GatewayIT {
 
   @BeforeEach
   void start() throws Exception {
-    member = new RunningMember(directory, builder -> builder.maxRequestBytes(8_000_000));
+    member = new RunningMember(directory, builder -> builder.set("max-request-bytes", "8000000"));
     kv = KVGrpc.newBlockingStub(member.channel()).withMaxInboundMessageSize(8_000_000);
   }
 

@@ -30,7 +30,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -134,8 +133,8 @@ class GrpcHealthIT {
 
   @Test
   void defragmentationWithFeatureGate_isNotServingUntilDone() throws Exception {
-    Map<String, Boolean> gates = Map.of("StopGRPCServiceOnDefrag", true);
-    try (KvorumServer _ = one.builder(List.of(one)).featureGates(gates).start()) {
+    String gates = "StopGRPCServiceOnDefrag=true";
+    try (KvorumServer _ = one.builder(List.of(one)).set("feature-gates", gates).start()) {
       ManagedChannel channel = connect(one);
       Iterator<HealthCheckResponse> health = HealthGrpc.newBlockingStub(channel).watch(SERVER);
       assertThat(health.next().getStatus()).isEqualTo(ServingStatus.SERVING);
@@ -161,7 +160,8 @@ class GrpcHealthIT {
                       .setIsLearner(true)
                       .build());
 
-      try (KvorumServer _ = two.builder(List.of(one, two)).existingCluster(true).start()) {
+      try (KvorumServer _ =
+          two.builder(List.of(one, two)).set("initial-cluster-state", "existing").start()) {
         assertThatThrownBy(() -> HealthGrpc.newBlockingStub(connect(two)).check(SERVER))
             .hasMessageContaining("etcdserver: rpc not supported for learner");
       }

@@ -69,18 +69,18 @@ class HostNamesIT {
         TlsConfig.KeyPair keys,
         Map<String, List<URI>> cluster)
         throws StartupException {
-      TlsOptions tls = TlsOptions.of(keys.certificate(), keys.key());
+      TlsFlags tls = TlsFlags.of(keys.certificate(), keys.key());
       return member
           .builder(List.of(member))
-          .listenClientUrls(uri("127.0.0.1", member.clientPort()))
-          .advertiseClientUrls(uri(host, member.clientPort()))
-          .listenPeerUrls(uri("127.0.0.1", member.peerPort()))
-          .initialAdvertisePeerUrls(uri(host, member.peerPort()))
-          .initialCluster(cluster)
-          .existingCluster(cluster.size() > 1)
-          .electionTimeout(Duration.ofSeconds(1))
-          .clientTls(tls)
-          .peerTls(tls.withTrustedCa(ca.certificate()))
+          .set("listen-client-urls", uri("127.0.0.1", member.clientPort()).toString())
+          .set("advertise-client-urls", uri(host, member.clientPort()).toString())
+          .set("listen-peer-urls", uri("127.0.0.1", member.peerPort()).toString())
+          .set("initial-advertise-peer-urls", uri(host, member.peerPort()).toString())
+          .set("initial-cluster", EmbeddedMember.initialCluster(cluster))
+          .set("initial-cluster-state", cluster.size() > 1 ? "existing" : "new")
+          .set("election-timeout", "1000")
+          .setAll(tls.forClients())
+          .setAll(tls.withTrustedCa(ca.certificate()).forPeers())
           .start();
     }
 

@@ -35,7 +35,12 @@ class JoinCallIT {
       EmbeddedMember member = EmbeddedMember.in(directory, name);
       members.add(member);
       clients.add(RpcClient.of("http://127.0.0.1:" + member.clientPort()));
-      starts.add(() -> member.builder(members).auditLog(directory.resolve(name + ".log")).start());
+      starts.add(
+          () ->
+              member
+                  .builder(members)
+                  .set("audit-log", directory.resolve(name + ".log").toString())
+                  .start());
     }
     try (var executor = Executors.newCachedThreadPool()) {
       for (var server : executor.invokeAll(starts)) {

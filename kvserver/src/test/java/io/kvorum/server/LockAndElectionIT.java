@@ -75,7 +75,7 @@ class LockAndElectionIT {
 
   @BeforeEach
   void start() throws Exception {
-    member = new RunningMember(directory, builder -> builder.bcryptCost(4));
+    member = new RunningMember(directory, builder -> builder.set("bcrypt-cost", "4"));
     kv = KVGrpc.newBlockingStub(member.channel());
     leases = LeaseGrpc.newBlockingStub(member.channel());
     locks = LockGrpc.newBlockingStub(member.channel());

@@ -29,7 +29,6 @@ import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -87,7 +86,7 @@ class MemberMetricsIT {
     runningMember =
         new RunningMember(
             directory,
-            builder -> builder.extensiveMetrics(true).electionTimeout(Duration.ofSeconds(10)));
+            builder -> builder.set("metrics", "extensive").set("election-timeout", "10000"));
     channel = runningMember.channel();
   }
 

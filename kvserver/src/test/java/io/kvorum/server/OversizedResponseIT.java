@@ -86,7 +86,9 @@ class OversizedResponseIT {
   }
 
   private RunningMember startMember() throws Exception {
-    return new RunningMember(directory, builder -> builder.readMemoryBytes(BUDGET_BYTES));
+    return new RunningMember(
+        directory,
+        builder -> builder.set("kvorum-read-memory-bytes", String.valueOf(BUDGET_BYTES)));
   }
 
   private static KVGrpc.KVBlockingStub client(Channel channel) {

@@ -43,16 +43,16 @@ class PeerUrlsIT {
     running.keySet().forEach(member -> assertThat(member.exitCodes()).isEmpty());
   }
 
-  private static KvorumServerBuilder builder(EmbeddedMember member) {
+  private static KvorumServer.Builder builder(EmbeddedMember member) {
     return member.builder(List.of(member));
   }
 
-  private void start(EmbeddedMember member, KvorumServerBuilder builder) throws StartupException {
+  private void start(EmbeddedMember member, KvorumServer.Builder builder) throws StartupException {
     running.put(member, builder.start());
   }
 
   /// Starts members that depend on each other to become ready.
-  private void startTogether(Map<EmbeddedMember, KvorumServerBuilder> builders) throws Exception {
+  private void startTogether(Map<EmbeddedMember, KvorumServer.Builder> builders) throws Exception {
     try (ExecutorService starters = Executors.newCachedThreadPool()) {
       Map<EmbeddedMember, Future<KvorumServer>> starting = new HashMap<>();
       builders.forEach((member, builder) -> starting.put(member, starters.submit(builder::start)));
@@ -101,11 +101,13 @@ class PeerUrlsIT {
     startTogether(
         Map.of(
             first,
-            builder(first).initialCluster(initial),
+            builder(first).set("initial-cluster", EmbeddedMember.initialCluster(initial)),
             second,
-            builder(second).initialCluster(initial),
+            builder(second).set("initial-cluster", EmbeddedMember.initialCluster(initial)),
             hidden,
-            builder(hidden).initialCluster(initial).initialAdvertisePeerUrls(URI.create(dead))));
+            builder(hidden)
+                .set("initial-cluster", EmbeddedMember.initialCluster(initial))
+                .set("initial-advertise-peer-urls", dead)));
 
     put(hidden, "from the hidden member");
     assertThat(get(first)).isEqualTo("from the hidden member");
@@ -126,9 +128,12 @@ class PeerUrlsIT {
     start(
         second,
         builder(second)
-            .initialCluster(Map.ofEntries(entry(first, first.peerUrl()), entry(second, dead)))
-            .initialAdvertisePeerUrls(URI.create(dead))
-            .existingCluster(true));
+            .set(
+                "initial-cluster",
+                EmbeddedMember.initialCluster(
+                    Map.ofEntries(entry(first, first.peerUrl()), entry(second, dead))))
+            .set("initial-advertise-peer-urls", dead)
+            .set("initial-cluster-state", "existing"));
 
     assertThat(get(second)).isEqualTo("old");
     put(second, "new");
@@ -146,12 +151,14 @@ class PeerUrlsIT {
   }
 
   private void joinAt(String firstUrl, String secondUrl) throws Exception {
-    TlsOptions certificates = certificates();
+    TlsFlags certificates = certificates();
     start(
         first,
         flagsForUrl(first, firstUrl)
-            .peerTls(certificates)
-            .initialCluster(Map.ofEntries(entry(first, firstUrl))));
+            .setAll(certificates.forPeers())
+            .set(
+                "initial-cluster",
+                EmbeddedMember.initialCluster(Map.ofEntries(entry(first, firstUrl)))));
     put(first, "old");
     try (RpcClient client = clientOf(first)) {
       var _ = client.members().add(List.of(secondUrl)).join();
@@ -160,9 +167,12 @@ class PeerUrlsIT {
     start(
         second,
         flagsForUrl(second, secondUrl)
-            .peerTls(certificates)
-            .initialCluster(Map.ofEntries(entry(first, firstUrl), entry(second, secondUrl)))
-            .existingCluster(true));
+            .setAll(certificates.forPeers())
+            .set(
+                "initial-cluster",
+                EmbeddedMember.initialCluster(
+                    Map.ofEntries(entry(first, firstUrl), entry(second, secondUrl))))
+            .set("initial-cluster-state", "existing"));
 
     assertThat(get(second)).isEqualTo("old");
     put(second, "new");
@@ -180,19 +190,19 @@ class PeerUrlsIT {
         Map.of(
             first,
                 flagsForUrl(first, firstUrl)
-                    .peerTls(TlsOptions.selfSigned())
-                    .initialCluster(initial),
+                    .setAll(TlsFlags.selfSigned().forPeers())
+                    .set("initial-cluster", EmbeddedMember.initialCluster(initial)),
             second,
                 flagsForUrl(second, secondUrl)
-                    .peerTls(TlsOptions.selfSigned())
-                    .initialCluster(initial)));
+                    .setAll(TlsFlags.selfSigned().forPeers())
+                    .set("initial-cluster", EmbeddedMember.initialCluster(initial))));
 
     put(first, "value");
     assertThat(get(second)).isEqualTo("value");
   }
 
-  private static KvorumServerBuilder flagsForUrl(EmbeddedMember member, String peerUrl) {
-    return builder(member).listenPeerUrls(URI.create(peerUrl));
+  private static KvorumServer.Builder flagsForUrl(EmbeddedMember member, String peerUrl) {
+    return builder(member).set("listen-peer-urls", peerUrl);
   }
 
   private static String metricsOf(EmbeddedMember member) throws Exception {
@@ -208,7 +218,7 @@ class PeerUrlsIT {
   void runningCluster_migratesToTlsUrls() throws Exception {
     List<EmbeddedMember> both = List.of(first, second);
     startTogether(Map.of(first, first.builder(both), second, second.builder(both)));
-    TlsOptions certificates = certificates();
+    TlsFlags certificates = certificates();
     Map<EmbeddedMember, String> encrypted =
         Map.of(first, httpsUrl(Ports.free()), second, httpsUrl(Ports.free()));
 
@@ -218,14 +228,15 @@ class PeerUrlsIT {
       start(
           member,
           builder(member)
-              .peerTls(certificates)
-              .listenPeerUrls(URI.create(member.peerUrl()), URI.create(one.getValue())));
+              .setAll(certificates.forPeers())
+              .set("listen-peer-urls", member.peerUrl() + "," + one.getValue()));
       changeUrls(member, member.peerUrl(), one.getValue());
     }
     encrypted.forEach(PeerUrlsIT::changeUrls);
     for (Map.Entry<EmbeddedMember, String> one : encrypted.entrySet()) {
       stop(one.getKey());
-      start(one.getKey(), flagsForUrl(one.getKey(), one.getValue()).peerTls(certificates));
+      start(
+          one.getKey(), flagsForUrl(one.getKey(), one.getValue()).setAll(certificates.forPeers()));
     }
 
     put(first, "encrypted");
@@ -249,9 +260,9 @@ class PeerUrlsIT {
   }
 
   /// All members here use the same certificate.
-  private TlsOptions certificates() throws Exception {
+  private TlsFlags certificates() throws Exception {
     TestCa ca = new TestCa(directory.resolve("certificates"));
     TlsConfig.KeyPair issued = ca.issue("member", "127.0.0.1", "localhost");
-    return TlsOptions.of(issued.certificate(), issued.key()).withTrustedCa(ca.certificate());
+    return TlsFlags.of(issued.certificate(), issued.key()).withTrustedCa(ca.certificate());
   }
 }

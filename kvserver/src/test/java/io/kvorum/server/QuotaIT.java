@@ -42,7 +42,9 @@ class QuotaIT {
   @Test
   void quotaExceeded_putRejected_healthStatusAndMetricsAgree() throws Exception {
     try (RunningMember served =
-        new RunningMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
+        new RunningMember(
+            directory,
+            builder -> builder.set("quota-backend-bytes", String.valueOf(QUOTA_BYTES)))) {
       MaintenanceBlockingStub maintenance = MaintenanceGrpc.newBlockingStub(served.channel());
 
       int puts = putUntilRejected(KVGrpc.newBlockingStub(served.channel()));
@@ -68,7 +70,9 @@ class QuotaIT {
   @Test
   void ignoreValuePuts_retainedValuesExceedTheQuota_areRejectedAndRaiseTheAlarm() throws Exception {
     try (RunningMember served =
-        new RunningMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
+        new RunningMember(
+            directory,
+            builder -> builder.set("quota-backend-bytes", String.valueOf(QUOTA_BYTES)))) {
       KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
       TxnRequest.Builder rewrite = TxnRequest.newBuilder();
       for (int i = 0; i < 40; i++) {
@@ -94,7 +98,11 @@ class QuotaIT {
   void compactNearQuota_overwritesOfThreeTimesTheQuota_allSucceedAndAreReported() throws Exception {
     try (RunningMember served =
         new RunningMember(
-            directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES).compactNearQuota(true))) {
+            directory,
+            builder ->
+                builder
+                    .set("quota-backend-bytes", String.valueOf(QUOTA_BYTES))
+                    .set("compact-near-quota", "true"))) {
       KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
 
       for (int i = 0; i < 3 * QUOTA_BYTES / VALUE_BYTES; i++) {
@@ -120,7 +128,9 @@ class QuotaIT {
   @Tag("soak")
   void quotaExceeded_historyCompacted_writesResumeWithoutADisarm() throws Exception {
     try (RunningMember served =
-        new RunningMember(directory, builder -> builder.quotaBackendBytes(QUOTA_BYTES))) {
+        new RunningMember(
+            directory,
+            builder -> builder.set("quota-backend-bytes", String.valueOf(QUOTA_BYTES)))) {
       KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
       int puts = putUntilRejected(kv);
 

@@ -57,7 +57,9 @@ class ReauthenticationIT {
         new RunningMember(
             directory,
             builder ->
-                builder.bcryptCost(4).jwtTokens(JwtOptions.of("HS256").withPrivateKey(secret)));
+                builder
+                    .set("bcrypt-cost", "4")
+                    .set("auth-token", "jwt,sign-method=HS256,priv-key=" + secret));
     auth = AuthGrpc.newBlockingStub(member.channel());
     var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("pw").build());
     var _ =

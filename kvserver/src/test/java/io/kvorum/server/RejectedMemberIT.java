@@ -75,7 +75,7 @@ class RejectedMemberIT {
     }
   }
 
-  private void run(KvorumServerBuilder member) {
+  private void run(KvorumServer.Builder member) {
     try (KvorumServer _ = member.start()) {
       new CountDownLatch(1).await();
     } catch (StartupException e) {
@@ -198,10 +198,10 @@ class RejectedMemberIT {
     http.shutdownNow();
     http = HttpClient.newBuilder().sslContext(ca.clientContext("client")).build();
     scheme = "https";
-    KvorumServerBuilder withTls =
+    KvorumServer.Builder withTls =
         b.builder(cluster)
-            .listenClientUrls(URI.create("https://127.0.0.1:" + b.clientPort()))
-            .clientTls(TlsOptions.of(keys.certificate(), keys.key()));
+            .set("listen-client-urls", "https://127.0.0.1:" + b.clientPort())
+            .setAll(TlsFlags.of(keys.certificate(), keys.key()).forClients());
     restore(a, "1");
     restore(b, "2");
 

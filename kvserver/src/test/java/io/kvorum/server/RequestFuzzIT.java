@@ -60,7 +60,8 @@ class RequestFuzzIT implements FuzzTarget {
 
   /// Starts a member with the key and the lease that the seeds refer to.
   private RunningMember start() throws Exception {
-    RunningMember started = new RunningMember(directory, builder -> builder.bcryptCost(4));
+    RunningMember started =
+        new RunningMember(directory, builder -> builder.set("bcrypt-cost", "4"));
     LeaseGrpc.newBlockingStub(started.channel())
         .leaseGrant(LeaseGrantRequest.newBuilder().setID(2).setTTL(3_600).build());
     KVGrpc.newBlockingStub(started.channel())

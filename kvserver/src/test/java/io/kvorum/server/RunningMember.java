@@ -30,7 +30,7 @@ final class RunningMember implements AutoCloseable {
   }
 
   /// Starts the member with an empty data directory and additional settings.
-  RunningMember(Path directory, UnaryOperator<KvorumServerBuilder> settings) throws Exception {
+  RunningMember(Path directory, UnaryOperator<KvorumServer.Builder> settings) throws Exception {
     embedded = EmbeddedMember.in(directory, "alone");
     member = settings.apply(embedded.builder(List.of(embedded))).start();
     channel =

@@ -8,7 +8,6 @@ import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,12 +33,13 @@ class SharedClientPortIT {
     try (KvorumServer _ =
             member
                 .builder(List.of(member))
-                .listenClientUrls(URI.create(http), URI.create(https))
-                .clientTls(
-                    TlsOptions.of(keys.certificate(), keys.key())
+                .set("listen-client-urls", http + "," + https)
+                .setAll(
+                    TlsFlags.of(keys.certificate(), keys.key())
                         .withTrustedCa(ca.certificate())
-                        .withClientCertAuth(true))
-                .hostWhitelist(List.of("allowed"))
+                        .withClientCertAuth()
+                        .forClients())
+                .set("host-whitelist", "allowed")
                 .start();
         RpcClient plaintext = RpcClient.builder(http).callTimeout(TIMEOUT).build();
         RpcClient encrypted =

@@ -46,7 +46,6 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import java.io.IOException;
-import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;
 import java.nio.ByteBuffer;
@@ -105,11 +104,11 @@ class TopAndClientsIT {
   }
 
   private static KvorumServer start(EmbeddedMember member) {
-    KvorumServerBuilder builder =
-        member.builder(members).bcryptCost(4).electionTimeout(Duration.ofSeconds(1));
+    KvorumServer.Builder builder =
+        member.builder(members).set("bcrypt-cost", "4").set("election-timeout", "1000");
     if (member.name().equals("b")) {
-      builder.listenClientUrls(
-          URI.create("http://127.0.0.1:" + member.clientPort()), URI.create("unix://" + socket));
+      builder.set(
+          "listen-client-urls", "http://127.0.0.1:" + member.clientPort() + ",unix://" + socket);
     }
     try {
       return builder.start();

@@ -49,11 +49,11 @@ class TracingInterceptorIT {
           new RunningMember(
               directory,
               builder ->
-                  builder.tracing(
-                      TracingOptions.defaults()
-                          .withAddress(collector.address())
-                          .withServiceName("shop")
-                          .withInstanceId("n1")))) {
+                  builder
+                      .set("enable-distributed-tracing", "true")
+                      .set("distributed-tracing-address", collector.address())
+                      .set("distributed-tracing-service-name", "shop")
+                      .set("distributed-tracing-instance-id", "n1"))) {
         Channel traced =
             ClientInterceptors.intercept(
                 member.channel(), MetadataUtils.newAttachHeadersInterceptor(trace()));
@@ -90,7 +90,9 @@ class TracingInterceptorIT {
         new RunningMember(
             directory,
             builder ->
-                builder.tracing(TracingOptions.defaults().withAddress("otel_collector:4317")))) {
+                builder
+                    .set("enable-distributed-tracing", "true")
+                    .set("distributed-tracing-address", "otel_collector:4317"))) {
       RangeRequest request = RangeRequest.newBuilder().setKey(KEY).build();
 
       assertThat(KVGrpc.newBlockingStub(member.channel()).range(request).getCount()).isZero();

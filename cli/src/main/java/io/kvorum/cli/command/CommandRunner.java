@@ -3,10 +3,10 @@ package io.kvorum.cli.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.cli.config.GoDuration;
 import io.kvorum.cli.output.UnsupportedFormatException;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.server.config.GoDuration;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.kvorum.cli.command;
 
 import static io.kvorum.cli.command.Rpcs.await;
 
-import io.kvorum.cli.config.GoDuration;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RevisionsRequest;
+import io.kvorum.server.config.GoDuration;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

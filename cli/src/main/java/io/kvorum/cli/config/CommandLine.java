@@ -1,14 +1,14 @@
 package io.kvorum.cli.config;
 
 import io.kvorum.cli.logging.LogConfig;
-import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.config.SettingValues;
 import java.util.List;
 
 /// The action that the process should take, given its arguments and environment.
 public sealed interface CommandLine {
 
   /// Sets up logging, logs the notices, and starts a member.
-  record Run(KvorumServerBuilder builder, LogConfig logging, List<Notice> notices)
+  record Run(SettingValues settings, LogConfig logging, List<Notice> notices)
       implements CommandLine {
     public Run {
       notices = List.copyOf(notices);

@@ -1,5 +1,7 @@
 package io.kvorum.cli.config;
 
+import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.config.Settings.SELF_SIGNED_CERT_VALIDITY;
 import static java.util.Map.entry;
 
 import io.kvorum.cli.config.YamlReader.Mapping;
@@ -7,6 +9,10 @@ import io.kvorum.cli.config.YamlReader.Node;
 import io.kvorum.cli.config.YamlReader.Scalar;
 import io.kvorum.cli.config.YamlReader.Sequence;
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.server.config.GoDuration;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
@@ -19,7 +25,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /// Reads an etcd configuration file in YAML or JSON. A key that etcd honors either takes effect or
@@ -120,32 +125,29 @@ final class ConfigFile {
   private static final Set<String> DEFAULT_IF_EMPTY =
       Set.of("cors", "host-whitelist", "initial-cluster-state");
 
-  private final FlagTable table;
   private final List<Notice> notices;
-  private final Map<String, String> values = new TreeMap<>();
-  private final Map<String, List<String>> lists = new TreeMap<>();
+  private final SettingValues values = new SettingValues();
   private int valueCount;
 
-  private ConfigFile(FlagTable table, List<Notice> notices) {
-    this.table = table;
+  private ConfigFile(List<Notice> notices) {
+
     this.notices = notices;
   }
 
   /// @param notices collects a warning for everything that is ignored
-  static FlagValues read(Path path, FlagTable table, List<Notice> notices)
-      throws InvalidFlagException {
+  static SettingValues read(Path path, List<Notice> notices) throws InvalidFlagException {
     try (InputStream input = Files.newInputStream(path)) {
       byte[] yaml = input.readNBytes(MAX_BYTES + 1);
       if (yaml.length > MAX_BYTES) {
         throw loadError(path, "file is larger than 1 MiB");
       }
-      return new ConfigFile(table, notices).read(new YamlReader(yaml));
+      return new ConfigFile(notices).read(new YamlReader(yaml));
     } catch (IOException | YamlEngineException e) {
       throw loadError(path, ErrorMessages.of(e).lines().findFirst().orElse("unreadable"));
     }
   }
 
-  private FlagValues read(YamlReader reader) throws InvalidFlagException {
+  private SettingValues read(YamlReader reader) throws InvalidFlagException {
     Node root = reader.readDocument();
     if (root instanceof Mapping mapping) {
       addAll("", mapping);
@@ -156,9 +158,13 @@ final class ConfigFile {
       notices.add(Notice.warn("ignoring all but the first document in the configuration file"));
     }
     // Unlike on the command line, these have defaults whatever else is set.
-    values.putIfAbsent("advertise-client-urls", flag("advertise-client-urls").defaultValue());
-    values.remove("self-signed-cert-validity", "0");
-    return FlagValues.of(values, table, notices).withLists(lists);
+    if (!values.isSet(ADVERTISE_CLIENT_URLS)) {
+      values.set(ADVERTISE_CLIENT_URLS.name(), ADVERTISE_CLIENT_URLS.defaultValue());
+    }
+    if (values.get(SELF_SIGNED_CERT_VALIDITY) == 0) {
+      values.unset(SELF_SIGNED_CERT_VALIDITY);
+    }
+    return values;
   }
 
   private static InvalidFlagException loadError(Path path, String error) {
@@ -205,18 +211,18 @@ final class ConfigFile {
   }
 
   private Optional<String> reasonToIgnore(String key) {
-    Optional<Flag> flag = table.find(key);
+    Optional<Setting<?>> flag = Settings.find(key);
     if (flag.isEmpty()) {
       return Optional.of("unknown key");
     }
-    if (table.isRemovedFromEtcd(flag.get())) {
+    if (Settings.isRemovedFromEtcd(flag.get())) {
       return Optional.of("obsolete key from earlier etcd releases");
     }
     if (COMMAND_LINE_ONLY.contains(key)) {
       return Optional.of("only valid as a flag");
     }
     // etcd's file has no key for revocation lists, so both places are Kvorum's own.
-    if (table.isKvorumSpecific(flag.get()) || key.endsWith("-crl-file")) {
+    if (Settings.isKvorumSpecific(flag.get()) || key.endsWith("-crl-file")) {
       return Optional.empty();
     }
     return NESTED_KEYS.entrySet().stream()
@@ -233,37 +239,36 @@ final class ConfigFile {
             Notice.field("reason", reason)));
   }
 
-  private void set(String path, Flag flag, Node value) throws InvalidFlagException {
-    lists.remove(flag.name());
+  private void set(String path, Setting<?> flag, Node value) throws InvalidFlagException {
+    List<String> items = value instanceof Sequence sequence ? toStrings(path, sequence) : List.of();
     String text =
         switch (value) {
           case Scalar scalar -> toFlagValue(path, flag, scalar);
-          case Sequence sequence -> {
-            List<String> items = toStrings(path, sequence);
-            lists.put(flag.name(), items);
-            yield String.join(",", items);
-          }
+          case Sequence _ -> String.join(",", items);
           case Mapping _ -> throw invalid(path, "must not be a mapping");
         };
     if (text.isEmpty()
-        && (flag.kind() == Flag.Kind.URLS || DEFAULT_IF_EMPTY.contains(flag.name()))) {
-      values.remove(flag.name());
-      lists.remove(flag.name());
+        && (flag.syntax() == Setting.Syntax.URLS || DEFAULT_IF_EMPTY.contains(flag.name()))) {
+      values.unset(flag);
       return;
     }
-    Optional<String> error = GoFlagParser.validate(flag, text);
+    Optional<String> error = flag.checkSyntax(text);
     if (error.isPresent()) {
       throw invalid(path, error.get());
     }
-    values.put(flag.name(), text);
+    if (value instanceof Sequence) {
+      values.set(flag.name(), items);
+    } else {
+      values.set(flag.name(), text);
+    }
   }
 
-  private static String toFlagValue(String path, Flag flag, Scalar scalar)
+  private static String toFlagValue(String path, Setting<?> flag, Scalar scalar)
       throws InvalidFlagException {
     if (flag.name().contains("-allowed-") && scalar.text().replace(',', ' ').isBlank()) {
       throw invalid(path, "must be a list of names");
     }
-    return switch (flag.kind()) {
+    return switch (flag.syntax()) {
       case TEXT, URLS -> scalar.text();
       case BOOL -> scalar.asBoolean().map(String::valueOf).orElse(scalar.text());
       case INT, UINT, UINT32 -> scalar.asInteger().map(BigInteger::toString).orElse(scalar.text());
@@ -300,8 +305,8 @@ final class ConfigFile {
     }
   }
 
-  private Flag flag(String name) {
-    return table.find(name).orElseThrow();
+  private static Setting<?> flag(String name) {
+    return Settings.find(name).orElseThrow();
   }
 
   private static boolean isNull(Node node) {

@@ -1,5 +1,7 @@
 package io.kvorum.cli.config;
 
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,18 +24,18 @@ final class Environment {
   private Environment() {}
 
   /// Returns whether `variable` sets a flag.
-  static boolean isSetting(String variable, FlagTable table) {
+  static boolean isSetting(String variable) {
     return (variable.startsWith(ETCD_PREFIX) || variable.startsWith(KVORUM_PREFIX))
-        && flagsByVariable(table).containsKey(variable);
+        && flagsByVariable().containsKey(variable);
   }
 
-  private static Map<String, Flag> flagsByVariable(FlagTable table) {
-    Map<String, Flag> flags = new LinkedHashMap<>();
-    for (Flag flag : table.all()) {
+  private static Map<String, Setting<?>> flagsByVariable() {
+    Map<String, Setting<?>> flags = new LinkedHashMap<>();
+    for (Setting<?> flag : Settings.all()) {
       String name = flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
-      if (table.isKvorumSpecific(flag)) {
+      if (Settings.isKvorumSpecific(flag)) {
         flags.put(name.startsWith(KVORUM_PREFIX) ? name : KVORUM_PREFIX + name, flag);
-      } else if (!table.isRemovedFromEtcd(flag) && !flag.name().equals("version")) {
+      } else if (!Settings.isRemovedFromEtcd(flag) && !flag.name().equals("version")) {
         flags.put(ETCD_PREFIX + name, flag);
       }
     }
@@ -43,16 +45,13 @@ final class Environment {
   /// Returns the flags set in the environment. Setting a flag both there and in `commandLineValues`
   /// is a fatal error, because the intent is ambiguous.
   static NavigableMap<String, String> read(
-      Map<String, String> variables,
-      FlagTable table,
-      Map<String, String> commandLineValues,
-      List<Notice> notices)
+      Map<String, String> variables, Map<String, String> commandLineValues, List<Notice> notices)
       throws InvalidFlagException {
     NavigableMap<String, String> remaining = new TreeMap<>(variables);
     NavigableMap<String, String> values = new TreeMap<>();
-    for (Map.Entry<String, Flag> entry : flagsByVariable(table).entrySet()) {
+    for (Map.Entry<String, Setting<?>> entry : flagsByVariable().entrySet()) {
       String variable = entry.getKey();
-      Flag flag = entry.getValue();
+      Setting<?> flag = entry.getValue();
       String value = remaining.remove(variable);
       if (value == null || value.isEmpty()) {
         continue;
@@ -78,9 +77,9 @@ final class Environment {
     return values;
   }
 
-  private static String validate(Flag flag, String variable, String value)
+  private static String validate(Setting<?> flag, String variable, String value)
       throws InvalidFlagException {
-    Optional<String> error = GoFlagParser.validate(flag, value);
+    Optional<String> error = flag.checkSyntax(value);
     if (error.isPresent()) {
       throw InvalidFlagException.of(
           Notice.fatal(

@@ -1,5 +1,7 @@
 package io.kvorum.cli.config;
 
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +31,7 @@ final class GoFlagParser {
   /// A flag as written on the command line. `value` is empty if there was no `=`.
   private record RawFlag(String name, Optional<String> value) {}
 
-  static Result parse(List<String> arguments, FlagTable table) {
+  static Result parse(List<String> arguments) {
     SequencedMap<String, String> values = new LinkedHashMap<>();
     int position = 0;
     while (position < arguments.size()) {
@@ -47,14 +49,14 @@ final class GoFlagParser {
       if (raw.name().isEmpty() || raw.name().startsWith("-")) {
         return new Result.UsageError("bad flag syntax: " + argument);
       }
-      Optional<Flag> flag = table.find(raw.name());
+      Optional<Setting<?>> flag = Settings.find(raw.name());
       if (flag.isEmpty()) {
         return handleUndefinedFlag(raw.name());
       }
       String value;
       if (raw.value().isPresent()) {
         value = raw.value().get();
-      } else if (flag.get().kind() == Flag.Kind.BOOL) {
+      } else if (flag.get().syntax() == Setting.Syntax.BOOL) {
         value = "true";
       } else if (position < arguments.size()) {
         value = arguments.get(position);
@@ -62,7 +64,7 @@ final class GoFlagParser {
       } else {
         return new Result.UsageError("flag needs an argument: -" + raw.name());
       }
-      Optional<String> error = validate(flag.get(), value);
+      Optional<String> error = flag.get().checkSyntax(value);
       if (error.isPresent()) {
         return new Result.UsageError(error.get());
       }
@@ -85,20 +87,5 @@ final class GoFlagParser {
         : new RawFlag(
             withoutDashes.substring(0, equalsIndex),
             Optional.of(withoutDashes.substring(equalsIndex + 1)));
-  }
-
-  /// Returns Go's error message if `value` is not a valid value for `flag`.
-  static Optional<String> validate(Flag flag, String value) {
-    if (flag.isObsolete()) {
-      return Optional.empty();
-    }
-    Optional<String> reason = flag.kind().validate(value);
-    if (reason.isEmpty() && !flag.choices().isEmpty() && !flag.choices().contains(value)) {
-      reason = Optional.of("invalid value \"" + value + "\"");
-    }
-    String prefix = flag.kind() == Flag.Kind.BOOL ? "invalid boolean value" : "invalid value";
-    String separator = flag.kind() == Flag.Kind.BOOL ? " for -" : " for flag -";
-    return reason.map(
-        detail -> prefix + " \"" + value + "\"" + separator + flag.name() + ": " + detail);
   }
 }

@@ -1,6 +1,15 @@
 package io.kvorum.cli.config;
 
+import static io.kvorum.server.config.Settings.ENABLE_LOG_ROTATION;
+import static io.kvorum.server.config.Settings.LOGGER;
+import static io.kvorum.server.config.Settings.LOG_FORMAT;
+import static io.kvorum.server.config.Settings.LOG_LEVEL;
+import static io.kvorum.server.config.Settings.LOG_OUTPUTS;
+import static io.kvorum.server.config.Settings.LOG_ROTATION_CONFIG_JSON;
+
 import io.kvorum.cli.logging.LogConfig;
+import io.kvorum.server.config.SettingValues;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -16,17 +25,16 @@ final class LoggingConfigParser {
 
   private LoggingConfigParser() {}
 
-  static LogConfig parse(FlagValues flagValues) throws InvalidFlagException {
-    if (!flagValues.getString("logger").equals("zap")) {
-      throw InvalidFlagException.invalid(
-          "unknown logger option \"" + flagValues.getString("logger") + "\"");
+  static LogConfig parse(SettingValues settings) throws InvalidFlagException {
+    if (!settings.get(LOGGER).equals("zap")) {
+      throw InvalidFlagException.invalid("unknown logger option \"" + settings.get(LOGGER) + "\"");
     }
-    List<LogConfig.LogOutput> outputs = parseOutputs(flagValues.getList("log-outputs"));
+    List<LogConfig.LogOutput> outputs = parseOutputs(settings.get(LOG_OUTPUTS));
     return new LogConfig(
-        parseLevel(flagValues.getString("log-level")),
-        parseFormat(flagValues.getString("log-format")),
+        parseLevel(settings.get(LOG_LEVEL)),
+        parseFormat(settings.get(LOG_FORMAT)),
         outputs,
-        parseRotation(flagValues, outputs));
+        parseRotation(settings, outputs));
   }
 
   private static LogConfig.LogLevel parseLevel(String text) throws InvalidFlagException {
@@ -62,7 +70,9 @@ final class LoggingConfigParser {
           switch (name) {
             case "default", "stderr", "systemd/journal" -> new LogConfig.LogOutput.StandardError();
             case "stdout" -> new LogConfig.LogOutput.StandardOutput();
-            default -> new LogConfig.LogOutput.File(FlagValues.toPath("log-outputs", name));
+            default ->
+                new LogConfig.LogOutput.File(
+                    SettingValues.toPath("log-outputs", name).orElse(Path.of("")));
           };
       if (!outputs.contains(output)) {
         outputs.add(output);
@@ -72,8 +82,8 @@ final class LoggingConfigParser {
   }
 
   private static Optional<LogConfig.LogRotation> parseRotation(
-      FlagValues flagValues, List<LogConfig.LogOutput> outputs) throws InvalidFlagException {
-    if (!flagValues.getBoolean("enable-log-rotation")) {
+      SettingValues settings, List<LogConfig.LogOutput> outputs) throws InvalidFlagException {
+    if (!settings.get(ENABLE_LOG_ROTATION)) {
       return Optional.empty();
     }
     boolean isSingleFile =
@@ -82,7 +92,7 @@ final class LoggingConfigParser {
       throw InvalidFlagException.invalid(
           "--log-outputs requires a single file path when --enable-log-rotation is set");
     }
-    return Optional.of(parseRotation(flagValues.getString("log-rotation-config-json")));
+    return Optional.of(parseRotation(settings.get(LOG_ROTATION_CONFIG_JSON)));
   }
 
   /// Parses the rotation config. JSON is a subset of YAML, so the YAML parser is used.

@@ -1,7 +1,18 @@
 package io.kvorum.cli.config;
 
+import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.config.Settings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.kvorum.server.config.Settings.LISTEN_CLIENT_URLS;
+import static io.kvorum.server.config.Settings.LISTEN_PEER_URLS;
+import static io.kvorum.server.config.Settings.NAME;
+
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -10,13 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /// Loads the server configuration from command-line flags and environment variables, or exclusively
 /// from a configuration file if one is specified.
 public final class ServerFlags {
-  private static final FlagTable TABLE = FlagTable.SERVER;
+
   private static final List<String> UNSUPPORTED_SUBCOMMANDS = List.of("gateway", "grpc-proxy");
 
   /// The JVM substitutes this character for bytes that are invalid in the locale's encoding.
@@ -46,7 +56,7 @@ public final class ServerFlags {
     for (int i = 0; i < redacted.size(); i++) {
       String argument = redacted.get(i);
       String name = argument.replaceFirst("(?s)^--?([^=]*).*", "$1");
-      if (TABLE.find(name).filter(Flag::isSecret).isEmpty()) {
+      if (Settings.find(name).filter(Setting::isSecret).isEmpty()) {
         continue;
       }
       int equalsIndex = argument.indexOf('=');
@@ -79,15 +89,15 @@ public final class ServerFlags {
               + " in the current locale's encoding; start with LC_ALL=C.UTF-8\n";
       return new CommandLine.Print("", message, 1);
     }
-    return switch (GoFlagParser.parse(arguments, TABLE)) {
+    return switch (GoFlagParser.parse(arguments)) {
       case GoFlagParser.Result.HelpRequested helpRequested ->
-          new CommandLine.Print(Usage.formatFlags(TABLE), Usage.SYNOPSIS, 0);
+          new CommandLine.Print(Usage.formatFlags(), Usage.SYNOPSIS, 0);
       case GoFlagParser.Result.UsageError(var message) ->
           new CommandLine.Print("", message + "\n" + Usage.SYNOPSIS, 2);
       case GoFlagParser.Result.UnexpectedArgument(var argument) ->
           new CommandLine.Print("", "\"" + argument + "\" is not a valid flag\n", 1);
       case GoFlagParser.Result.Parsed(var values) ->
-          Flag.Kind.parseBool(values.getOrDefault("version", "false")).orElse(false)
+          Setting.Syntax.parseBool(values.getOrDefault("version", "false")).orElse(false)
               ? new CommandLine.Print(Usage.formatVersion(reportedVersion(values)), "", 0)
               : buildConfig(values, environment, defaultHost);
     };
@@ -107,15 +117,14 @@ public final class ServerFlags {
       }
     }
     return environment.entrySet().stream()
-        .filter(variable -> Environment.isSetting(variable.getKey(), TABLE))
+        .filter(variable -> Environment.isSetting(variable.getKey()))
         .filter(variable -> variable.getValue().indexOf(REPLACEMENT_CHAR) >= 0)
         .map(Map.Entry::getKey)
         .findFirst();
   }
 
   private static String reportedVersion(Map<String, String> values) {
-    String flag = "kvorum-etcd-version";
-    return values.getOrDefault(flag, TABLE.find(flag).orElseThrow().defaultValue());
+    return values.getOrDefault(Settings.ETCD_VERSION.name(), Settings.ETCD_VERSION.defaultValue());
   }
 
   private static CommandLine buildConfig(
@@ -125,35 +134,66 @@ public final class ServerFlags {
     List<Notice> notices = new ArrayList<>();
     LogConfig logging = LogConfig.defaults();
     try {
-      FlagValues flagValues = loadFlagValues(values, environment, notices);
-      logging = LoggingConfigParser.parse(flagValues);
-      Optional<String> host =
-          flagValues.isSet("initial-advertise-peer-urls") ? Optional.empty() : defaultHost.get();
-      return new CommandLine.Run(
-          new BuilderConfigurer(flagValues, notices).build(host), logging, notices);
-    } catch (IllegalArgumentException e) {
-      // The builder has rejected a value, or a socket path is not a valid URI.
+      SettingValues settings = loadSettings(values, environment, notices);
+      logging = LoggingConfigParser.parse(settings);
+      applyProgramDefaults(settings, defaultHost, notices);
+      return new CommandLine.Run(settings, logging, notices);
+    } catch (ConfigException e) {
       return new CommandLine.Fail(logging, notices, Notice.invalidFlags(ErrorMessages.of(e)));
     } catch (InvalidFlagException configException) {
       return new CommandLine.Fail(logging, notices, configException.notice());
     }
   }
 
-  private static FlagValues loadFlagValues(
+  private static SettingValues loadSettings(
       Map<String, String> values, Map<String, String> environment, List<Notice> notices)
       throws InvalidFlagException {
-    Map<String, String> merged = new TreeMap<>(values);
+
     String file =
         values.getOrDefault("config-file", environment.getOrDefault("ETCD_CONFIG_FILE", ""));
     if (file.isEmpty()) {
-      merged.putAll(Environment.read(environment, TABLE, values, notices));
-      return FlagValues.of(merged, TABLE, notices);
+      SettingValues settings = new SettingValues();
+      values.forEach(settings::set);
+      Environment.read(environment, values, notices).forEach(settings::set);
+      return settings;
     }
     notices.add(
         Notice.info(
             "loaded server configuration, other configuration command line flags and environment"
                 + " variables will be ignored if provided",
             Notice.field("path", file)));
-    return ConfigFile.read(FlagValues.toPath("config-file", file), TABLE, notices);
+    return ConfigFile.read(SettingValues.toPath("config-file", file).orElseThrow(), notices);
+  }
+
+  /// As in etcd, the program does not derive the advertised URLs from the listen URLs, except that
+  /// a member that listens for peers on all interfaces advertises the address of its default route.
+  private static void applyProgramDefaults(
+      SettingValues settings, Supplier<Optional<String>> defaultHost, List<Notice> notices) {
+    if (!settings.isSet(NAME)) {
+      notices.add(
+          Notice.warn(
+              "it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple members have the same default name",
+              Notice.field("name", settings.get(NAME))));
+    }
+    if (!settings.isSet(ADVERTISE_CLIENT_URLS)) {
+      if (settings.isSet(LISTEN_CLIENT_URLS)) {
+        throw new ConfigException(
+            "--advertise-client-urls is required when --listen-client-urls is set explicitly");
+      }
+      settings.set(ADVERTISE_CLIENT_URLS.name(), ADVERTISE_CLIENT_URLS.defaultValue());
+    }
+    if (!settings.isSet(INITIAL_ADVERTISE_PEER_URLS)) {
+      ListenUrl listener = settings.get(LISTEN_PEER_URLS).getFirst();
+      Optional<String> host =
+          listener.host().equals("0.0.0.0") ? defaultHost.get() : Optional.empty();
+      host.ifPresent(
+          it ->
+              notices.add(
+                  Notice.info("detected default host for advertise", Notice.field("host", it))));
+      settings.set(
+          INITIAL_ADVERTISE_PEER_URLS.name(),
+          host.map(it -> "http://" + it + ":" + listener.port())
+              .orElse(INITIAL_ADVERTISE_PEER_URLS.defaultValue()));
+    }
   }
 }

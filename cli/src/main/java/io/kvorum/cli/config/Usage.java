@@ -1,5 +1,7 @@
 package io.kvorum.cli.config;
 
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Settings;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -29,27 +31,28 @@ final class Usage {
 
   private Usage() {}
 
-  static String formatFlags(FlagTable table) {
+  static String formatFlags() {
     StringBuilder text = new StringBuilder();
-    table
-        .sections()
-        .forEach(
-            (section, flags) -> {
-              text.append('\n').append(section).append(":\n");
-              flags.forEach(flag -> append(text, flag));
-            });
+    String section = "";
+    for (Setting<?> setting : Settings.all()) {
+      if (!setting.section().equals(section)) {
+        section = setting.section();
+        text.append('\n').append(section).append(":\n");
+      }
+      append(text, setting);
+    }
     return text.toString();
   }
 
   /// Deprecated aliases get a single line that points to their replacement.
-  private static void append(StringBuilder text, Flag flag) {
+  private static void append(StringBuilder text, Setting<?> flag) {
     String note =
         switch (flag.policy()) {
-          case Flag.Policy.Supported supported -> "";
-          case Flag.Policy.Ignored(var reason) -> "No effect: " + reason + ".";
-          case Flag.Policy.Unsupported(var reason) -> "Unsupported: " + reason + ".";
-          case Flag.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";
-          case Flag.Policy.ReplacedByGate(var gate) ->
+          case Setting.Policy.Supported _, Setting.Policy.ProgramOnly _ -> "";
+          case Setting.Policy.Ignored(var reason) -> "No effect: " + reason + ".";
+          case Setting.Policy.Unsupported(var reason) -> "Unsupported: " + reason + ".";
+          case Setting.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";
+          case Setting.Policy.ReplacedByGate(var gate) ->
               "Deprecated: use --feature-gates=" + gate + "=true.";
         };
     text.append("  --").append(flag.name());

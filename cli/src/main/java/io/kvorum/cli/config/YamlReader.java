@@ -1,5 +1,6 @@
 package io.kvorum.cli.config;
 
+import io.kvorum.server.config.Setting;
 import java.io.ByteArrayInputStream;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -70,7 +71,7 @@ final class YamlReader {
         return Optional.empty();
       }
       String number = text.replace("_", "");
-      return Flag.Kind.parseGoInteger(number).or(() -> parseWholeFloat(number));
+      return Setting.Syntax.parseGoInteger(number).or(() -> parseWholeFloat(number));
     }
 
     private static Optional<BigInteger> parseWholeFloat(String number) {

@@ -1,10 +1,10 @@
-/// Translates etcd's flags, environment variables, and configuration file into a
-/// [io.kvorum.server.KvorumServerBuilder].
+/// Reads etcd's flags, environment variables, and configuration file into
+/// [io.kvorum.server.config.SettingValues].
 ///
-/// Start at [io.kvorum.cli.config.ServerFlags]. It parses the arguments with `GoFlagParser`, merges
-/// in `Environment` or reads `ConfigFile`, and passes the resulting `FlagValues` to
-/// `BuilderConfigurer`. `FlagTable` lists the flags. Decision record 6 explains why they are not
-/// parsed by a library.
+/// Start at [io.kvorum.cli.config.ServerFlags]. It parses the arguments with `GoFlagParser`, and
+/// merges in `Environment` or reads `ConfigFile`. The flags themselves are defined in
+/// [io.kvorum.server.config.Settings]. Decision record 6 explains why they are not parsed by a
+/// library.
 @NullMarked
 package io.kvorum.cli.config;
 

@@ -3,8 +3,8 @@ package io.kvorum.cli.ctl;
 import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
-import io.kvorum.cli.config.GoDuration;
 import io.kvorum.client.core.MaintenanceClient;
+import io.kvorum.server.config.GoDuration;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

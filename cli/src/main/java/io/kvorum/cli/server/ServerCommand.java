@@ -8,10 +8,11 @@ import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.cli.logging.LogSetup;
 import io.kvorum.cli.logging.LoggingSetupException;
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.server.ConfigException;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.StartupException;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingValues;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
@@ -48,13 +49,13 @@ public final class ServerCommand {
         logNotice(reason);
         System.exit(1);
       }
-      case CommandLine.Run(var builder, var logging, var notices) -> {
+      case CommandLine.Run(var settings, var logging, var notices) -> {
         setUpLogging(logging);
         log.atInfo().addKeyValue("args", ServerFlags.redactSecrets(List.of(args))).log("Running: ");
         notices.forEach(ServerCommand::logNotice);
         ShutdownHook hook = ShutdownHook.install();
         try {
-          run(builder, hook);
+          run(settings, hook);
         } catch (RuntimeException | Error e) {
           hook.keepExitStatus();
           throw e;
@@ -72,13 +73,13 @@ public final class ServerCommand {
     }
   }
 
-  private static void run(KvorumServerBuilder builder, ShutdownHook hook) {
-    NettyProperties.apply(builder.directMemoryBytes());
+  private static void run(SettingValues settings, ShutdownHook hook) {
     GcWatchdog.start(System::nanoTime, Runtime.getRuntime()::halt);
     HeapTrimmer.start(System::nanoTime);
     try {
+      NettyProperties.apply(MemberConfig.directMemoryBytes(settings));
       hook.closeOnShutdown(
-          builder
+          KvorumServer.builder(settings)
               .onFailure(FatalErrorHandler.forProcess()::stop)
               .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
               .start());

@@ -103,7 +103,9 @@ public final class StartupTraining {
 
   private static KvorumServer start(List<String> flags) throws Exception {
     if (ServerFlags.parse(flags, Map.of(), Optional::empty) instanceof CommandLine.Run run) {
-      return run.builder().onFailure(FatalErrorHandler.forProcess()::stop).start();
+      return KvorumServer.builder(run.settings())
+          .onFailure(FatalErrorHandler.forProcess()::stop)
+          .start();
     }
     throw new IllegalStateException("invalid flags: " + flags);
   }

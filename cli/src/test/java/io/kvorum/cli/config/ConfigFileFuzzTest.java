@@ -4,15 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.common.fuzz.FuzzTarget;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/// Any configuration file either configures a builder or is rejected with a message.
+/// Any configuration file either configures a member or is rejected with a message.
 class ConfigFileFuzzTest implements FuzzTarget {
   @Override
   public List<byte[]> seeds() {
@@ -60,6 +63,11 @@ class ConfigFileFuzzTest implements FuzzTarget {
           ServerFlags.parse(List.of("--config-file=" + file), Map.of(), Optional::empty);
 
       assertThat(parsed).isInstanceOfAny(CommandLine.Run.class, CommandLine.Fail.class);
+      if (parsed instanceof CommandLine.Run run) {
+        var _ = MemberConfig.of(run.settings(), UnaryOperator.identity());
+      }
+    } catch (ConfigException _) {
+      // the settings conflict
     } finally {
       Files.delete(file);
     }

@@ -2,6 +2,10 @@ package io.kvorum.cli.config;
 
 import static io.kvorum.cli.config.ParsedFlags.config;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.config.Settings.SOCKET_REUSE_PORT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.config.MemberConfig;
@@ -49,11 +53,11 @@ class ConfigFileTest {
 
     MemberConfig config = config(parsed);
     assertThat(config.identity().name()).isEqualTo("from-file");
-    assertThat(config.listeners().keepAlive().interval()).isEqualTo(Duration.ofSeconds(3));
-    assertThat(config.listeners().reusePort()).isTrue();
-    assertThat(config.storage().quotaBytes()).hasValue(4096);
+    assertThat(config.get(GRPC_KEEPALIVE_INTERVAL)).isEqualTo(Duration.ofSeconds(3));
+    assertThat(config.get(SOCKET_REUSE_PORT)).isTrue();
+    assertThat(config.quotaBytes()).hasValue(4096);
     assertThat(((CommandLine.Run) parsed).logging().outputs()).hasSize(2);
-    assertThat(config.gates().isEnabled("InitialCorruptCheck")).isTrue();
+    assertThat(config.get(FEATURE_GATES).isEnabled("InitialCorruptCheck")).isTrue();
   }
 
   @Test
@@ -107,7 +111,7 @@ class ConfigFileTest {
   void jsonFile_parsed_isReadAsYaml() throws Exception {
     CommandLine parsed = parse("{\"name\": \"j1\", \"max-txn-ops\": 9}");
 
-    assertThat(config(parsed).requests().maxTxnOperations()).isEqualTo(9);
+    assertThat(config(parsed).get(MAX_TXN_OPS)).isEqualTo(9);
   }
 
   @Test
@@ -200,14 +204,13 @@ class ConfigFileTest {
   @ParameterizedTest
   @ValueSource(strings = {"8.589934592e+09", "8_589_934_592", "0x200000000", "0100000000000"})
   void numberInAnyNotation_parsed_hasEtcdsValue(String number) throws Exception {
-    assertThat(config(parse("quota-backend-bytes: " + number)).storage().quotaBytes())
-        .hasValue(8L << 30);
+    assertThat(config(parse("quota-backend-bytes: " + number)).quotaBytes()).hasValue(8L << 30);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "Y", "on", "ON", "True", "!!bool 'yes'"})
   void yaml11Boolean_parsed_isTrue(String value) throws Exception {
-    assertThat(config(parse("socket-options:\n  reuse-port: " + value)).listeners().reusePort())
+    assertThat(config(parse("socket-options:\n  reuse-port: " + value)).get(SOCKET_REUSE_PORT))
         .isTrue();
   }
 
@@ -369,7 +372,7 @@ class ConfigFileTest {
             """);
 
     assertThat(parsed).isInstanceOf(CommandLine.Run.class);
-    assertThat(config(parsed).requests().sizes().requestBytes()).isEqualTo(1_572_864);
+    assertThat(config(parsed).requestSizes().requestBytes()).isEqualTo(1_572_864);
   }
 
   @Test

@@ -2,18 +2,20 @@ package io.kvorum.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.cli.config.Flag.Policy;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Setting.Policy;
+import io.kvorum.server.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// Checks that the server's help and the tables in spec/operations.md §1 match [FlagTable].
+/// Checks that the server's help and the tables in spec/operations.md §1 match [Settings].
 class FlagTableTest {
   private static final Path SPEC = Path.of("..", "docs", "spec", "operations.md");
 
@@ -25,7 +27,8 @@ class FlagTableTest {
     String page = Files.readString(SPEC);
     String generated = page;
 
-    for (Map.Entry<String, List<Flag>> section : FlagTable.SERVER.sections().entrySet()) {
+    for (var section :
+        Settings.all().stream().collect(Collectors.groupingBy(Setting::section)).entrySet()) {
       generated = withTable(generated, section.getKey(), section.getValue());
     }
 
@@ -39,7 +42,7 @@ class FlagTableTest {
   }
 
   /// Replaces the first table of a section.
-  private static String withTable(String page, String section, List<Flag> flags) {
+  private static String withTable(String page, String section, List<Setting<?>> flags) {
     Matcher table =
         Pattern.compile(
                 "(### [0-9.]+ "
@@ -51,7 +54,7 @@ class FlagTableTest {
   }
 
   /// Returns one row per flag. Adjacent flags that differ only by name share a row.
-  private static String rows(List<Flag> flags) {
+  private static String rows(List<Setting<?>> flags) {
     StringBuilder rows = new StringBuilder();
     List<String> names = new ArrayList<>();
     for (int i = 0; i < flags.size(); i++) {
@@ -65,11 +68,11 @@ class FlagTableTest {
     return rows.toString();
   }
 
-  private static String describe(Flag flag) {
+  private static String describe(Setting<?> flag) {
     String initial = flag.defaultValue().isEmpty() ? "" : "`" + flag.defaultValue() + "`";
     String fate =
         switch (flag.policy()) {
-          case Policy.Supported _ -> "yes";
+          case Policy.Supported _, Policy.ProgramOnly _ -> "yes";
           case Policy.Ignored(var why) -> "no effect: " + why;
           case Policy.Unsupported(var why) -> "unsupported: " + why;
           case Policy.RenamedTo(var name) -> "means `--" + name + "`";
@@ -81,9 +84,9 @@ class FlagTableTest {
 
   @Test
   void help_printed_describesEveryFlag() {
-    String help = Usage.formatFlags(FlagTable.SERVER);
+    String help = Usage.formatFlags();
 
-    for (Flag flag : FlagTable.SERVER.all()) {
+    for (Setting<?> flag : Settings.all()) {
       assertThat(help)
           .contains("\n  --" + flag.name() + " ")
           .contains(flag.help().replace("`", ""));

@@ -7,12 +7,12 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.kvorum.server.BuilderInternals;
-import io.kvorum.server.ConfigException;
+import io.kvorum.server.config.ConfigException;
 import io.kvorum.server.config.MemberConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
 
 /// Parses flags and environment variables, and resolves the builder as starting a server would.
@@ -31,7 +31,7 @@ final class ParsedFlags {
 
   static MemberConfig config(CommandLine parsed) {
     assertThat(parsed).isInstanceOf(CommandLine.Run.class);
-    return BuilderInternals.resolve(((CommandLine.Run) parsed).builder());
+    return MemberConfig.of(((CommandLine.Run) parsed).settings(), UnaryOperator.identity());
   }
 
   static MemberConfig config(String... arguments) {

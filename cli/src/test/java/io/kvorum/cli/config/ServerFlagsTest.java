@@ -6,20 +6,25 @@ import static io.kvorum.cli.config.ParsedFlags.loggedWarnings;
 import static io.kvorum.cli.config.ParsedFlags.parse;
 import static io.kvorum.cli.config.ParsedFlags.run;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
+import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.config.Settings.MAX_CONCURRENT_STREAMS;
+import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
+import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
+import static io.kvorum.server.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.server.BackupOptions;
-import io.kvorum.server.BuilderInternals;
-import io.kvorum.server.ConnectionOptions;
-import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
-import io.kvorum.server.TlsOptions;
-import io.kvorum.server.TracingOptions;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.FeatureGates;
 import io.kvorum.server.config.MemberConfig.TokenKind;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,7 +46,7 @@ class ServerFlagsTest {
     long limit = RequestSizes.maxRequestBytes(Runtime.getRuntime().maxMemory());
     String flag = "--max-request-bytes=" + (limit + 1);
 
-    assertThat((long) config(flag).requests().sizes().requestBytes()).isEqualTo(limit);
+    assertThat((long) config(flag).requestSizes().requestBytes()).isEqualTo(limit);
     assertThat(ParsedFlags.loggedWarnings(flag))
         .anyMatch(warning -> warning.startsWith("lowered the request limit"));
   }
@@ -48,10 +54,10 @@ class ServerFlagsTest {
   /// A request is charged up to three times, and requests may use three quarters of the budget.
   @Test
   void largeRequestLimit_parsed_clientBudgetAdmitsTheLargestRequest() {
-    MemberConfig.Requests requests = config("--max-request-bytes=104857600").requests();
+    MemberConfig config = config("--max-request-bytes=104857600");
 
-    assertThat(requests.clientMemoryBytes(0) * 3 / 4)
-        .isGreaterThan(3L * requests.sizes().requestBytes());
+    assertThat(config.clientMemoryBytes(0) * 3 / 4)
+        .isGreaterThan(3L * config.requestSizes().requestBytes());
   }
 
   @Test
@@ -77,32 +83,29 @@ class ServerFlagsTest {
     assertThat(config.identity().logDirectory()).isEqualTo(Path.of("default.etcd/member/wal"));
     assertThat(config.identity().cluster()).hasToString("default=http://localhost:2380");
     assertThat(config.listeners().clientUrls()).hasToString("[http://localhost:2379]");
-    assertThat(config.listeners().keepAlive())
-        .isEqualTo(
-            new MemberConfig.KeepAlive(
-                Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)));
-    assertThat(config.consensus().requestTimeout()).isEqualTo(Duration.ofSeconds(7));
-    assertThat(config.storage().quotaBytes()).isEqualTo(OptionalLong.of(2_147_483_648L));
-    assertThat(config.storage().compaction()).isEqualTo(new MemberConfig.AutoCompaction.Off());
-    assertThat(config.requests().sizes().requestBytes()).isEqualTo(1_572_864);
-    assertThat(config.requests().maxTxnOperations()).isEqualTo(128);
-    assertThat(config.requests().maxKeyBytes()).isEqualTo(32_768);
-    assertThat(config.requests().maxConcurrentStreams()).isEqualTo(4_294_967_295L);
-    assertThat(config.requests().watchProgressInterval()).isEqualTo(Duration.ofMinutes(10));
+    assertThat(config.get(GRPC_KEEPALIVE_INTERVAL)).isEqualTo(Duration.ofHours(2));
+    assertThat(config.requestTimeout()).isEqualTo(Duration.ofSeconds(7));
+    assertThat(config.quotaBytes()).isEqualTo(OptionalLong.of(2_147_483_648L));
+    assertThat(config.compaction()).isEqualTo(new MemberConfig.AutoCompaction.Off());
+    assertThat(config.requestSizes().requestBytes()).isEqualTo(1_572_864);
+    assertThat(config.get(MAX_TXN_OPS)).isEqualTo(128);
+    assertThat(config.get(MAX_KEY_BYTES)).isEqualTo(32_768);
+    assertThat(config.get(MAX_CONCURRENT_STREAMS)).isEqualTo(Integer.MAX_VALUE);
+    assertThat(config.get(WATCH_PROGRESS_NOTIFY_INTERVAL)).isEqualTo(Duration.ofMinutes(10));
     assertThat(run().logging()).isEqualTo(LogConfig.defaults());
-    assertThat(config.gates().isEnabled("FastLeaseKeepAlive")).isTrue();
-    assertThat(config.reportedVersion()).isEqualTo("3.7.0");
+    assertThat(config.get(FEATURE_GATES).isEnabled("FastLeaseKeepAlive")).isTrue();
+    assertThat(config.get(ETCD_VERSION)).isEqualTo("3.7.0");
   }
 
   @Test
   void memoryForResponsesAndNetwork_parsed_leavesAReserveForPeers() {
-    MemberConfig.Requests requests =
-        config("--kvorum-read-memory-bytes=50000000", "--kvorum-network-memory-bytes=30000000")
-            .requests();
+    CommandLine.Run run =
+        run("--kvorum-read-memory-bytes=50000000", "--kvorum-network-memory-bytes=30000000");
 
-    assertThat(requests.clientMemoryBytes(512 << 20)).isEqualTo(30_000_000);
-    assertThat(requests.clientMemoryBytes(80_000_000)).isEqualTo(20_000_000);
-    assertThat(requests.directMemoryBytes()).isGreaterThan(87_500_000 + (32 << 20));
+    assertThat(config(run).clientMemoryBytes(512 << 20)).isEqualTo(30_000_000);
+    assertThat(config(run).clientMemoryBytes(80_000_000)).isEqualTo(20_000_000);
+    assertThat(MemberConfig.directMemoryBytes(run.settings()))
+        .isGreaterThan(87_500_000 + (32 << 20));
   }
 
   @ParameterizedTest
@@ -114,8 +117,7 @@ class ServerFlagsTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "=true", "=1", "=t", "=T", "=TRUE", "=True"})
   void booleanInEachSpelling_parsed_isTrue(String suffix) {
-    assertThat(config("--unsafe-no-fsync" + suffix).storage().durability())
-        .isEqualTo(MemberConfig.Durability.NO_FSYNC);
+    assertThat(config("--unsafe-no-fsync" + suffix).get(UNSAFE_NO_FSYNC)).isTrue();
   }
 
   @ParameterizedTest
@@ -275,7 +277,7 @@ class ServerFlagsTest {
         "--max-key-bytes=0|--max-key-bytes must be >0 (set to 0)",
         "--max-request-bytes=0|--max-request-bytes must be >0 (set to 0)",
         "--compact-hash-check-time=0s|--compact-hash-check-time must be >0 (set to 0s)",
-        "--snapshot-interval=0|--snapshot-interval must be >0 (set to 0s)",
+        "--snapshot-interval=0|--snapshot-interval must be >0 (set to 0)",
         "--snapshot-keep=0|--snapshot-keep must be >0 (set to 0)",
         "--feature-gates=NoSuch=true|unrecognized feature gate: NoSuch",
         "--feature-gates=LeaseCheckpointPersist=true"
@@ -338,25 +340,19 @@ class ServerFlagsTest {
 
   @Test
   void tokenTypes_parsed_haveTheirOptions() {
-    assertThat(authConfig("--auth-token=simple", "--auth-token-ttl=60", "--client-cert-auth"))
-        .isEqualTo(
-            new MemberConfig.AuthConfig(new TokenKind.Simple(Duration.ofMinutes(1)), 10, true));
-    assertThat(authConfig("--auth-token-ttl=0").tokens())
+    assertThat(config("--auth-token=simple", "--auth-token-ttl=60").tokens())
+        .isEqualTo(new TokenKind.Simple(Duration.ofMinutes(1)));
+    assertThat(config("--auth-token-ttl=0").tokens())
         .isEqualTo(new TokenKind.Simple(Duration.ofMinutes(5)));
-    assertThat(
-            authConfig("--auth-token=jwt,pub-key=p,priv-key=k,sign-method=ES256,ttl=10m").tokens())
+    assertThat(config("--auth-token=jwt,pub-key=p,priv-key=k,sign-method=ES256,ttl=10m").tokens())
         .isEqualTo(
             new TokenKind.Jwt(
                 "ES256",
                 Optional.of(Path.of("p")),
                 Optional.of(Path.of("k")),
                 Duration.ofMinutes(10)));
-    assertThat(warnings(run("--auth-token=jwt,sign-method=HS256,priv-key=k,expiry=5m")))
-        .contains("unknown JWT options [Field[key=keys, value=expiry]]");
-  }
-
-  private static MemberConfig.AuthConfig authConfig(String... flags) {
-    return config(flags).requests().auth();
+    assertThat(loggedWarnings("--auth-token=jwt,sign-method=HS256,priv-key=k,expiry=5m"))
+        .contains("unknown JWT options [keys=\"expiry\"]");
   }
 
   @Test
@@ -379,7 +375,7 @@ class ServerFlagsTest {
     MemberConfig config =
         config("--auto-compaction-mode=" + mode, "--auto-compaction-retention=" + retention);
 
-    assertThat(config.storage().compaction()).hasToString(expected);
+    assertThat(config.compaction()).hasToString(expected);
   }
 
   @Test
@@ -397,23 +393,25 @@ class ServerFlagsTest {
 
   @Test
   void deprecatedNames_parsed_mapToNewNamesAndWarn() {
-    CommandLine.Run run =
-        run(
-            "--experimental-watch-progress-notify-interval=5s",
-            "--experimental-initial-corrupt-check=true",
-            "--experimental-warning-apply-duration=250ms",
-            "--name=n1");
+    String[] flags = {
+      "--experimental-watch-progress-notify-interval=5s",
+      "--experimental-initial-corrupt-check=true",
+      "--experimental-warning-apply-duration=250ms"
+    };
+    CommandLine.Run run = run(flags);
 
-    assertThat(config(run).requests().watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
-    assertThat(config(run).gates().isEnabled("InitialCorruptCheck")).isTrue();
-    assertThat(config(run).observability().slowApplyThreshold()).isEqualTo(Duration.ofMillis(250));
-    assertThat(warnings(run)).hasSize(3).allMatch(text -> text.startsWith("deprecated flag"));
+    assertThat(config(run).get(WATCH_PROGRESS_NOTIFY_INTERVAL)).isEqualTo(Duration.ofSeconds(5));
+    assertThat(config(run).get(FEATURE_GATES).isEnabled("InitialCorruptCheck")).isTrue();
+    assertThat(config(run).get(WARNING_APPLY_DURATION)).isEqualTo(Duration.ofMillis(250));
+    assertThat(loggedWarnings(flags))
+        .hasSize(3)
+        .allMatch(text -> text.startsWith("deprecated flag"));
   }
 
   @Test
   void noOpFlags_parsed_warnOnceEach() {
-    CommandLine.Run run =
-        run(
+    List<String> warnings =
+        loggedWarnings(
             "--name=n1",
             "--compaction-batch-limit=7",
             "--max-snapshots=5",
@@ -421,18 +419,19 @@ class ServerFlagsTest {
             "--debug",
             "--experimental-memory-mlock");
 
-    assertThat(warnings(run))
+    assertThat(warnings)
         .hasSize(4)
-        .anyMatch(text -> text.contains("value=memory-mlock"))
+        .anyMatch(text -> text.contains("\"memory-mlock\""))
         .anyMatch(text -> text.contains("compaction-batch-limit"))
-        .anyMatch(text -> text.contains("value=vv"))
-        .anyMatch(text -> text.contains("value=debug"));
+        .anyMatch(text -> text.contains("\"vv\""))
+        .anyMatch(text -> text.contains("\"debug\""));
   }
 
   @Test
   void featureGatesByStage_parsed_affectOnlyUnlistedGates() {
     FeatureGates gates =
-        config("--feature-gates=AllAlpha=true,InitialCorruptCheck=false,AllBeta=false").gates();
+        config("--feature-gates=AllAlpha=true,InitialCorruptCheck=false,AllBeta=false")
+            .get(FEATURE_GATES);
 
     assertThat(gates.isEnabled("CompactHashCheck")).isTrue();
     assertThat(gates.isEnabled("InitialCorruptCheck")).isFalse();
@@ -443,9 +442,9 @@ class ServerFlagsTest {
   void tracingFlags_parsed_configureCollector() {
     String enabled = "--experimental-enable-distributed-tracing";
 
-    assertThat(config("--distributed-tracing-address=c:1").observability().traces()).isEmpty();
-    assertThat(config(enabled).observability().traces())
-        .contains(new MemberConfig.TraceCollector("localhost:4317", "etcd", "", 0));
+    assertThat(config("--distributed-tracing-address=c/1").get(ENABLE_DISTRIBUTED_TRACING))
+        .isFalse();
+    assertThat(config(enabled).get(ENABLE_DISTRIBUTED_TRACING)).isTrue();
     assertThat(errorMessage(Map.of(), enabled, "--distributed-tracing-sampling-rate=1000001"))
         .isEqualTo(
             "distributed tracing configurition is not valid: (tracing sampling rate must be less"
@@ -465,28 +464,25 @@ class ServerFlagsTest {
   @ParameterizedTest
   @CsvSource({"0, 2147483648", "1048576, 1048576", "9000000000, 9000000000"})
   void quota_parsed_setsEffectiveQuota(String flag, long expected) {
-    assertThat(config("--quota-backend-bytes=" + flag).storage().quotaBytes()).hasValue(expected);
+    assertThat(config("--quota-backend-bytes=" + flag).quotaBytes()).hasValue(expected);
   }
 
   @Test
   void quotaRecoveryFlags_parsed_compactOnlyOnRequestAndWithAQuota() {
-    assertThat(config().storage().quotaRecovery())
-        .isEqualTo(new MemberConfig.QuotaRecovery(true, false));
-    assertThat(
-            config("--auto-disarm-nospace=false", "--compact-near-quota").storage().quotaRecovery())
-        .isEqualTo(new MemberConfig.QuotaRecovery(false, true));
-    assertThat(config("--compact-near-quota", "--quota-backend-bytes=-1").storage().quotaRecovery())
-        .isEqualTo(new MemberConfig.QuotaRecovery(true, false));
+    assertThat(config().compactsNearQuota()).isFalse();
+    assertThat(config("--compact-near-quota").compactsNearQuota()).isTrue();
+    assertThat(config("--compact-near-quota", "--quota-backend-bytes=-1").compactsNearQuota())
+        .isFalse();
   }
 
   @Test
   void negativeQuota_parsed_disablesQuota() {
-    assertThat(config("--quota-backend-bytes=-1").storage().quotaBytes()).isEmpty();
+    assertThat(config("--quota-backend-bytes=-1").quotaBytes()).isEmpty();
   }
 
   @Test
   void progressIntervalBelowMinimum_parsed_isClamped() {
-    assertThat(config("--watch-progress-notify-interval=1ms").requests().watchProgressInterval())
+    assertThat(config("--watch-progress-notify-interval=1ms").get(WATCH_PROGRESS_NOTIFY_INTERVAL))
         .isEqualTo(Duration.ofMillis(100));
   }
 
@@ -500,42 +496,22 @@ class ServerFlagsTest {
     assertThat(config.listeners().clientUrls()).hasSize(2);
   }
 
-  @Test
-  void optionalFeatures_enabled_matchTheDefaultsOfTheirOptionTypes() {
-    MemberConfig config =
-        config(
-            "--snapshot-dir=b",
-            "--audit-log=a",
-            "--enable-distributed-tracing",
-            "--auto-tls",
-            "--discovery-token=t",
-            "--discovery-endpoints=d:1");
-
-    KvorumServerBuilder builder =
-        KvorumServer.builder()
-            .backups(BackupOptions.in(Path.of("b")))
-            .auditLog(Path.of("a"))
-            .tracing(TracingOptions.defaults())
-            .clientTls(TlsOptions.selfSigned())
-            .discoveryService("t", ConnectionOptions.to("d:1"));
-    assertThat(config).isEqualTo(BuilderInternals.resolve(builder));
-  }
-
   static List<String> allFlagNames() {
     List<String> names = new ArrayList<>();
-    FlagTable.SERVER.all().forEach(flag -> names.add(flag.name()));
+    Settings.all().forEach(flag -> names.add(flag.name()));
     names.remove("experimental-txn-mode-write-with-shared-buffer"); // its gate is on by default
     return names;
   }
 
   @ParameterizedTest
   @MethodSource("allFlagNames")
-  void everyFlag_setToDocumentedDefault_matchesBuilderDefault(String name) {
-    String initial = FlagTable.SERVER.find(name).orElseThrow().defaultValue();
+  void everyFlag_setToDocumentedDefault_changesNothing(String name) {
+    String initial = Settings.find(name).orElseThrow().defaultValue();
     String required = "--advertise-client-urls=http://localhost:2379";
 
     CommandLine parsed = parse(Map.of(), required, "--" + name + "=" + initial);
 
-    assertThat(config(parsed)).isEqualTo(BuilderInternals.resolve(KvorumServer.builder()));
+    assertThat(config(parsed))
+        .isEqualTo(MemberConfig.of(new SettingValues(), UnaryOperator.identity()));
   }
 }

@@ -26,7 +26,12 @@ class AdminCommandsIT {
 
   @BeforeAll
   static void start() throws Exception {
-    server = KvorumServer.builder().dataDir(directory).ephemeralPorts().unsafeNoFsync(true).start();
+    server =
+        KvorumServer.builder()
+            .dataDir(directory)
+            .ephemeralPorts()
+            .set("unsafe-no-fsync", "true")
+            .start();
     client = RpcClient.of(server.endpoint().toString());
     // Nothing listens on the first endpoint, so every command has to fail over.
     ctl = new CtlFixture().connectedTo("127.0.0.1:1," + server.endpoint());

@@ -6,7 +6,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.ServerHooks;
 import org.junit.jupiter.api.Test;
@@ -21,7 +20,7 @@ class ExtensionApiTest {
         .orShould()
         .callMethod(KvorumServer.class, "admin")
         .orShould()
-        .callMethod(KvorumServerBuilder.class, "hooks", ServerHooks.class)
+        .callMethod(KvorumServer.Builder.class, "hooks", ServerHooks.class)
         .orShould()
         .dependOnClassesThat()
         .resideInAPackage("io.kvorum.embedded..")

@@ -8,7 +8,6 @@ import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -31,11 +30,11 @@ class OfflineBackupIT {
     return SnapshotCommand.run(Stream.of(arguments).map(String::valueOf).toList());
   }
 
-  private static KvorumServerBuilder member(Path data) {
-    return KvorumServer.builder().dataDir(data).ephemeralPorts().unsafeNoFsync(true);
+  private static KvorumServer.Builder member(Path data) {
+    return KvorumServer.builder().dataDir(data).ephemeralPorts().set("unsafe-no-fsync", "true");
   }
 
-  private static void put(KvorumServerBuilder member, String key) throws Exception {
+  private static void put(KvorumServer.Builder member, String key) throws Exception {
     try (KvorumServer server = member.start();
         RpcClient client = RpcClient.of(server.endpoint().toString())) {
       var _ = client.kv().put(key, value(key)).join();
@@ -63,13 +62,13 @@ class OfflineBackupIT {
     Path wal = directory.resolve("wal");
     Path database = data.resolve("member/db");
     Path flushed = Files.createDirectory(directory.resolve("flushed"));
-    put(member(data).walDir(wal), "flushed");
+    put(member(data).set("wal-dir", wal.toString()), "flushed");
     try (Stream<Path> files = Files.list(database)) {
       for (Path file : files.toList()) {
         Files.copy(file, flushed.resolve(database.relativize(file)));
       }
     }
-    put(member(data).walDir(wal), "logged");
+    put(member(data).set("wal-dir", wal.toString()), "logged");
     FileOperations.deleteTree(database);
     Files.move(flushed, database); // as after a crash, which loses the memtables
     List<Map<Path, Integer>> before = List.of(hashes(data), hashes(wal));
@@ -93,7 +92,8 @@ class OfflineBackupIT {
   void keyOverTheDefaultLimit_restored_isKeptWithAWarningThatNamesTheFlag() throws Exception {
     Path data = directory.resolve("stopped");
     String key = "k".repeat(40_000);
-    try (KvorumServer server = member(data).maxKeyBytes(key.length()).start();
+    try (KvorumServer server =
+            member(data).set("max-key-bytes", String.valueOf(key.length())).start();
         RpcClient client = RpcClient.of(server.endpoint().toString())) {
       var _ = client.kv().put(key, "v").join();
     }

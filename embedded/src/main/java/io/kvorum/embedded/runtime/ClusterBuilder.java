@@ -5,12 +5,14 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.replica.auth.PasswordHasher;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.TlsOptions;
+import io.kvorum.server.KvorumServer;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -27,7 +29,8 @@ public final class ClusterBuilder implements Kvorum.Builder {
   Optional<URI> peerUrl = Optional.empty();
   List<URI> joinEndpoints = List.of();
   boolean generatesCertificate;
-  Optional<TlsOptions> mutualTls = Optional.empty();
+  Map<String, String> mutualTls = Map.of();
+  final Map<String, String> serverSettings = new TreeMap<>();
   Optional<String> rootPassword = Optional.empty();
   Duration historyRetention = Duration.ZERO;
   Consumer<Throwable> failureListener = cause -> {};
@@ -52,8 +55,14 @@ public final class ClusterBuilder implements Kvorum.Builder {
 
   @Override
   public Kvorum.Builder tls(Path certificate, Path privateKey, Path trustedCas) {
-    TlsOptions identity = TlsOptions.of(requireNonNull(certificate), requireNonNull(privateKey));
-    mutualTls = Optional.of(identity.withTrustedCa(trustedCas));
+    mutualTls =
+        Map.of(
+            "cert-file",
+            certificate.toString(),
+            "key-file",
+            privateKey.toString(),
+            "trusted-ca-file",
+            trustedCas.toString());
     return this;
   }
 
@@ -109,6 +118,13 @@ public final class ClusterBuilder implements Kvorum.Builder {
   }
 
   @Override
+  public Kvorum.Builder set(String name, String value) {
+    KvorumServer.builder().set(name, value); // validates them
+    serverSettings.put(name, value);
+    return this;
+  }
+
+  @Override
   public Kvorum.Builder onFailure(Consumer<Throwable> listener) {
     failureListener = requireNonNull(listener);
     return this;
@@ -122,7 +138,7 @@ public final class ClusterBuilder implements Kvorum.Builder {
 
   /// Returns the scheme of the URLs that the members listen on.
   String scheme() {
-    return generatesCertificate || mutualTls.isPresent() ? "https" : "http";
+    return generatesCertificate || !mutualTls.isEmpty() ? "https" : "http";
   }
 
   private void checkConflicts() {

@@ -1,7 +1,5 @@
 package io.kvorum.embedded.runtime;
 
-import static java.util.stream.Collectors.toMap;
-
 import com.google.protobuf.ByteString;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
@@ -12,9 +10,7 @@ import io.kvorum.embedded.runtime.fault.FaultInjector;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.PasswordHasher;
-import io.kvorum.server.ConnectionOptions;
-import io.kvorum.server.KvorumServerBuilder;
-import io.kvorum.server.TlsOptions;
+import io.kvorum.server.config.GoDuration;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -24,8 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /// Assembles and starts one cluster from a builder's settings. The cluster keeps no reference to
 /// the builder, which the application can go on to change.
@@ -67,40 +65,29 @@ final class ClusterLauncher {
   private Kvorum launchDurable(Path directory) throws IOException {
     URI peerUrl = settings.peerUrl.orElse(URI.create(settings.scheme() + "://localhost:2380"));
     MemberSpec spec = newSpec(settings.name, directory, peerUrl);
-    Optional<TlsOptions> tls = settings.mutualTls;
-    Optional<ConnectionOptions> join = joinOptions();
-    Consumer<KvorumServerBuilder> configuration =
-        server -> {
-          tls.ifPresent(options -> server.clientTls(options).peerTls(options));
-          join.ifPresent(server::join);
-        };
+    Map<String, String> configuration = new TreeMap<>(settings.mutualTls);
+    settings.mutualTls.forEach((flag, file) -> configuration.put("peer-" + flag, file));
+    boolean isJoining = !settings.joinEndpoints.isEmpty();
+    if (isJoining) {
+      configuration.put(
+          "join",
+          settings.joinEndpoints.stream().map(URI::toString).collect(Collectors.joining(",")));
+      settings.rootPassword.ifPresent(
+          password -> configuration.put("join-user", AuthState.ROOT + ":" + password));
+    }
     Optional<ByteString> rootPasswordHash =
         settings
             .rootPassword
-            .filter(password -> join.isEmpty())
+            .filter(password -> !isJoining)
             .map(password -> hash(password, DURABLE_BCRYPT_COST));
 
     MemberSupervisor member = newMember(spec, configuration, Optional.empty());
     ClusterAdmin admin = start(List.of(member));
-    if (join.isPresent()) {
+    if (isJoining) {
       admin.awaitPromotion(member);
     }
     rootPasswordHash.ifPresent(admin::enableAuth);
     return new EmbeddedCluster(admin, Optional.empty(), Optional.empty(), resources);
-  }
-
-  private Optional<ConnectionOptions> joinOptions() {
-    if (settings.joinEndpoints.isEmpty()) {
-      return Optional.empty();
-    }
-    ConnectionOptions cluster =
-        ConnectionOptions.to(
-            settings.joinEndpoints.stream().map(URI::toString).toArray(String[]::new));
-    return Optional.of(
-        settings
-            .rootPassword
-            .map(password -> cluster.withUser(AuthState.ROOT, password))
-            .orElse(cluster));
   }
 
   private Kvorum launchTemporary() throws IOException {
@@ -115,7 +102,7 @@ final class ClusterLauncher {
         settings.generatesCertificate
             ? Optional.of(GeneratedCertificate.generate(directory, specs.getFirst().clientUrl()))
             : Optional.empty();
-    Consumer<KvorumServerBuilder> configuration = temporaryConfiguration(specs, certificate);
+    Map<String, String> configuration = temporaryConfiguration(specs, certificate);
     Optional<ByteString> rootPasswordHash =
         settings.rootPassword.map(password -> hash(password, TEMPORARY_BCRYPT_COST));
     FaultInjector faults = new FaultInjector();
@@ -130,21 +117,26 @@ final class ClusterLauncher {
     return new EmbeddedCluster(admin, Optional.of(temporary), certificate, resources);
   }
 
-  private static Consumer<KvorumServerBuilder> temporaryConfiguration(
+  private static Map<String, String> temporaryConfiguration(
       List<MemberSpec> specs, Optional<GeneratedCertificate> certificate) {
-    Map<String, List<URI>> peerUrls =
-        specs.stream().collect(toMap(MemberSpec::name, spec -> List.of(spec.peerUrl())));
-    return server -> {
-      server
-          .initialCluster(peerUrls)
-          .unsafeNoFsync(true)
-          .heartbeatInterval(TEMPORARY_HEARTBEAT_INTERVAL)
-          .bcryptCost(TEMPORARY_BCRYPT_COST)
-          .storageMemoryBytes(TEMPORARY_BUDGET_BYTES)
-          .readMemoryBytes(TEMPORARY_BUDGET_BYTES)
-          .networkMemoryBytes(TEMPORARY_BUDGET_BYTES);
-      certificate.ifPresent(generated -> server.clientTls(generated.serverOptions()));
-    };
+    Map<String, String> flags = new TreeMap<>();
+    flags.put(
+        "initial-cluster",
+        specs.stream()
+            .map(spec -> spec.name() + "=" + spec.peerUrl())
+            .collect(Collectors.joining(",")));
+    flags.put("unsafe-no-fsync", "true");
+    flags.put("heartbeat-interval", String.valueOf(TEMPORARY_HEARTBEAT_INTERVAL.toMillis()));
+    flags.put("bcrypt-cost", String.valueOf(TEMPORARY_BCRYPT_COST));
+    for (String budget : List.of("storage", "read", "network")) {
+      flags.put("kvorum-" + budget + "-memory-bytes", String.valueOf(TEMPORARY_BUDGET_BYTES));
+    }
+    certificate.ifPresent(
+        files -> {
+          flags.put("cert-file", files.certificate().toString());
+          flags.put("key-file", files.key().toString());
+        });
+    return flags;
   }
 
   private static ByteString hash(String password, int bcryptCost) {
@@ -157,15 +149,17 @@ final class ClusterLauncher {
   }
 
   private MemberSupervisor newMember(
-      MemberSpec spec, Consumer<KvorumServerBuilder> configuration, Optional<MemberFaults> faults) {
-    Duration retention = settings.historyRetention;
+      MemberSpec spec, Map<String, String> configuration, Optional<MemberFaults> faults) {
+    Map<String, String> flags = new TreeMap<>(configuration);
+    flags.put("auto-compaction-retention", GoDuration.format(settings.historyRetention));
+    flags.putAll(settings.serverSettings);
     Consumer<Throwable> listener = settings.failureListener;
     // Created on the application's thread, so the listener gets the application's class loader.
     Executor listenerThread = Threads.threadPerTask(spec.name() + "-failure-listener");
     return resources.add(
         new MemberSupervisor(
             spec,
-            configuration.andThen(server -> server.periodicCompaction(retention)),
+            server -> server.setAll(flags),
             faults,
             cause -> listenerThread.execute(() -> listener.accept(cause))));
   }

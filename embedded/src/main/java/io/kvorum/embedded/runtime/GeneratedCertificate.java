@@ -1,7 +1,6 @@
 package io.kvorum.embedded.runtime;
 
 import io.kvorum.embedded.KvorumException;
-import io.kvorum.server.TlsOptions;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.Tls;
 import java.io.IOException;
@@ -29,10 +28,6 @@ record GeneratedCertificate(Path certificate, Path key) {
     var files = new TlsConfig.KeyPair(directory.resolve("cert.pem"), directory.resolve("key.pem"));
     Tls.generateCertificate(files, new TlsConfig.SelfSigned(VALIDITY_YEARS, hosts));
     return new GeneratedCertificate(files.certificate(), files.key());
-  }
-
-  TlsOptions serverOptions() {
-    return TlsOptions.of(certificate, key);
   }
 
   /// Returns a new context that trusts only this certificate.

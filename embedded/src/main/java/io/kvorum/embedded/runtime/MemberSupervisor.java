@@ -7,7 +7,7 @@ import io.kvorum.embedded.runtime.ServerRunner.Exit;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
 import io.kvorum.embedded.runtime.logging.RecentLogs;
 import io.kvorum.embedded.runtime.logging.RecentLogs.Warnings;
-import io.kvorum.server.KvorumServerBuilder;
+import io.kvorum.server.KvorumServer;
 import io.kvorum.server.ServerAdmin;
 import java.io.Closeable;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 /// The queries are thread-safe. The caller must serialize the methods that change the member.
 final class MemberSupervisor implements Closeable {
   private final MemberSpec spec;
-  private final Consumer<KvorumServerBuilder> configuration;
+  private final Consumer<KvorumServer.Builder> configuration;
   private final Optional<MemberFaults> faults;
   private final Consumer<Throwable> failureListener;
   private final ThreadGroup threads;
@@ -41,7 +41,7 @@ final class MemberSupervisor implements Closeable {
   /// @param failureListener must not block
   MemberSupervisor(
       MemberSpec spec,
-      Consumer<KvorumServerBuilder> configuration,
+      Consumer<KvorumServer.Builder> configuration,
       Optional<MemberFaults> faults,
       Consumer<Throwable> failureListener) {
     this.spec = spec;
@@ -106,7 +106,9 @@ final class MemberSupervisor implements Closeable {
             spec,
             threads,
             configuration.andThen(
-                server -> faults.ifPresent(server.existingCluster(isAdded)::hooks)),
+                server ->
+                    faults.ifPresent(
+                        server.set("initial-cluster-state", isAdded ? "existing" : "new")::hooks)),
             failureListener);
     next.start();
     runner = Optional.of(next);

@@ -3,7 +3,6 @@ package io.kvorum.embedded.runtime;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.embedded.KvorumException;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.StartupException;
 import java.io.File;
@@ -33,7 +32,7 @@ final class ServerRunner {
   private static final Set<File> DIRECTORIES_IN_USE = ConcurrentHashMap.newKeySet();
 
   private final MemberSpec spec;
-  private final Consumer<KvorumServerBuilder> configuration;
+  private final Consumer<KvorumServer.Builder> configuration;
   private final Consumer<Throwable> failureListener;
   private final Thread thread;
   private final CompletableFuture<ServerAdmin> serving = new CompletableFuture<>();
@@ -56,7 +55,7 @@ final class ServerRunner {
   ServerRunner(
       MemberSpec spec,
       ThreadGroup group,
-      Consumer<KvorumServerBuilder> configuration,
+      Consumer<KvorumServer.Builder> configuration,
       Consumer<Throwable> failureListener) {
     this.spec = spec;
     this.configuration = configuration;
@@ -159,7 +158,7 @@ final class ServerRunner {
   }
 
   private void serve() throws IOException, StartupException {
-    KvorumServerBuilder builder =
+    KvorumServer.Builder builder =
         spec.newServerBuilder()
             .onFailure(cause -> exit.complete(new Exit.Failure(cause)))
             .onRemoval(this::onRemoval);

@@ -1,5 +1,9 @@
 package io.kvorum.server.bootstrap;
 
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
+import static io.kvorum.server.config.Settings.STORAGE_MEMORY_BYTES;
+
 import io.kvorum.backup.EtcdImporter;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
@@ -56,15 +60,15 @@ public final class Bootstrapper {
         DataDirectory.open(identity.dataDirectory(), wal, logOptions.syncMode(), bootstrapper),
         new MemberStorage.Options(
             version(config),
-            config.storage().engineMemoryBytes(),
+            config.get(STORAGE_MEMORY_BYTES),
             logOptions,
-            identity.mode() == MemberConfig.BootstrapMode.FORCE_NEW_CLUSTER
+            config.get(FORCE_NEW_CLUSTER)
                 ? Optional.of(MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()))
                 : Optional.empty()));
   }
 
   private static ApiVersion version(MemberConfig config) {
-    return ApiVersion.parse(config.reportedVersion()).orElseThrow();
+    return ApiVersion.parse(config.get(ETCD_VERSION)).orElseThrow();
   }
 
   /// Returns the identity with its initial members discovered and verified. A member that joins has

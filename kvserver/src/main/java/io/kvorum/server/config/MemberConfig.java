@@ -1,9 +1,20 @@
 package io.kvorum.server.config;
 
+import static io.kvorum.server.config.ConfigException.check;
+import static io.kvorum.server.config.Settings.AUTO_REPAIR;
+import static io.kvorum.server.config.Settings.COMPACT_NEAR_QUOTA;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
+import static io.kvorum.server.config.Settings.MAX_REQUEST_BYTES;
+import static io.kvorum.server.config.Settings.NETWORK_MEMORY_BYTES;
+import static io.kvorum.server.config.Settings.QUOTA_BACKEND_BYTES;
+import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.replica.membership.ReconfigurationChecks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,28 +23,106 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/// The validated, immutable configuration of a member.
+/// The validated, immutable configuration of a member: the value of each of the [Settings], and the
+/// values that several of them determine together.
 ///
-/// @param reportedVersion the etcd version reported to clients, e.g. `3.7.0`
+/// @param values the value of each setting, by name
 public record MemberConfig(
+    Map<String, Object> values,
     Identity identity,
     Listeners listeners,
     TlsSettings tls,
-    Consensus consensus,
-    Storage storage,
-    Requests requests,
-    Observability observability,
-    CorruptionCheckConfig checks,
-    FeatureGates gates,
-    String reportedVersion) {
+    TokenKind tokens,
+    AutoCompaction compaction) {
+  /// Well above what peer connection buffers need.
+  private static final long PEER_RESERVE_BYTES = 32L << 20;
+
+  /// Validates the settings, and logs warnings about them.
+  ///
+  /// @param assignPort replaces port 0 in a listen URL
+  /// @throws ConfigException if a setting is out of range, or settings conflict
+  public static MemberConfig of(SettingValues settings, UnaryOperator<ListenUrl> assignPort) {
+    return new ConfigResolver(settings).resolve(assignPort);
+  }
+
+  /// Returns the value of a setting.
+  @SuppressWarnings("unchecked") // the setting's own type has parsed the value
+  public <T> T get(Setting<T> setting) {
+    return (T) requireNonNull(values.get(setting.name()));
+  }
+
+  /// Returns the request timeout: 5 s plus twice the election timeout.
+  public Duration requestTimeout() {
+    return Duration.ofSeconds(5).plus(get(ELECTION_TIMEOUT).multipliedBy(2));
+  }
+
+  /// Returns the storage quota, unless it is disabled.
+  public OptionalLong quotaBytes() {
+    return get(QUOTA_BACKEND_BYTES) < 0
+        ? OptionalLong.empty()
+        : OptionalLong.of(get(QUOTA_BACKEND_BYTES));
+  }
+
+  /// `--force-new-cluster` turns repair off, because the restart would force a new cluster again.
+  public boolean isAutoRepairEnabled() {
+    return get(AUTO_REPAIR) && !get(FORCE_NEW_CLUSTER);
+  }
+
+  public boolean compactsNearQuota() {
+    return get(COMPACT_NEAR_QUOTA) && quotaBytes().isPresent();
+  }
+
+  /// Returns the limits that follow from `--max-request-bytes`, lowered to what the heap supports.
+  public RequestSizes requestSizes() {
+    return requestSizes(get(MAX_REQUEST_BYTES));
+  }
+
+  private static RequestSizes requestSizes(int maxRequestBytes) {
+    long supported = RequestSizes.maxRequestBytes(Runtime.getRuntime().maxMemory());
+    return new RequestSizes((int) Math.min(maxRequestBytes, supported));
+  }
+
+  /// Returns the budget for requests, watchers and small responses (decision 38). All of it can be
+  /// on the heap, so it is capped at a quarter of the heap size, but it is always large enough for
+  /// the largest request, which is charged up to three times while it is decoded and must stay
+  /// within three quarters of the budget.
+  public long clientMemoryBytes(long heapBytes) {
+    return clientMemoryBytes(Math.min(get(NETWORK_MEMORY_BYTES), heapBytes / 4), requestSizes());
+  }
+
+  private static long clientMemoryBytes(long budgetBytes, RequestSizes sizes) {
+    return Math.max(
+        budgetBytes, Math.max(3L * sizes.maxReceivedBytes(), 9L * sizes.requestBytes() / 2));
+  }
+
+  /// Returns the process-wide limit for network buffers. The budgets keep client usage well below
+  /// it, with headroom for fragmentation, so the peer reserve is always available.
+  public static long directMemoryBytes(SettingValues settings) {
+    long networkBytes = settings.get(NETWORK_MEMORY_BYTES);
+    long clientBytes =
+        settings.get(READ_MEMORY_BYTES)
+            + watchMemoryBytes(networkBytes)
+            + clientMemoryBytes(networkBytes, requestSizes(settings.get(MAX_REQUEST_BYTES)));
+    return Math.addExact(clientBytes, clientBytes / 2 + PEER_RESERVE_BYTES);
+  }
+
+  private static long watchMemoryBytes(long networkBytes) {
+    return Math.ceilDiv(networkBytes, 4);
+  }
+
+  /// Returns the budget for large watch responses (decision 35).
+  public long watchMemoryBytes() {
+    return watchMemoryBytes(get(NETWORK_MEMORY_BYTES));
+  }
+
   /// Returns the reported version with the patch number zeroed, e.g. `3.7.0` for `3.7.4`.
   public String reportedMinorVersion() {
-    return reportedVersion.substring(0, reportedVersion.lastIndexOf('.')) + ".0";
+    return get(ETCD_VERSION).substring(0, get(ETCD_VERSION).lastIndexOf('.')) + ".0";
   }
 
   /// The member's identity and bootstrap configuration. `cluster` and `advertisedUrls` apply only
@@ -52,20 +141,12 @@ public record MemberConfig(
       AdvertisedUrls advertisedUrls,
       InitialCluster cluster,
       Discovery discovery,
-      BootstrapMode mode,
       Optional<Discovery.ClientConfig> autoReplace) {
 
     /// Returns a copy with the discovered cluster.
     public Identity withCluster(InitialCluster discovered) {
       return new Identity(
-          name,
-          dataDirectory,
-          logDirectory,
-          advertisedUrls,
-          discovered,
-          discovery,
-          mode,
-          autoReplace);
+          name, dataDirectory, logDirectory, advertisedUrls, discovered, discovery, autoReplace);
     }
   }
 
@@ -135,23 +216,12 @@ public record MemberConfig(
     }
   }
 
-  /// How an existing data directory is handled at startup.
-  public enum BootstrapMode {
-    NORMAL,
-    /// Removes all other members from the stored membership.
-    FORCE_NEW_CLUSTER
-  }
-
-  /// Listen URLs and connection settings.
+  /// The URLs that the member listens on, with port 0 resolved.
   public record Listeners(
       List<ListenUrl> peerUrls,
       List<ListenUrl> clientUrls,
       List<ListenUrl> httpUrls,
-      List<ListenUrl> metricsUrls,
-      boolean reusePort,
-      KeepAlive keepAlive,
-      HttpAccess http,
-      OptionalInt maxConnections) {
+      List<ListenUrl> metricsUrls) {
     public Listeners {
       peerUrls = List.copyOf(peerUrls);
       clientUrls = List.copyOf(clientUrls);
@@ -250,73 +320,6 @@ public record MemberConfig(
     }
   }
 
-  /// Keepalive pings on client connections. Server pings are disabled if `interval` or `timeout` is
-  /// zero.
-  public record KeepAlive(Duration minClientInterval, Duration interval, Duration timeout) {}
-
-  /// The origins and host names allowed on the HTTP endpoints; `*` allows all.
-  ///
-  /// @param advertisedHosts the hosts of the advertised client URLs
-  /// @param isGatewayEnabled whether the JSON gateway is enabled
-  /// @param isConsoleEnabled whether the web console is served; requires the gateway
-  public record HttpAccess(
-      List<String> corsOrigins,
-      List<String> hostWhitelist,
-      List<String> advertisedHosts,
-      boolean isGatewayEnabled,
-      boolean isConsoleEnabled) {
-    public HttpAccess {
-      corsOrigins = List.copyOf(corsOrigins);
-      hostWhitelist = List.copyOf(hostWhitelist);
-      advertisedHosts = List.copyOf(advertisedHosts);
-    }
-  }
-
-  /// Election timing and membership change settings. One heartbeat interval is one Raft tick.
-  public record Consensus(
-      Duration heartbeatInterval,
-      Duration electionTimeout,
-      boolean preVote,
-      int maxLearners,
-      ReconfigurationChecks reconfigurationChecks) {
-
-    /// Returns the request timeout: 5 s plus twice the election timeout.
-    public Duration requestTimeout() {
-      return Duration.ofSeconds(5).plus(electionTimeout).plus(electionTimeout);
-    }
-  }
-
-  /// Storage settings. An empty `quotaBytes` disables the quota, and an empty `backups` disables
-  /// automatic backups.
-  public record Storage(
-      OptionalLong quotaBytes,
-      QuotaRecovery quotaRecovery,
-      boolean reservesDiskSpace,
-      boolean autoRepair,
-      long snapshotEntries,
-      long catchUpEntries,
-      Durability durability,
-      AutoCompaction compaction,
-      long engineMemoryBytes,
-      Optional<Backups> backups) {}
-
-  /// Automatic backup settings.
-  ///
-  /// @param retainCount the number of backups to retain
-  public record Backups(Path directory, Duration interval, int retainCount) {}
-
-  /// What the member does about a full store (decision 56).
-  ///
-  /// @param compactNearQuota never true without a quota
-  public record QuotaRecovery(boolean autoDisarm, boolean compactNearQuota) {}
-
-  /// Whether writes are fsynced.
-  public enum Durability {
-    FSYNC,
-    /// `--unsafe-no-fsync`, for testing. Acknowledged writes are lost if the machine crashes.
-    NO_FSYNC
-  }
-
   /// The auto-compaction mode.
   public sealed interface AutoCompaction {
     record Off() implements AutoCompaction {}
@@ -327,69 +330,6 @@ public record MemberConfig(
     /// Retains the last `revisions` revisions.
     record Revisions(long revisions) implements AutoCompaction {}
   }
-
-  /// Request limits.
-  ///
-  /// @param readMemoryBytes the budget for large responses, held until they are sent
-  /// @param networkMemoryBytes the budget for all other memory held on behalf of clients
-  public record Requests(
-      int maxTxnOperations,
-      int maxKeyBytes,
-      RequestSizes sizes,
-      long maxConcurrentStreams,
-      Duration watchProgressInterval,
-      AuthConfig auth,
-      long readMemoryBytes,
-      long networkMemoryBytes) {
-
-    /// Well above what peer connection buffers need.
-    private static final long PEER_RESERVE_BYTES = 32L << 20;
-
-    /// Returns the budget for requests, watchers and small responses (decision 38). All of it can
-    /// be on the heap, so it is capped at a quarter of the heap size, but it is always large enough
-    /// for the largest request, which is charged up to three times while it is decoded and must
-    /// stay within three quarters of the budget.
-    public long clientMemoryBytes(long heapBytes) {
-      long minBytes = Math.max(3L * sizes.maxReceivedBytes(), 9L * sizes.requestBytes() / 2);
-      return Math.max(Math.min(networkMemoryBytes, heapBytes / 4), minBytes);
-    }
-
-    /// Returns the process-wide limit for network buffers. The budgets keep client usage well below
-    /// it, with headroom for fragmentation, so the peer reserve is always available.
-    public long directMemoryBytes() {
-      long clientBytes = readMemoryBytes + watchMemoryBytes() + clientMemoryBytes(Long.MAX_VALUE);
-      return Math.addExact(clientBytes, clientBytes / 2 + PEER_RESERVE_BYTES);
-    }
-
-    /// Returns the budget for large watch responses (decision 35).
-    public long watchMemoryBytes() {
-      return Math.ceilDiv(networkMemoryBytes, 4);
-    }
-  }
-
-  /// Corruption check settings (spec/operations.md §5.9).
-  ///
-  /// @param interval how often the leader runs a full check; zero disables it
-  /// @param compactionInterval how often the leader compares compaction hashes; zero disables it
-  /// @param divergenceInterval how often this member compares state hashes; zero disables it
-  /// @param scrubInterval how often this member verifies its stored data; zero disables it
-  public record CorruptionCheckConfig(
-      InitialCheck initialCheck,
-      Duration interval,
-      Duration compactionInterval,
-      Duration divergenceInterval,
-      Duration scrubInterval) {
-    /// Whether a restarting member compares its data with its peers before serving clients.
-    public enum InitialCheck {
-      ENABLED,
-      DISABLED
-    }
-  }
-
-  /// Authentication settings.
-  ///
-  /// @param clientCertAuth whether a client certificate's CN is used as the user name
-  public record AuthConfig(TokenKind tokens, int bcryptCost, boolean clientCertAuth) {}
 
   /// The type of auth token issued to clients (`--auth-token`).
   public sealed interface TokenKind {
@@ -402,32 +342,6 @@ public record MemberConfig(
     record Jwt(
         String algorithm, Optional<Path> publicKey, Optional<Path> privateKey, Duration timeToLive)
         implements TokenKind {}
-  }
-
-  /// Logging, metrics and tracing settings.
-  ///
-  /// @param traces the trace collector, if tracing is enabled
-  /// @param auditLog the file of the audit log, if it is enabled
-  public record Observability(
-      MetricsDetail metrics,
-      Duration slowRequestThreshold,
-      Duration slowApplyThreshold,
-      Optional<TraceCollector> traces,
-      Optional<Path> auditLog) {}
-
-  /// The OpenTelemetry collector that traces are exported to (`--enable-distributed-tracing`).
-  ///
-  /// @param address the collector's host and port
-  /// @param serviceName identifies the cluster in traces
-  /// @param instanceId identifies this member in traces; can be empty
-  /// @param samplesPerMillion the sampling rate for calls that are not traced by the client
-  public record TraceCollector(
-      String address, String serviceName, String instanceId, int samplesPerMillion) {}
-
-  public enum MetricsDetail {
-    BASIC,
-    /// Adds a latency histogram for every gRPC method.
-    EXTENSIVE
   }
 
   /// Feature gate states by name. All of etcd's gates are accepted, although some have no effect.
@@ -463,7 +377,7 @@ public record MemberConfig(
       return BETA.contains(name) || name.equals(ALL_BETA) ? "BETA" : "ALPHA";
     }
 
-    public static FeatureGates defaults() {
+    private static FeatureGates defaults() {
       NavigableMap<String, Boolean> states = new TreeMap<>();
       ALPHA.forEach(name -> states.put(name, false));
       BETA.forEach(name -> states.put(name, true));
@@ -472,9 +386,27 @@ public record MemberConfig(
       return new FeatureGates(states);
     }
 
+    /// Parses the items of `--feature-gates`, such as `InitialCorruptCheck=true`.
+    static FeatureGates parse(List<String> items) {
+      Map<String, Boolean> overrides = new TreeMap<>();
+      for (String item : items) {
+        String[] parts = item.split("\\s*=\\s*", 2);
+        check(parts.length == 2, "missing bool value for %s", item);
+        check(defaults().states.containsKey(parts[0]), "unrecognized feature gate: %s", parts[0]);
+        Optional<Boolean> state = Setting.Syntax.parseBool(parts[1]);
+        check(state.isPresent(), "invalid value of %s=%s, err: parse error", parts[0], parts[1]);
+        overrides.put(parts[0], state.orElseThrow());
+      }
+      FeatureGates gates = defaults().with(overrides);
+      check(
+          gates.isEnabled("LeaseCheckpoint") || !gates.isEnabled("LeaseCheckpointPersist"),
+          "setting LeaseCheckpointPersist requires LeaseCheckpoint to be on");
+      return gates;
+    }
+
     /// Returns a copy with the given overrides. `AllAlpha` and `AllBeta` set all gates of that
     /// stage that are not explicitly overridden.
-    public FeatureGates with(Map<String, Boolean> overrides) {
+    private FeatureGates with(Map<String, Boolean> overrides) {
       NavigableMap<String, Boolean> merged = new TreeMap<>();
       states.forEach(
           (name, current) -> {

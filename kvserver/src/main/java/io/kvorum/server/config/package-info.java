@@ -1,5 +1,6 @@
-/// The resolved, immutable configuration of a member, [io.kvorum.server.config.MemberConfig]. It is
-/// created by [io.kvorum.server.KvorumServerBuilder].
+/// The server's settings. Start at [io.kvorum.server.config.Settings], the table that defines them.
+/// [io.kvorum.server.config.SettingValues] collects the values that were given, and
+/// [io.kvorum.server.config.MemberConfig] is the validated result. Nothing here has a thread.
 @NullMarked
 package io.kvorum.server.config;
 

@@ -1,5 +1,7 @@
 package io.kvorum.server.doctor;
 
+import static io.kvorum.server.config.Settings.RESERVE_DISK_SPACE;
+
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.AutomaticActions.Kind;
 import io.kvorum.replica.membership.LeadershipTransferManager;
@@ -38,7 +40,7 @@ public final class ClusterMonitor {
       HealthRecorder recorder,
       LeadershipTransferManager transfers) {
     this.self = self;
-    this.reservesDiskSpace = config.storage().reservesDiskSpace();
+    this.reservesDiskSpace = config.get(RESERVE_DISK_SPACE);
     this.reporter = reporter;
     this.recorder = recorder;
     this.transfers = transfers;

@@ -1,5 +1,7 @@
 package io.kvorum.server.doctor;
 
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kvorum.backup.BackupScheduler;
@@ -120,7 +122,7 @@ public final class HealthReporter {
             HealthReport.Disk.newBuilder()
                 .setRecentSyncs(syncs.count())
                 .setStalledMillis(sources.disk().stall().map(Duration::toMillis).orElse(0L))
-                .setSyncDisabled(config.storage().durability() == MemberConfig.Durability.NO_FSYNC)
+                .setSyncDisabled(config.get(UNSAFE_NO_FSYNC))
                 .setDataSpace(space(sources.diskSpace().dataSpace()))
                 .setLogSpace(space(sources.diskSpace().logSpace()))
                 .setRejectsGrowth(recorder.rejectsGrowth()))
@@ -168,7 +170,7 @@ public final class HealthReporter {
               case LEADER -> MemberHealth.Role.LEADER;
             })
         .setSizeBytes(sources.store().sizeBytes())
-        .setQuotaBytes(config.storage().quotaBytes().orElse(0))
+        .setQuotaBytes(config.quotaBytes().orElse(0))
         .setUptimeMillis(recorder.millisSince(recorder.startNanos()))
         .setRequests(recorder.requests())
         .setRequestMicros(recorder.requestMicros());
@@ -179,7 +181,7 @@ public final class HealthReporter {
         .setTerm(status.term())
         .setLeaderId(status.leader().map(MemberId::value).orElse(0L))
         .setLeaderlessMillis(recorder.leaderlessMillis())
-        .setElectionTimeoutMillis(config.consensus().electionTimeout().toMillis())
+        .setElectionTimeoutMillis(config.get(ELECTION_TIMEOUT).toMillis())
         .setCommitIndex(status.commitIndex())
         .setEarlierCommitIndex(progress.earlierCommitIndex())
         .setAppliedIndex(sources.store().appliedIndex());
@@ -193,8 +195,8 @@ public final class HealthReporter {
         .setUncompactedMillis(recorder.millisSince(progress.compactionNanos()))
         .setSizeBytes(store.historyBytes())
         .setAutoCompaction(
-            !(config.storage().compaction() instanceof MemberConfig.AutoCompaction.Off)
-                || config.storage().quotaRecovery().compactNearQuota());
+            !(config.compaction() instanceof MemberConfig.AutoCompaction.Off)
+                || config.compactsNearQuota());
   }
 
   private HealthReport.Backups.Builder backups() {

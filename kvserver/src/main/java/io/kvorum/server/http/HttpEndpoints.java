@@ -1,6 +1,12 @@
 package io.kvorum.server.http;
 
+import static io.kvorum.server.config.Settings.CONSOLE;
+import static io.kvorum.server.config.Settings.CORS;
+import static io.kvorum.server.config.Settings.ENABLE_GRPC_GATEWAY;
+import static io.kvorum.server.config.Settings.HOST_WHITELIST;
+
 import com.google.protobuf.ByteString;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.metrics.ServerMetrics;
@@ -31,6 +37,33 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   private final Optional<Gateway> gateway;
   private final Optional<ConsoleEndpoint> console;
 
+  /// The origins and host names allowed on the HTTP endpoints; `*` allows all.
+  ///
+  /// @param advertisedHosts the hosts of the advertised client URLs
+  /// @param isGatewayEnabled whether the JSON gateway is enabled
+  /// @param isConsoleEnabled whether the web console is served; requires the gateway
+  public record HttpAccess(
+      List<String> corsOrigins,
+      List<String> hostWhitelist,
+      List<String> advertisedHosts,
+      boolean isGatewayEnabled,
+      boolean isConsoleEnabled) {
+    public HttpAccess {
+      corsOrigins = List.copyOf(corsOrigins);
+      hostWhitelist = List.copyOf(hostWhitelist);
+      advertisedHosts = List.copyOf(advertisedHosts);
+    }
+
+    public static HttpAccess of(MemberConfig config) {
+      return new HttpAccess(
+          config.get(CORS),
+          config.get(HOST_WHITELIST),
+          config.identity().advertisedUrls().clientUrls().stream().map(ListenUrl::host).toList(),
+          config.get(ENABLE_GRPC_GATEWAY),
+          config.get(ENABLE_GRPC_GATEWAY) && config.get(CONSOLE));
+    }
+  }
+
   /// Supplies the response bodies of the informational endpoints.
   ///
   /// @param versionJson the body of `/version`
@@ -44,7 +77,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   /// @param executor the executor that renders metrics and reads the console's files; must not be
   ///   an event loop
   public HttpEndpoints(
-      MemberConfig.HttpAccess access,
+      HttpAccess access,
       HealthProbes probes,
       ServerMetrics metrics,
       BodySuppliers bodies,
@@ -89,13 +122,12 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   ///
   /// @param executor the executor that reads the console's files; must not be an event loop
   public static HttpEndpoints forConsole(Gateway gateway, Executor executor) {
-    var access = new MemberConfig.HttpAccess(List.of(), List.of(), List.of(), true, true);
+    var access = new HttpAccess(List.of(), List.of(), List.of(), true, true);
     return new HttpEndpoints(
         new OriginPolicy(access), Map.of(), Optional.of(gateway), console(access, executor));
   }
 
-  private static Optional<ConsoleEndpoint> console(
-      MemberConfig.HttpAccess access, Executor executor) {
+  private static Optional<ConsoleEndpoint> console(HttpAccess access, Executor executor) {
     return access.isConsoleEnabled()
         ? Optional.of(
             new ConsoleEndpoint(new ConsoleFiles(HttpEndpoints.class.getClassLoader()), executor))

@@ -1,6 +1,6 @@
 package io.kvorum.server.http;
 
-import io.kvorum.server.config.MemberConfig.HttpAccess;
+import io.kvorum.server.http.HttpEndpoints.HttpAccess;
 import io.kvorum.server.net.RequestHead;
 import io.kvorum.server.net.SimpleHttpResponse.Header;
 import java.util.List;

@@ -1,6 +1,9 @@
 package io.kvorum.server.metrics;
 
-import io.kvorum.server.config.MemberConfig.Observability;
+import static io.kvorum.server.config.Settings.METRICS;
+import static io.kvorum.server.config.Settings.WARNING_UNARY_REQUEST_DURATION;
+
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.rpc.CallRecorder;
 import io.micrometer.core.instrument.Counter;
@@ -45,7 +48,8 @@ final class CallMetrics implements CallRecorder {
   private record ClientKey(String type, String version) {}
 
   private final Meters meters;
-  private final Observability observability;
+  private final boolean isExtensive;
+  private final long slowRequestNanos;
   private final HealthRecorder health;
   private final Map<ClientKey, Counter> clientCounters = new ConcurrentHashMap<>();
   private final Map<String, LatencyRecorders> recordersByMethod = new TreeMap<>();
@@ -53,9 +57,10 @@ final class CallMetrics implements CallRecorder {
   /// Records the latency of one method, by outcome.
   private record LatencyRecorders(LongConsumer succeeded, LongConsumer failed) {}
 
-  CallMetrics(Meters meters, Observability observability, HealthRecorder health) {
+  CallMetrics(Meters meters, MemberConfig config, HealthRecorder health) {
     this.meters = meters;
-    this.observability = observability;
+    this.isExtensive = config.get(METRICS).equals("extensive");
+    this.slowRequestNanos = config.get(WARNING_UNARY_REQUEST_DURATION).toNanos();
     this.health = health;
     recordersByMethod.put(
         "etcdserverpb.Maintenance/Snapshot",
@@ -140,16 +145,14 @@ final class CallMetrics implements CallRecorder {
         recordersByMethod.getOrDefault(
             service + "/" + method, new LatencyRecorders(CallMetrics::ignore, CallMetrics::ignore));
     LongConsumer handlingLatency =
-        switch (observability.metrics()) {
-          case BASIC -> CallMetrics::ignore;
-          case EXTENSIVE ->
-              recorderFor(
-                  meters.histogram(
-                      "grpc_server_handling_seconds",
-                      "Latency of gRPC calls in seconds.",
-                      Meters.defaultBuckets(),
-                      tags));
-        };
+        isExtensive
+            ? recorderFor(
+                meters.histogram(
+                    "grpc_server_handling_seconds",
+                    "Latency of gRPC calls in seconds.",
+                    Meters.defaultBuckets(),
+                    tags))
+            : CallMetrics::ignore;
     boolean isKvRequest = type.equals("unary") && service.equals("etcdserverpb.KV");
     return new MethodRecorder() {
       @Override
@@ -177,7 +180,7 @@ final class CallMetrics implements CallRecorder {
         if (isKvRequest) {
           health.recordRequest(nanos);
         }
-        if (type.equals("unary") && nanos > observability.slowRequestThreshold().toNanos()) {
+        if (type.equals("unary") && nanos > slowRequestNanos) {
           LOG.atWarn()
               .addKeyValue("time spent", Duration.ofNanos(nanos))
               .addKeyValue("response type", "/" + service + "/" + method)

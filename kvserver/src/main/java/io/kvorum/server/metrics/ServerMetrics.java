@@ -1,5 +1,7 @@
 package io.kvorum.server.metrics;
 
+import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
+
 import io.grpc.ServerStreamTracer;
 import io.kvorum.backup.BackupDirectory;
 import io.kvorum.backup.BackupScheduler;
@@ -24,8 +26,8 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.audit.AuditLog;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.FeatureGates;
-import io.kvorum.server.config.MemberConfig.Observability;
 import io.kvorum.server.doctor.ClusterMonitor;
 import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.rpc.CallRecorder;
@@ -71,12 +73,11 @@ public final class ServerMetrics {
   private final Counter healthFailures =
       meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
-  public ServerMetrics(
-      Observability observability, AutomaticActions actions, LongSupplier nanoClock) {
+  public ServerMetrics(MemberConfig config, AutomaticActions actions, LongSupplier nanoClock) {
     this.health = new HealthRecorder(actions, nanoClock);
     this.storage = new StorageMetrics(meters, health);
-    this.applyMetrics = new ApplyMetrics(meters, observability.slowApplyThreshold());
-    this.calls = new CallMetrics(meters, observability, health);
+    this.applyMetrics = new ApplyMetrics(meters, config.get(WARNING_APPLY_DURATION));
+    this.calls = new CallMetrics(meters, config, health);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
   }

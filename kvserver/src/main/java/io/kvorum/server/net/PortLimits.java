@@ -1,5 +1,12 @@
 package io.kvorum.server.net;
 
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_MIN_TIME;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_TIMEOUT;
+import static io.kvorum.server.config.Settings.MAX_CONCURRENT_STREAMS;
+import static io.kvorum.server.config.Settings.MAX_CONNECTIONS;
+import static io.kvorum.server.config.Settings.SOCKET_REUSE_PORT;
+
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
@@ -22,10 +29,14 @@ public record PortLimits(
     long memoryBytes,
     int maxStreamsPerConnection,
     int maxMessageBytes,
-    MemberConfig.KeepAlive keepAlive,
+    KeepAlive keepAlive,
     boolean reusePort,
     Duration prefaceTimeout,
     Duration gracePeriod) {
+
+  /// Keepalive pings on client connections. Server pings are disabled if `interval` or `timeout` is
+  /// zero.
+  public record KeepAlive(Duration minClientInterval, Duration interval, Duration timeout) {}
 
   /// The maximum number of connections that have not sent valid data. Each costs about 20 KiB, and
   /// real clients send data as soon as they connect. Beyond this limit, an old one is closed.
@@ -74,14 +85,17 @@ public record PortLimits(
     int capacity =
         Math.min(maxConnectionsForFileLimit(openFileLimit()), maxConnectionsForHeap(heapBytes));
     return new PortLimits(
-        config.listeners().maxConnections().orElse(capacity),
-        config.requests().clientMemoryBytes(heapBytes),
-        (int) Math.min(config.requests().maxConcurrentStreams(), Integer.MAX_VALUE),
-        config.requests().sizes().maxReceivedBytes(),
-        config.listeners().keepAlive(),
-        config.listeners().reusePort(),
+        config.get(MAX_CONNECTIONS) == 0 ? capacity : config.get(MAX_CONNECTIONS),
+        config.clientMemoryBytes(heapBytes),
+        config.get(MAX_CONCURRENT_STREAMS),
+        config.requestSizes().maxReceivedBytes(),
+        new KeepAlive(
+            config.get(GRPC_KEEPALIVE_MIN_TIME),
+            config.get(GRPC_KEEPALIVE_INTERVAL),
+            config.get(GRPC_KEEPALIVE_TIMEOUT)),
+        config.get(SOCKET_REUSE_PORT),
         PREFACE_TIMEOUT,
-        config.consensus().requestTimeout());
+        config.requestTimeout());
   }
 
   private static int maxConnectionsForHeap(long heapBytes) {

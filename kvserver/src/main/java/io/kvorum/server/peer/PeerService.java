@@ -1,5 +1,7 @@
 package io.kvorum.server.peer;
 
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
@@ -243,7 +245,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       String path, MemberConfig config, KnownPeers knownPeers, ClusterState cluster) {
     return switch (path) {
       case "/members" -> Optional.of(MemberListJson.write(cluster.membership().getMembersList()));
-      case "/version" -> Optional.of(VersionJson.forPeers(config.reportedVersion(), cluster));
+      case "/version" -> Optional.of(VersionJson.forPeers(config.get(ETCD_VERSION), cluster));
       case PeerReports.PATH, PeerReports.MEMBER_PATH ->
           Optional.of(PeerReports.encode(report(knownPeers, cluster)));
       default -> Optional.empty();

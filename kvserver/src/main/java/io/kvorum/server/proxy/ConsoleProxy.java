@@ -12,7 +12,6 @@ import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.http.HttpEndpoints;
 import io.kvorum.server.net.ClientPort;
@@ -39,7 +38,7 @@ public final class ConsoleProxy implements AutoCloseable {
           /* memoryBytes= */ 256L << 20,
           /* maxStreamsPerConnection= */ 100,
           /* maxMessageBytes= */ 16 << 20,
-          new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),
+          new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),
           /* reusePort= */ false,
           /* prefaceTimeout= */ Duration.ofSeconds(10),
           /* gracePeriod= */ Duration.ofSeconds(1));

@@ -68,7 +68,7 @@ public final class StoreRepair {
 
   /// Returns whether `failure` calls for a repair. At most one small file is read.
   public boolean appliesTo(Throwable failure) {
-    return config.storage().autoRepair()
+    return config.isAutoRepairEnabled()
         && RepairPolicy.isDamage(failure)
         && RepairPolicy.hasEnoughVoters(MemberListFile.read(dataDirectory));
   }

@@ -1,5 +1,7 @@
 package io.kvorum.server.replacement;
 
+import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
+
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
 import io.kvorum.raft.LogRolledBackException;
@@ -70,7 +72,7 @@ public final class AutoReplace {
     return config
         .identity()
         .autoReplace()
-        .filter(unused -> config.identity().mode() == MemberConfig.BootstrapMode.NORMAL)
+        .filter(unused -> !config.get(FORCE_NEW_CLUSTER))
         .map(unused -> new AutoReplace(config, actions, nanoClock));
   }
 

@@ -1,5 +1,7 @@
 package io.kvorum.server.replacement;
 
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+
 import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.storage.Member;
@@ -88,7 +90,7 @@ public final class StalenessMonitor implements AutoCloseable {
         new ReportCollector(
             config.tls().peers(), PeerReports.MEMBER_PATH, ReportCollector.LONG_TIMEOUT);
     ClusterView view = new ClusterView(seeds, collector.collect(seeds), /* isContacted= */ false);
-    return StartupPolicy.shouldStop(local, view, config.consensus().electionTimeout());
+    return StartupPolicy.shouldStop(local, view, config.get(ELECTION_TIMEOUT));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.kvorum.server.replacement;
 
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
@@ -90,7 +92,7 @@ final class StartupLoop {
     while (true) {
       ClusterView view = poll();
       StartupDecision decision =
-          resolveDeferral(StartupPolicy.decide(local, view, config.consensus().electionTimeout()));
+          resolveDeferral(StartupPolicy.decide(local, view, config.get(ELECTION_TIMEOUT)));
       if (decision instanceof Outcome outcome) {
         return new Result(outcome, view);
       }

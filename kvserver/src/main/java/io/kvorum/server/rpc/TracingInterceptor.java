@@ -1,5 +1,10 @@
 package io.kvorum.server.rpc;
 
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_ADDRESS;
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_INSTANCE_ID;
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_SAMPLING_RATE;
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_SERVICE_NAME;
+
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -18,7 +23,7 @@ import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
-import io.kvorum.server.config.MemberConfig.TraceCollector;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.rpc.RequestMarshaller.Decoded;
 import io.opentelemetry.api.metrics.MeterProvider;
 import io.opentelemetry.api.trace.Span;
@@ -83,14 +88,17 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
 
   /// Starts exporting to a collector, which does not have to be reachable yet.
   @SuppressWarnings("deprecation") // the exporter's own channel rejects names with underscores
-  public static TracingInterceptor create(TraceCollector collector) {
+  public static TracingInterceptor create(MemberConfig config) {
     ResourceBuilder resource =
-        Resource.getDefault().toBuilder().put("service.name", collector.serviceName());
-    if (!collector.instanceId().isEmpty()) {
-      resource = resource.put("service.instance.id", collector.instanceId());
+        Resource.getDefault().toBuilder()
+            .put("service.name", config.get(DISTRIBUTED_TRACING_SERVICE_NAME));
+    String instanceId = config.get(DISTRIBUTED_TRACING_INSTANCE_ID);
+    if (!instanceId.isEmpty()) {
+      resource = resource.put("service.instance.id", instanceId);
     }
     ManagedChannel channel =
-        Endpoint.parse("http://" + collector.address(), false).newPlaintextChannel();
+        Endpoint.parse("http://" + config.get(DISTRIBUTED_TRACING_ADDRESS), false)
+            .newPlaintextChannel();
     OtlpGrpcSpanExporter exporter =
         OtlpGrpcSpanExporter.builder()
             .setChannel(channel)
@@ -102,7 +110,8 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
             .setResource(resource.build())
             .setSampler(
                 Sampler.parentBased(
-                    Sampler.traceIdRatioBased(collector.samplesPerMillion() / MILLION)))
+                    Sampler.traceIdRatioBased(
+                        config.get(DISTRIBUTED_TRACING_SAMPLING_RATE) / MILLION)))
             .addSpanProcessor(BatchSpanProcessor.builder(exporter).build())
             .build());
   }

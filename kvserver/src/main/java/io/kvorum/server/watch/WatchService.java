@@ -1,5 +1,6 @@
 package io.kvorum.server.watch;
 
+import static io.kvorum.server.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -66,18 +67,16 @@ public final class WatchService implements BindableService {
   ///
   /// @param timer triggers periodic progress notifications
   public static WatchService create(
-      ServiceContext context,
-      WatchHub hub,
-      MemberConfig.Requests config,
-      ScheduledExecutorService timer) {
+      ServiceContext context, WatchHub hub, MemberConfig config, ScheduledExecutorService timer) {
     Random jitter = new Random(context.nanoClock().getAsLong());
     return new WatchService(
         hub,
         context.headers(),
         context.loops(),
-        new ProgressNotifyScheduler(timer, jitter::nextDouble, config.watchProgressInterval()),
+        new ProgressNotifyScheduler(
+            timer, jitter::nextDouble, config.get(WATCH_PROGRESS_NOTIFY_INTERVAL)),
         new SendOptions(
-            config.sizes().watchFragmentBytes(),
+            config.requestSizes().watchFragmentBytes(),
             WatchEventWriter.SlowConsumerPolicy.DEFAULT,
             new ReadBudget(
                 ReadBudget.Limits.forWatches(config.watchMemoryBytes()), context.nanoClock())),

@@ -7,9 +7,7 @@ import io.kvorum.client.core.SrvRecord;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.config.MemberConfig;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -28,12 +26,13 @@ class DnsDiscoveryIT {
   private static final SrvRecord THIRD = new SrvRecord("127.0.0.1", 2381);
 
   private final Map<String, List<SrvRecord>> records = new TreeMap<>();
-  private final KvorumServerBuilder member =
+  private final KvorumServer.Builder member =
       KvorumServer.builder()
-          .name("a")
-          .initialAdvertisePeerUrls(URI.create("http://127.0.0.1:2380"))
-          .initialClusterToken("t")
-          .discoverySrv("example.com", "");
+          .set("name", "a")
+          .set("initial-advertise-peer-urls", "http://127.0.0.1:2380")
+          .set("initial-cluster-token", "t")
+          .set("discovery-srv", "example.com")
+          .set("discovery-srv-name", "");
 
   private NavigableSet<SrvRecord> lookUp(String name) throws NamingException {
     if (!records.containsKey(name)) {
@@ -68,7 +67,7 @@ class DnsDiscoveryIT {
   @Test
   void httpsRecords_resolved_formCluster() throws Exception {
     records.put(HTTPS_SRV_NAME, List.of(SECOND, LOCAL));
-    member.initialAdvertisePeerUrls(URI.create("https://127.0.0.1:2380"));
+    member.set("initial-advertise-peer-urls", "https://127.0.0.1:2380");
 
     assertThat(discover()).hasToString("0=https://127.0.0.2:2380,a=https://localhost:2380");
   }
@@ -84,7 +83,7 @@ class DnsDiscoveryIT {
   @Test
   void serviceName_configured_isAppendedToBothServices() throws Exception {
     records.put("_etcd-server-blue._tcp.example.com", List.of(LOCAL));
-    member.discoverySrv("example.com", "blue");
+    member.set("discovery-srv", "example.com").set("discovery-srv-name", "blue");
 
     assertThat(discover()).hasToString("a=http://localhost:2380");
   }
@@ -101,7 +100,7 @@ class DnsDiscoveryIT {
   @Test
   void numericMemberName_resolved_doesNotCollide() throws Exception {
     records.put(HTTP_SRV_NAME, List.of(LOCAL, SECOND));
-    member.name("0");
+    member.set("name", "0");
 
     assertThat(discover()).hasToString("0=http://localhost:2380,1=http://127.0.0.2:2380");
   }

@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.TlsOptions;
+import io.kvorum.server.TlsFlags;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -72,7 +72,8 @@ class UnresponsivePeerIT {
   void peerAutoTls_membersAreFetched_certificateExistsBeforeTheFirstRequest() throws Exception {
     EmbeddedMember joiner = EmbeddedMember.in(directory, "joiner");
     TlsConfig tls =
-        EmbeddedMember.resolve(joiner.builder(List.of(joiner)).peerTls(TlsOptions.selfSigned()))
+        EmbeddedMember.resolve(
+                joiner.builder(List.of(joiner)).setAll(TlsFlags.selfSigned().forPeers()))
             .tls()
             .peers();
     try (ExecutorService executor = Executors.newCachedThreadPool();
@@ -153,7 +154,12 @@ class UnresponsivePeerIT {
       }
 
       Future<KvorumServer> start =
-          executor.submit(() -> member.builder(List.of(member)).initialCluster(cluster).start());
+          executor.submit(
+              () ->
+                  member
+                      .builder(List.of(member))
+                      .set("initial-cluster", EmbeddedMember.initialCluster(cluster))
+                      .start());
 
       try {
         awaitLine(lines, "https://127.0.0.1:" + peers.getFirst().getLocalPort());

@@ -11,7 +11,6 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.ClientPort;
 import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.NettyEventLoops;
@@ -87,7 +86,7 @@ class GatewayCallIT {
             64L << 20,
             100,
             1 << 20,
-            new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
+            new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
             false,
             Duration.ofSeconds(10),
             Duration.ofMillis(300));

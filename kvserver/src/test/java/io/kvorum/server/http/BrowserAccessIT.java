@@ -6,9 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
 import io.kvorum.server.Ports;
-import io.kvorum.server.TlsOptions;
+import io.kvorum.server.TlsFlags;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
 import java.io.BufferedReader;
@@ -55,10 +54,12 @@ class BrowserAccessIT {
     server =
         member
             .builder(List.of(member))
-            .listenClientUrls(url("http", port, ""), url("https", port, ""))
-            .advertiseClientUrls(URI.create("http://n1.example:2379"))
-            .listenMetricsUrls(url("http", metricsPort, ""))
-            .clientTls(TlsOptions.of(keys.certificate(), keys.key()))
+            .set(
+                "listen-client-urls",
+                url("http", port, "") + "," + url("https", port, "").toString())
+            .set("advertise-client-urls", "http://n1.example:2379")
+            .set("listen-metrics-urls", url("http", metricsPort, "").toString())
+            .setAll(TlsFlags.of(keys.certificate(), keys.key()).forClients())
             .start();
     client = RpcClient.of("127.0.0.1:" + port);
     http2 = HttpClient.newBuilder().sslContext(ca.clientContext("browser")).build();
@@ -156,7 +157,7 @@ class BrowserAccessIT {
 
   @Test
   void corsWildcard_foreignPageCalls_isServedAsByEtcd() throws Exception {
-    try (KvorumServer open = builder("open").cors(List.of("*")).start()) {
+    try (KvorumServer open = builder("open").set("cors", "*").start()) {
       int openPort = open.endpoint().getPort();
 
       assertThat(List.of(preflight(openPort), put(openPort, "Host: any", "Origin: null")))
@@ -207,15 +208,17 @@ class BrowserAccessIT {
 
   @Test
   void consoleOrGatewayDisabled_consoleRequested_isNotFound() throws Exception {
-    for (KvorumServerBuilder builder :
-        List.of(builder("no-console").console(false), builder("no-gateway").grpcGateway(false))) {
+    for (KvorumServer.Builder builder :
+        List.of(
+            builder("no-console").set("console", "false"),
+            builder("no-gateway").set("enable-grpc-gateway", "false"))) {
       try (KvorumServer member = builder.start()) {
         assertThat(getLibrary(member.endpoint().getPort())).startsWith("HTTP/1.1 404");
       }
     }
   }
 
-  private static KvorumServerBuilder builder(String name) throws IOException {
+  private static KvorumServer.Builder builder(String name) throws IOException {
     EmbeddedMember member = EmbeddedMember.in(directory, name);
     return member.builder(List.of(member));
   }

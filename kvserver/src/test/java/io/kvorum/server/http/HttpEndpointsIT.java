@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.metrics.TestObservability;
@@ -100,7 +99,7 @@ class HttpEndpointsIT {
   private void listen(List<String> origins, List<String> hosts) throws Exception {
     HttpEndpoints endpoints =
         new HttpEndpoints(
-            new MemberConfig.HttpAccess(origins, hosts, List.of(), true, true),
+            new HttpEndpoints.HttpAccess(origins, hosts, List.of(), true, true),
             probes,
             metrics,
             new HttpEndpoints.BodySuppliers(() -> "{\"v\":1}", () -> "{\"d\":2}", metrics::scrape),
@@ -112,7 +111,7 @@ class HttpEndpointsIT {
             64L << 20,
             100,
             1 << 20,
-            new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),
+            new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),
             false,
             Duration.ofSeconds(10),
             Duration.ofMillis(200));

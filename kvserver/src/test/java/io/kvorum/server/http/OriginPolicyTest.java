@@ -2,7 +2,7 @@ package io.kvorum.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.config.MemberConfig.HttpAccess;
+import io.kvorum.server.http.HttpEndpoints.HttpAccess;
 import io.kvorum.server.http.OriginPolicy.Verdict;
 import io.kvorum.server.net.RequestHead;
 import io.kvorum.server.net.SimpleHttpResponse.Header;

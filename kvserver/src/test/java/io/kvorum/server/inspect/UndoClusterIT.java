@@ -62,8 +62,8 @@ class UndoClusterIT {
           () ->
               member
                   .builder(members)
-                  .electionTimeout(Duration.ofSeconds(1))
-                  .maxRequestBytes(MAX_REQUEST_BYTES)
+                  .set("election-timeout", "1000")
+                  .set("max-request-bytes", String.valueOf(MAX_REQUEST_BYTES))
                   .start());
       channels.add(
           Grpc.newChannelBuilderForAddress(

@@ -89,7 +89,11 @@ class UndoModelIT {
                 "127.0.0.1", embedded.clientPort(), InsecureChannelCredentials.create())
             .build();
     try (KvorumServer _ =
-        embedded.builder(List.of(embedded)).maxTxnOps(MAX_TXN_OPS).bcryptCost(4).start()) {
+        embedded
+            .builder(List.of(embedded))
+            .set("max-txn-ops", String.valueOf(MAX_TXN_OPS))
+            .set("bcrypt-cost", "4")
+            .start()) {
       enableAuth(channel);
       User root = new User("root", login(channel, "root"), _ -> true, _ -> true);
       User alice =

@@ -1,19 +1,17 @@
 package io.kvorum.server.metrics;
 
-import io.kvorum.server.config.MemberConfig.MetricsDetail;
-import io.kvorum.server.config.MemberConfig.Observability;
-import java.time.Duration;
-import java.util.Optional;
+import io.kvorum.server.config.MemberConfig;
+/// Configurations for tests of metrics.
+import io.kvorum.server.config.SettingValues;
+import java.util.function.UnaryOperator;
 
-/// Observability settings for tests.
 public final class TestObservability {
-  public static final Observability BASIC = of(MetricsDetail.BASIC);
-  static final Observability EXTENSIVE = of(MetricsDetail.EXTENSIVE);
+  public static final MemberConfig BASIC = of("basic");
+  static final MemberConfig EXTENSIVE = of("extensive");
 
   private TestObservability() {}
 
-  private static Observability of(MetricsDetail detail) {
-    return new Observability(
-        detail, Duration.ofMillis(300), Duration.ofMillis(100), Optional.empty(), Optional.empty());
+  private static MemberConfig of(String detail) {
+    return MemberConfig.of(new SettingValues().set("metrics", detail), UnaryOperator.identity());
   }
 }

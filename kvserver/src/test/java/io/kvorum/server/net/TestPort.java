@@ -12,7 +12,6 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.tls.Tls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,7 +35,7 @@ final class TestPort implements AutoCloseable {
           64L << 20,
           1_000,
           2 << 20,
-          new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
+          new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
           false,
           Duration.ofSeconds(10),
           Duration.ofMillis(300));

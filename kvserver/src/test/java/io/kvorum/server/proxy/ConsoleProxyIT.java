@@ -185,7 +185,8 @@ class ConsoleProxyIT {
     List<Future<KvorumServer>> starts = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (EmbeddedMember member : members) {
-        var builder = member.builder(members).electionTimeout(Duration.ofSeconds(1)).bcryptCost(4);
+        var builder =
+            member.builder(members).set("election-timeout", "1000").set("bcrypt-cost", "4");
         starts.add(threads.submit(builder::start));
       }
     }

@@ -17,7 +17,6 @@ import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.KvorumServerBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -136,9 +135,9 @@ final class RepairCluster implements AutoCloseable {
     }
 
     /// Starts the member in the background.
-    void launch(Consumer<KvorumServerBuilder> settings) {
-      KvorumServerBuilder builder =
-          member.builder(members).divergenceCheckInterval(Duration.ofMillis(200));
+    void launch(Consumer<KvorumServer.Builder> settings) {
+      KvorumServer.Builder builder =
+          member.builder(members).set("divergence-check-interval", "200ms");
       settings.accept(builder);
       start = new FutureTask<>(builder::start);
       starter = Thread.ofPlatform().group(group).start(start);

@@ -30,7 +30,6 @@ import java.io.RandomAccessFile;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -131,7 +130,7 @@ class RepairIT {
     for (Path table : files(a.database(), ".*\\.sst")) {
       Files.writeString(table, "truncated");
     }
-    a.launch(builder -> builder.autoRepair(false));
+    a.launch(builder -> builder.set("auto-repair", "false"));
     assertThatThrownBy(a::server).hasMessageContaining("cannot open");
     a.launch();
     a.awaitRepairs(1);
@@ -211,7 +210,7 @@ class RepairIT {
           }
         };
     a.stop();
-    a.launch(builder -> builder.autoReplace(true).hooks(partition));
+    a.launch(builder -> builder.set("auto-replace", "true").hooks(partition));
     long id = a.id();
     JoinRequest request =
         JoinRequest.newBuilder().setReplacedId(id).addPeerUrls(a.member.peerUrl()).build();
@@ -269,7 +268,7 @@ class RepairIT {
     cluster.assertConsistent();
     a.stop();
     Path blob = files(a.database(), ".*\\.blob").getFirst();
-    a.launch(builder -> builder.scrubInterval(Duration.ofMillis(500)));
+    a.launch(builder -> builder.set("scrub-interval", "500ms"));
     a.server();
     c.stop();
 

@@ -18,7 +18,6 @@ import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.admission.ReadBudget;
-import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.net.ClientPort;
 import io.kvorum.server.net.ListenerSpec;
 import io.kvorum.server.net.NettyEventLoops;
@@ -57,7 +56,7 @@ final class WatchTestMember implements AutoCloseable {
           64L << 20,
           1_000,
           2 << 20,
-          new MemberConfig.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
+          new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
           false,
           Duration.ofSeconds(10),
           Duration.ofMillis(100));

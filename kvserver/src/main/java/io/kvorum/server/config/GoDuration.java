@@ -1,4 +1,4 @@
-package io.kvorum.cli.config;
+package io.kvorum.server.config;
 
 import java.time.Duration;
 import java.util.Optional;

@@ -1,21 +1,26 @@
-package io.kvorum.cli.config;
+package io.kvorum.server.config;
 
 import io.kvorum.replica.membership.ListenUrl;
 import java.math.BigInteger;
-import java.util.List;
 import java.util.Optional;
 
-/// A flag definition from the [FlagTable].
+/// A row of the [Settings] table. Its name is that of the command-line flag.
 ///
-/// @param defaultValue the default value, as a string
-/// @param choices the allowed values; if empty, any value of the flag's type is allowed
+/// @param <T> the type of the parsed value
+/// @param section the heading under which the help text lists it
+/// @param defaultValue the default, as it would be written on the command line
 /// @param help the description, with command-line literals in backticks
-record Flag(
-    String name, Kind kind, String defaultValue, List<String> choices, String help, Policy policy) {
 
-  /// A flag's value type. Validation follows Go's `flag` package, so the server accepts exactly the
-  /// values that etcd does.
-  enum Kind {
+public record Setting<T>(
+    String name,
+    String section,
+    SettingType<T> type,
+    String defaultValue,
+    String help,
+    Policy policy) {
+  /// How a value is written. Validation follows Go's `flag` package, so the server accepts exactly
+  /// the values that etcd does.
+  public enum Syntax {
     BOOL,
     INT,
     UINT,
@@ -47,7 +52,7 @@ record Flag(
     private static final BigInteger MAX_INT64 = BigInteger.valueOf(Long.MAX_VALUE);
 
     /// Parses a boolean as Go's `strconv.ParseBool` does.
-    static Optional<Boolean> parseBool(String text) {
+    public static Optional<Boolean> parseBool(String text) {
       return switch (text) {
         case "1", "t", "T", "true", "TRUE", "True" -> Optional.of(true);
         case "0", "f", "F", "false", "FALSE", "False" -> Optional.of(false);
@@ -66,7 +71,7 @@ record Flag(
 
     /// Parses an integer as Go's `flag` package does: decimal, or prefixed with `0x`, `0b`, `0o` or
     /// `0`.
-    static Optional<BigInteger> parseGoInteger(String text) {
+    public static Optional<BigInteger> parseGoInteger(String text) {
       String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
       int radix = detectRadix(digits);
       String unprefixed = digits.substring(prefixLength(digits));
@@ -104,9 +109,12 @@ record Flag(
   }
 
   /// How the server handles the flag.
-  sealed interface Policy {
+  public sealed interface Policy {
     /// The value takes effect.
     record Supported() implements Policy {}
+
+    /// The value concerns the process, so it takes effect only in the `kvorum` program.
+    record ProgramOnly() implements Policy {}
 
     /// The flag is accepted but ignored. A non-default value logs a warning that includes `reason`.
     record Ignored(String reason) implements Policy {}
@@ -122,18 +130,29 @@ record Flag(
     record ReplacedByGate(String gate) implements Policy {}
   }
 
-  Flag {
-    choices = List.copyOf(choices);
+  public Syntax syntax() {
+    return type.syntax();
   }
 
-  /// Returns whether the value must be redacted in logs. User flags are included because they can
-  /// contain a password.
-  boolean isSecret() {
+  /// Returns Go's error message if `value` is malformed. A well-formed value can still be out of
+  /// range.
+  public Optional<String> checkSyntax(String value) {
+    if (policy instanceof Policy.Ignored && help.isEmpty()) {
+      return Optional.empty(); // an obsolete name, which old command lines use with any value
+    }
+    Optional<String> reason = syntax().validate(value);
+    if (reason.isEmpty() && !type.choices().isEmpty() && !type.choices().contains(value)) {
+      reason = Optional.of("invalid value \"" + value + "\"");
+    }
+    String flag =
+        syntax() == Syntax.BOOL
+            ? "invalid boolean value \"" + value + "\" for -"
+            : "invalid value \"" + value + "\" for flag -";
+    return reason.map(detail -> flag + name + ": " + detail);
+  }
+
+  /// Returns whether the value must be redacted in logs. A user name can contain a password.
+  public boolean isSecret() {
     return name.matches(".*-(user|password|auth-jwt-token)");
-  }
-
-  /// Returns whether the flag is only a name that old command lines may use, with any value.
-  boolean isObsolete() {
-    return policy instanceof Policy.Ignored && help.isEmpty();
   }
 }

@@ -1,6 +1,6 @@
-package io.kvorum.server;
+package io.kvorum.server.config;
 
-import static io.kvorum.server.ConfigException.check;
+import static io.kvorum.server.config.ConfigException.check;
 
 import java.util.List;
 import java.util.Map;
@@ -55,7 +55,7 @@ final class CipherSuites {
 
   /// Checks that all names are known and that a non-empty list contains at least one supported
   /// suite.
-  static void validate(List<String> names) {
+  static List<String> validate(List<String> names) {
     for (String name : names) {
       check(
           SUPPORTED.contains(ALIASES.getOrDefault(name, name)) || INSECURE.contains(name),
@@ -66,6 +66,7 @@ final class CipherSuites {
         names.isEmpty() || !INSECURE.containsAll(names),
         "none of the cipher suites is supported: %s",
         names);
+    return names;
   }
 
   /// Filters validated names down to the supported suites, and logs a warning about the insecure

@@ -1,4 +1,4 @@
-package io.kvorum.cli.config;
+package io.kvorum.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
