@@ -1,9 +1,8 @@
 package io.kvorum.server;
 
-import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.FeatureLevel;
-import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.proposal.ProposalException;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.ClusterVersion;
@@ -15,8 +14,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Publishes a member's name and client URLs to the cluster, retrying until it succeeds. Once the
 /// member has applied its own attributes, it has also applied everything committed before it
@@ -25,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /// A rejected proposal usually means that the cluster is overloaded, so retries use exponential
 /// backoff.
 final class AttributePublisher {
-  private static final Logger log = LoggerFactory.getLogger(AttributePublisher.class);
+
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(100);
   private static final Duration MAX_BACKOFF = Duration.ofSeconds(5);
 
@@ -94,30 +91,25 @@ final class AttributePublisher {
 
   private void submit(LogCommand.Builder command, Runnable onApplied) {
     LogCommand original = command.build();
-    proposalTracker.submit(
-        Principal.MEMBER,
-        command,
-        Runnable::run,
-        new ProposalTracker.Callback() {
-          @Override
-          public void onApplied(ApplyResult result) {
-            onApplied.run();
-          }
-
-          @Override
-          public void onFailed(ProposalFailure failure) {
-            if (failure instanceof ProposalFailure.StoppedBeforePropose
-                || failure instanceof ProposalFailure.StoppedAfterPropose) {
-              published.completeExceptionally(
-                  new StartupException("the member stopped before joining the cluster"));
-              return;
-            }
-            log.atWarn()
-                .addKeyValue("reason", failure.description())
-                .log("failed to publish local member to cluster through raft");
-            retryLater(original, onApplied);
-          }
-        });
+    var unused =
+        proposalTracker
+            .propose("publish local member to cluster through raft", command)
+            .whenComplete(
+                (result, error) -> {
+                  ProposalFailure failure =
+                      error instanceof ProposalException e ? e.failure() : null;
+                  if (failure == null) {
+                    onApplied.run();
+                  } else if (failure instanceof ProposalFailure.StoppedBeforePropose
+                      || failure instanceof ProposalFailure.StoppedAfterPropose) {
+                    published.completeExceptionally(
+                        new StartupException("the member stopped before joining the cluster"));
+                  } else {
+                    backoff =
+                        failure instanceof ProposalFailure.NoLeader ? INITIAL_BACKOFF : backoff;
+                    retryLater(original, onApplied);
+                  }
+                });
   }
 
   /// Resubmits the command after a backoff. The failed attempt might still commit, but the command

@@ -90,7 +90,7 @@ public final class KvorumServer implements AutoCloseable {
   ///   released
   @Override
   public void close() {
-    supervisor.stop(Member::close);
+    supervisor.close();
   }
 
   private static List<URI> uris(List<ListenUrl> urls) {
@@ -202,7 +202,7 @@ public final class KvorumServer implements AutoCloseable {
       try {
         MemberConfig config = MemberConfig.of(settings, ports::assignPort);
         return new KvorumServer(
-            config, new Supervisor(config, ports, hooks, failureListener, removalListener));
+            config, Supervisor.start(config, ports, hooks, failureListener, removalListener));
       } catch (UncheckedIOException e) {
         ports.close();
         throw new StartupException(e);

@@ -3,13 +3,14 @@ package io.kvorum.server;
 import io.kvorum.common.Threads;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.ReadBudget;
-import io.kvorum.server.net.NettyEventLoops;
 import io.kvorum.server.rpc.ServiceContext.Pools;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -19,22 +20,24 @@ import java.util.function.LongSupplier;
 final class MemberThreads {
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
+  private static final int MAX_QUEUED_HASHES = 16;
+
   /// Small reads are mostly I/O-bound, so the pool can be larger than the core count.
   private static final int MIN_SMALL_READ_THREADS = 4;
 
-  private final NettyEventLoops loops;
+  private final ExecutorService hashes;
   private final Pools pools;
   private final ScheduledExecutorService scheduler;
-  private final Lifecycle lifecycle;
+  private final MemberResources resources;
   private final LongSupplier nanoClock;
 
-  /// Creates the pools. `lifecycle` shuts down all of them except the scheduler, which is stopped
+  /// Creates the pools. `resources` shuts down all of them except the scheduler, which is stopped
   /// by [#stopScheduler].
-  MemberThreads(Lifecycle lifecycle, LongSupplier nanoClock) {
+  MemberThreads(MemberResources resources, LongSupplier nanoClock) {
     int cores = Runtime.getRuntime().availableProcessors();
-    this.lifecycle = lifecycle;
+    this.resources = resources;
     this.nanoClock = nanoClock;
-    this.loops = lifecycle.add(NettyEventLoops.start(NettyEventLoops.loopCountFor(cores)));
+
     Executor background =
         newCachedPool("background"); // created first, so that it is shut down last
     this.pools =
@@ -47,12 +50,21 @@ final class MemberThreads {
             newFairPool("password", Math.max(2, cores / 2)),
             newCachedPool("backups"),
             background);
+    this.hashes =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(MAX_QUEUED_HASHES),
+            Threads.withHandler(Threads.factory("hash"), resources));
+    resources.add(() -> shutdown(hashes));
     this.scheduler = Executors.newSingleThreadScheduledExecutor(threadFactory("clock"));
   }
 
   private Executor newCachedPool(String name) {
     ExecutorService threads = Executors.newCachedThreadPool(threadFactory(name));
-    lifecycle.add(() -> shutdown(threads));
+    resources.add(() -> shutdown(threads));
     return threads;
   }
 
@@ -60,17 +72,17 @@ final class MemberThreads {
   /// least two, so that one long task cannot block all others.
   private Executor newFairPool(String name, int count) {
     ExecutorService threads = Executors.newFixedThreadPool(count, threadFactory(name));
-    lifecycle.add(() -> shutdown(threads));
+    resources.add(() -> shutdown(threads));
     return new FairExecutor(threads, nanoClock);
   }
 
   private ThreadFactory threadFactory(String name) {
-    return Threads.withHandler(Threads.poolFactory(name), lifecycle);
+    return Threads.withHandler(Threads.poolFactory(name), resources);
   }
 
-  /// The event loops for client connections.
-  NettyEventLoops loops() {
-    return loops;
+  /// Runs full scans of the store one at a time, so that they do not slow down other requests.
+  Executor hashes() {
+    return hashes;
   }
 
   Pools pools() {
@@ -94,7 +106,7 @@ final class MemberThreads {
           try {
             task.accept(nanoClock.getAsLong());
           } catch (RuntimeException | Error e) {
-            lifecycle.fail(e);
+            resources.fail(e);
           }
         };
     var unused =

@@ -10,14 +10,20 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.Envelope;
+import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.RaftRecoveryException;
+import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftListener;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.node.RaftNodeOptions;
+import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.apply.Applier;
 import io.kvorum.replica.apply.ApplyLimits;
 import io.kvorum.replica.apply.ApplyListener;
@@ -30,10 +36,10 @@ import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.data.SnapshotCoordinator;
 import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.membership.ChangeRouter;
+import io.kvorum.replica.membership.LeadershipTransferManager;
 import io.kvorum.replica.membership.MemberChangeProposer;
 import io.kvorum.replica.membership.MemberRemovalHandler;
 import io.kvorum.replica.membership.ReplacementValidator;
-import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalLimits;
 import io.kvorum.replica.proposal.ProposalTracker;
@@ -46,9 +52,10 @@ import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.metrics.ServerMetrics;
+import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.peer.PeerService;
-import io.kvorum.server.tls.PeerTls;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
@@ -57,6 +64,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// This member's copy of the replicated state, together with the pipeline that carries a command
 /// from proposal to apply:
@@ -68,14 +77,19 @@ import java.util.stream.Collectors;
 /// LinearizableReads -------+-- peer transport <--> other members
 /// ```
 ///
-/// [ClusterServices] and [ApiServer] are built on top of it.
+/// [Member] builds the services on top of it.
 final class Replica implements ServingState {
+  private static final Logger log = LoggerFactory.getLogger(Replica.class);
+
+  /// Shorter delays are routine on a busy machine, even if the heartbeat interval is shorter still.
+  private static final Duration MIN_LOGGED_HEARTBEAT_DELAY = Duration.ofMillis(100);
+
   private static final long APPLIED_POLL_MILLIS = 5;
   private static final int BOOT_EPOCH_SHIFT = 32;
 
   private final MemberConfig config;
   private final MemberStorage storage;
-  private final Lifecycle lifecycle;
+  private final MemberResources resources;
   private final WatchHub watches;
   private final RaftNode raft;
   private final AppliedIndex appliedIndex;
@@ -91,6 +105,8 @@ final class Replica implements ServingState {
   private final MemberChangeProposer memberChangeProposer;
   private final ChangeRouter changes;
   private final SnapshotCoordinator snapshots;
+  private final LeadershipTransferManager transfers;
+  private final ServerMetrics metrics;
   private final Object membershipLock = new Object();
 
   @GuardedBy("membershipLock")
@@ -105,14 +121,15 @@ final class Replica implements ServingState {
       MemberStorage storage,
       WatchHub watches,
       ServerMetrics metrics,
-      ServerHooks hooks,
+      PeerEndpoint endpoint,
       LongSupplier nanoClock,
-      Lifecycle lifecycle)
+      MemberResources resources)
       throws StartupException {
     long bootEpoch = storage.identity().bootEpoch();
     this.config = config;
     this.storage = storage;
-    this.lifecycle = lifecycle;
+    this.metrics = metrics;
+    this.resources = resources;
     this.raft = createRaftNode(nanoClock);
     this.watches = watches;
     this.proposalTracker =
@@ -124,7 +141,7 @@ final class Replica implements ServingState {
             nanoClock,
             InstantSource.system());
     this.applier =
-        lifecycle.add(
+        resources.add(
             new Applier(
                 storage.store(),
                 proposalTracker,
@@ -153,15 +170,14 @@ final class Replica implements ServingState {
                 raft::diskLatency, raft::reportStateStoreBlocked, raft::reportStateStoreResumed),
             storage.store()::pendingWrite,
             config.get(HEARTBEAT_INTERVAL).multipliedBy(electionTimeoutTicks()));
-    this.removalHandler = new MemberRemovalHandler(nanoClock, lifecycle::notifyRemoved);
+    this.removalHandler = new MemberRemovalHandler(nanoClock, resources::notifyRemoved);
     this.knownPeersListener = metrics.membershipListener(self());
-    PeerTls peerTls = lifecycle.add(startPeerTls(metrics));
+
     this.peers =
-        lifecycle.add(
+        resources.add(
             new PeerService(
                 storage.identity(),
-                peerTls,
-                hooks::onPeerChannel,
+                endpoint,
                 raft,
                 new ShutdownHandler(),
                 metrics.peerMetrics(self()),
@@ -170,6 +186,10 @@ final class Replica implements ServingState {
         new ReplacementValidator(
             raft::status, applier::clusterState, peers.connections(), config.get(ELECTION_TIMEOUT));
     this.memberChangeProposer = new MemberChangeProposer(raft, replacementValidator::validate);
+    memberChangeProposer.serve(peers.rpc());
+    this.transfers =
+        new LeadershipTransferManager(
+            self(), raft, applier::clusterState, peers.connections(), config.requestTimeout());
     this.changes =
         new ChangeRouter(
             raft::status,
@@ -178,7 +198,7 @@ final class Replica implements ServingState {
             proposalTracker,
             config.requestTimeout());
     this.snapshots =
-        lifecycle.add(
+        resources.add(
             new SnapshotCoordinator(
                 storage,
                 config.get(SNAPSHOT_CATCHUP_ENTRIES),
@@ -203,14 +223,6 @@ final class Replica implements ServingState {
           nanoClock,
           new Random(self().value() ^ storage.identity().bootEpoch()));
     } catch (RaftRecoveryException e) {
-      throw new StartupException(e);
-    }
-  }
-
-  private PeerTls startPeerTls(ServerMetrics metrics) throws StartupException {
-    try {
-      return PeerTls.start(config.tls().peers(), metrics::register);
-    } catch (IOException e) {
       throw new StartupException(e);
     }
   }
@@ -285,9 +297,8 @@ final class Replica implements ServingState {
     return peers;
   }
 
-  /// Returns the component that proposes membership changes while this member is the leader.
-  MemberChangeProposer memberChangeProposer() {
-    return memberChangeProposer;
+  LeadershipTransferManager transfers() {
+    return transfers;
   }
 
   SnapshotCoordinator snapshots() {
@@ -295,12 +306,12 @@ final class Replica implements ServingState {
   }
 
   /// Starts Raft and the `apply` thread. No peers are connected yet.
-  void start(RaftEventDispatcher events) {
-    lifecycle.setHaltAction(raft::halt);
-    lifecycle.add(raft).start(events, peers);
-    lifecycle.add(reads);
-    lifecycle.add(proposalTracker);
-    lifecycle.add(peers.rpc());
+  void start() {
+    resources.setHaltAction(raft::halt);
+    resources.add(raft).start(new RaftEventDispatcher(), peers);
+    resources.add(reads);
+    resources.add(proposalTracker);
+    resources.add(peers.rpc());
     storage
         .store()
         .addDurableIndexListener(
@@ -325,7 +336,7 @@ final class Replica implements ServingState {
     try {
       while (appliedIndex.get()
           < storage.openedLog().recoveredLog().committedConfigurationIndex()) {
-        lifecycle.checkNotFailed();
+        resources.checkNotFailed();
         Thread.sleep(APPLIED_POLL_MILLIS);
       }
     } catch (InterruptedException e) {
@@ -334,13 +345,13 @@ final class Replica implements ServingState {
     }
   }
 
-  /// Opens the peer port and connects to the other members.
+  /// Starts serving the peer port, and connects to the other members.
   ///
-  /// @param handler handles peer requests
+
   /// @throws StartupException if the port cannot be opened
-  void open(PeerHandler handler) throws StartupException {
+  void open() throws StartupException {
     try {
-      peers.listen(config, storage.knownPeers(), this::clusterState, handler, snapshots.receiver());
+      peers.listen(config, storage.knownPeers(), this::clusterState, snapshots.receiver());
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -425,7 +436,7 @@ final class Replica implements ServingState {
 
     @Override
     public void onFailure(Throwable cause) {
-      lifecycle.fail(cause);
+      resources.fail(cause);
     }
   }
 
@@ -462,7 +473,84 @@ final class Replica implements ServingState {
 
     @Override
     public void onFailure(Throwable cause) {
-      lifecycle.fail(cause);
+      resources.fail(cause);
+    }
+  }
+
+  /// Dispatches the Raft node's events. Runs on the `raft` thread and never blocks.
+  private final class RaftEventDispatcher implements RaftListener {
+    @Override
+    public void onCommitted(List<Entry> entries) {
+      applier.onCommitted(entries);
+    }
+
+    @Override
+    public void onInstallSnapshot(SnapshotMetadata marker) {
+      applier.install(marker);
+    }
+
+    @Override
+    public void onSnapshotRequested(SnapshotRequest request) {
+      snapshots.sender().requestSnapshot(request);
+    }
+
+    @Override
+    public void onSnapshotOffered(Envelope offer) {
+      snapshots.sender().offer(offer);
+    }
+
+    @Override
+    public void onReadIndexReady(long token, long index) {
+      reads.onReadIndex(token, index);
+    }
+
+    @Override
+    public void onReadIndexAborted(long token) {
+      reads.onReadIndexAborted(token);
+    }
+
+    @Override
+    public void onProposalRejected(long token, ProposalRejection rejection) {
+      if (!memberChangeProposer.onRejected(token, rejection)) {
+        proposalTracker.onRejected(token, rejection);
+      }
+    }
+
+    @Override
+    public void onStatusChanged(RaftStatus status) {
+      log.atInfo()
+          .addKeyValue("role", status.role())
+          .addKeyValue("term", status.term())
+          .addKeyValue("leader", status.leader().map(Object::toString).orElse("none"))
+          .log("raft status changed");
+      applier.onStatusChanged(status);
+      proposalTracker.onLeaderChanged(status.leader());
+      reads.onLeaderChanged(status.leader());
+      transfers.onStatusChange(status);
+      metrics.health().recordLeader(status.term(), status.leader());
+      if (status.leader().isPresent()) {
+        metrics.recordLeaderChange();
+      }
+    }
+
+    @Override
+    public void onHeartbeatDelayed(long nanos) {
+      if (clusterState().membership().getMembersCount() <= 1) {
+        return;
+      }
+      metrics.recordDelayedHeartbeat();
+      if (nanos >= MIN_LOGGED_HEARTBEAT_DELAY.toNanos()) {
+        log.atWarn()
+            .addKeyValue("exceeded-duration", Duration.ofNanos(nanos))
+            .log(
+                "leader failed to send out heartbeat on time; the machine is overloaded or was"
+                    + " paused");
+      }
+    }
+
+    @Override
+    public void onFailure(Throwable cause) {
+      resources.fail(cause);
     }
   }
 }

@@ -1,11 +1,9 @@
 package io.kvorum.server;
 
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Principal;
-import io.kvorum.replica.proposal.ProposalFailure;
-import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
@@ -20,7 +18,7 @@ import java.util.concurrent.Executor;
 /// of the member's threads, so dependent actions must not block. While the server repairs or
 /// replaces its data, it behaves like one that has stopped. Thread-safe.
 public final class ServerAdmin {
-  /// A constant, because the proposal tracker keeps state for each executor that it sees.
+  /// A constant, because the read barrier keeps state for each executor that it sees.
   private static final Executor DIRECT = Runnable::run;
 
   private final Supervisor supervisor;
@@ -64,25 +62,13 @@ public final class ServerAdmin {
   ///
   /// The future fails with [UnavailableException], in which case the command may still take effect.
   public CompletableFuture<ApplyResult> propose(LogCommand.Builder command) {
-    CompletableFuture<ApplyResult> result = new CompletableFuture<>();
-    replica()
+    return replica()
         .proposals()
-        .submit(
-            Principal.MEMBER,
-            command,
-            DIRECT,
-            new ProposalTracker.Callback() {
-              @Override
-              public void onApplied(ApplyResult applied) {
-                result.complete(applied);
-              }
-
-              @Override
-              public void onFailed(ProposalFailure failure) {
-                result.completeExceptionally(new UnavailableException(failure.description()));
-              }
-            });
-    return result;
+        .propose("execute a request of the embedded server", command)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    new UnavailableException(ErrorMessages.of(failure))));
   }
 
   /// Completes once this member has applied everything that was committed before this call, which
@@ -110,7 +96,7 @@ public final class ServerAdmin {
   /// Asks the leader to transfer leadership to this member. The request can be dropped without
   /// notice, and it is safe to repeat.
   public void requestLeadership() {
-    supervisor.member().cluster().leadershipTransferManager().requestLeadership();
+    replica().transfers().requestLeadership();
   }
 
   /// Stops the member as if its process had been killed: resets its client connections, keeps
@@ -118,6 +104,6 @@ public final class ServerAdmin {
   /// store. In all other respects, this method behaves like [KvorumServer#close], and only the
   /// first call to either has an effect.
   public void crash() {
-    supervisor.stop(Member::crash);
+    supervisor.crash();
   }
 }

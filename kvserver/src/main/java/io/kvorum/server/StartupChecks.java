@@ -4,15 +4,18 @@ import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 import static io.kvorum.server.config.Settings.FEATURE_GATES;
 import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
 
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.maintenance.PeerHashFetcher;
+import io.kvorum.replica.integrity.Scrubber;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CancellationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,16 +30,10 @@ final class StartupChecks {
 
   private final MemberConfig config;
   private final Replica replica;
-  private final PeerHashFetcher hashFetcher;
-  private final Lifecycle lifecycle;
 
-  /// @param hashFetcher compares this member's KV hash with those of its peers
-  StartupChecks(
-      MemberConfig config, Replica replica, PeerHashFetcher hashFetcher, Lifecycle lifecycle) {
+  StartupChecks(MemberConfig config, Replica replica) {
     this.config = config;
     this.replica = replica;
-    this.hashFetcher = hashFetcher;
-    this.lifecycle = lifecycle;
   }
 
   /// Rejects startup from a copy of a running member's data directory. The copy would impersonate
@@ -66,27 +63,30 @@ final class StartupChecks {
     }
   }
 
-  /// Runs the initial corruption check against the peers. Skipped on the first start, when there is
-  /// nothing to compare.
+  /// Returns whether the initial corruption check is on, and there is something to compare.
+  boolean hasInitialCheck() {
+    return config.get(FEATURE_GATES).isEnabled("InitialCorruptCheck")
+        && !replica.storage().isFirstStart();
+  }
+
+  /// Runs the initial corruption check.
   ///
-  /// @throws StartupException if a peer has different data at the same revision
-  void checkInitialHash() throws StartupException {
-    if (!config.get(FEATURE_GATES).isEnabled("InitialCorruptCheck")
-        || replica.storage().isFirstStart()) {
-      return;
-    }
-    StartupProgressLogger wait =
-        StartupProgressLogger.begin("the peers' hashes for the initial corruption check");
+  /// @throws StartupException if the stored data has been altered, or a peer has another state
+  void checkInitialHash(Scrubber scrubber) throws StartupException {
+    StartupProgressLogger wait = StartupProgressLogger.begin("the initial corruption check");
     try (wait) {
       awaitConnections();
       log.atInfo()
           .addKeyValue("local-member-id", replica.self())
           .log("starting initial corruption check");
-      if (lifecycle.propagateFailureTo(hashFetcher.detectMismatch()).get()) {
-        throw new StartupException(replica.self() + " found data inconsistency with peers");
+      Optional<String> inconsistency = scrubber.findInconsistency();
+      if (inconsistency.isPresent()) {
+        throw new StartupException(
+            replica.self() + " found data inconsistency with peers: " + inconsistency.get());
       }
-    } catch (ExecutionException e) {
-      throw new StartupException(replica.self() + " failed to fetch hash", e);
+      log.info("passed the initial corruption check");
+    } catch (IOException | StorageException | StoreOpenException | CancellationException e) {
+      throw new StartupException(replica.self() + " failed to verify its data", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartupException("interrupted while comparing data with peers", e);

@@ -3,6 +3,8 @@ package io.kvorum.server;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.server.bootstrap.Bootstrapper;
+import io.kvorum.server.lifecycle.FailureKind;
+import java.util.Optional;
 
 /// Thrown when a server cannot start because of its environment: for example, a port is in use, the
 /// data directory is locked or corrupt, or the cluster rejects the member. The message says what is
@@ -24,5 +26,11 @@ public final class StartupException extends Exception {
   public boolean isDiscoveryFailure() {
     return getCause() instanceof DataDirectoryException failure
         && Bootstrapper.isDiscoveryFailure(failure);
+  }
+
+  /// Returns what an operator should do if the log or the store is corrupt or inaccessible.
+  public Optional<String> remedy() {
+    FailureKind kind = FailureKind.of(this);
+    return kind == FailureKind.IO_ERROR ? Optional.empty() : kind.remedy();
   }
 }

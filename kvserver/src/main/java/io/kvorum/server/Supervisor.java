@@ -1,45 +1,48 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
+import static java.util.Objects.requireNonNull;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.common.Threads;
-import io.kvorum.replica.maintenance.AutomaticActions;
+import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.FailureKind;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.LifecycleEvent.MemberFailed;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.repair.StoreRepair;
-import io.kvorum.server.replacement.AutoReplace;
+import java.io.IOException;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs a [Member], and starts a new one in its place after a failure for which there is a
-/// [Recovery]. To the rest of the cluster, this is a crash and a restart (decision 60). Any other
-/// failure is fatal.
+/// Does what the server's [ServerState] calls for: starts a [Member], and after a failure, repairs
+/// its store or has it replaced, and starts a new one. To the rest of the cluster, that is a crash
+/// and a restart (decision 60).
 ///
 /// The first start, with any recovery that it needs, runs on the caller's thread. Later ones run on
 /// a `supervisor` thread, which exists only until the new member serves clients. Thread-safe.
 final class Supervisor {
   private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
 
-  private final MemberConfig config;
+  private final MemberHost host;
   private final PortReservations ports;
-  private final ServerHooks hooks;
   private final Consumer<Throwable> failureListener;
   private final Runnable removalListener;
-  private final AutomaticActions actions = new AutomaticActions(Member.CLOCK);
-  private final List<Recovery> recoveries;
+  private final StoreRepair repair;
   private final ThreadFactory threads = Threads.factory("supervisor");
   private final AtomicBoolean hasFailed = new AtomicBoolean();
   private final Object lock = new Object();
-
-  @GuardedBy("lock")
-  private boolean isStopping;
 
   /// The latest `supervisor` thread.
   @GuardedBy("lock")
@@ -50,88 +53,138 @@ final class Supervisor {
   private boolean isInterruptible;
 
   /// The last member that started, which has been closed if a recovery is in progress.
-  private volatile Member member;
+  private volatile @Nullable Member member;
 
-  private record Failure(Throwable cause, Optional<Recovery> recovery) {}
+  private Supervisor(
+      MemberHost host,
+      PortReservations ports,
+      Consumer<Throwable> failureListener,
+      Runnable removalListener) {
+    this.host = host;
+    this.ports = ports;
+    this.failureListener = failureListener;
+    this.removalListener = removalListener;
+    this.repair =
+        new StoreRepair(
+            host.config,
+            host.peers,
+            host.lifecycle,
+            host.actions,
+            MemberHost.CLOCK,
+            InstantSource.system());
+  }
 
-  /// A started member, and its failure if it ever fails.
-  private record Run(Member member, CompletableFuture<Failure> failure) {}
-
-  /// Starts a member, and blocks until it is serving clients; see [Member#start].
+  /// Opens the listeners, starts a member, and blocks until it is serving clients.
   ///
-  /// @param ports held until [#stop], so that a new member can bind the same ports
+  /// @param ports held until the server stops
   /// @param failureListener called at most once, with a failure from which there is no recovery
   /// @param removalListener called at most once, when the member has been removed from its cluster
-  Supervisor(
+  static Supervisor start(
       MemberConfig config,
       PortReservations ports,
       ServerHooks hooks,
       Consumer<Throwable> failureListener,
       Runnable removalListener)
       throws StartupException {
-    this.config = config;
-    this.ports = ports;
-    this.hooks = hooks;
-    this.failureListener = failureListener;
-    this.removalListener = removalListener;
-    StoreRepair repair =
-        new StoreRepair(config, hooks, actions, Member.CLOCK, InstantSource.system());
-    this.recoveries =
-        Stream.<Recovery>concat(
-                Stream.of(new RepairRecovery(repair, Member.logOptions(config), removalListener)),
-                AutoReplace.of(config, actions, Member.CLOCK)
-                    .map(ReplacementRecovery::new)
-                    .stream())
-            .toList();
-    Run first = startMember();
-    this.member = first.member();
-    watch(first);
+    log.atInfo()
+        .addKeyValue("name", config.identity().name())
+        .addKeyValue("data-dir", config.identity().dataDirectory())
+        .addKeyValue("etcd-version", config.get(ETCD_VERSION))
+        .addKeyValue("snapshot-count", config.get(SNAPSHOT_COUNT))
+        .addKeyValue("snapshot-catchup-entries", config.get(SNAPSHOT_CATCHUP_ENTRIES))
+        .log("starting an etcd server");
+    MemberHost host = new MemberHost(config, hooks);
+    try {
+      Supervisor supervisor = new Supervisor(host, ports, failureListener, removalListener);
+      supervisor.runUntilServing(Optional.empty());
+      return supervisor;
+    } catch (Throwable failure) {
+      try (host) {
+        throw failure;
+      }
+    }
   }
 
-  /// Starts members until one serves clients, with a recovery after each one that fails.
-  private Run startMember() throws StartupException {
+  /// Alternates between recoveries and starts, until a member serves or the server fails or stops.
+  ///
+  /// @param failure what the last member failed with, if there was one
+  private void runUntilServing(Optional<Throwable> failure) throws StartupException {
     while (true) {
-      CompletableFuture<Failure> reported = new CompletableFuture<>();
-      Lifecycle lifecycle = new Lifecycle(cause -> onFailure(cause, reported), removalListener);
+      MemberResources resources = new MemberResources(this::onFailure, this::onRemoval);
       try {
-        return new Run(Member.start(config, hooks, actions, lifecycle), reported);
+        if (failure.isPresent()) {
+          recover(failure.get());
+        }
+        member = Member.start(host, resources);
+        var unused = resources.failure().thenAccept(this::restartLater);
+        return;
       } catch (StartupException | RuntimeException e) {
-        Failure failure = reported.isDone() ? reported.join() : classify(e);
-        if (failure.recovery().isEmpty() || Thread.currentThread().isInterrupted()) {
+        // What a failed member throws is only a side effect of its failure.
+        failure = Optional.of(resources.hasFailed() ? resources.failure().join() : e);
+        ServerState state =
+            resources.hasFailed() ? host.lifecycle.state() : host.lifecycle.on(toEvent(e));
+        if (!isRecovering(state) || Thread.currentThread().isInterrupted()) {
           throw e;
         }
-        failure.recovery().get().prepare(failure.cause());
-        recover(failure.recovery().get(), failure.cause());
+        markIfDamaged(failure.get());
       }
     }
   }
 
-  /// Runs a recovery. If it fails in a way that calls for another one, that runs next: a repair can
-  /// find that the log is damaged too, or that the peers reject the directory.
-  private void recover(Recovery recovery, Throwable cause) throws StartupException {
+  private static boolean isRecovering(ServerState state) {
+    return state instanceof ServerState.Repairing || state instanceof ServerState.Replacing;
+  }
+
+  /// Makes the data directory usable. This can wait indefinitely, but responds to an interrupt.
+  private void recover(Throwable failure) throws StartupException {
     try {
-      recovery.run(cause);
-    } catch (StartupException e) {
-      Optional<Recovery> next = classify(e).recovery().filter(other -> !other.equals(recovery));
-      if (next.isEmpty() || Thread.currentThread().isInterrupted()) {
-        throw e;
+      ServerState state = host.lifecycle.state();
+      if (state instanceof ServerState.Replacing) {
+        host.autoReplace.orElseThrow().recover(failure);
+      } else if (!(state instanceof ServerState.Repairing)) {
+        throw new StartupException("stopped before the recovery", failure);
+      } else if (repair.run(host.logOptions(), host.autoReplace) == StoreRepair.Outcome.REMOVED) {
+        onRemoval();
+        new CountDownLatch(1).await(); // like any removed member, until it is closed
       }
-      next.get().prepare(e);
-      next.get().run(e);
+      host.lifecycle.on(new LifecycleEvent.Recovered());
+    } catch (IOException | DataDirectoryException | ExecutionException e) {
+      throw new StartupException("cannot recover the data directory", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while repairing the store", e);
     }
   }
 
-  private void onFailure(Throwable cause, CompletableFuture<Failure> reported) {
-    Failure failure = classify(cause);
-    if (failure.recovery().isEmpty()) {
+  /// Records damage for the next start, in case the process exits before the repair.
+  private void markIfDamaged(Throwable failure) throws StartupException {
+    try {
+      if (FailureKind.of(failure).isDamage()) {
+        repair.markDamaged(failure);
+      }
+    } catch (IOException e) {
+      throw new StartupException("cannot mark the store as damaged", e);
+    }
+  }
+
+  private MemberFailed toEvent(Throwable failure) {
+    FailureKind kind = FailureKind.of(failure);
+    return new MemberFailed(
+        kind, kind.isDamage() && repair.isPossible(), host.autoReplace.isPresent());
+  }
+
+  /// Runs on the thread that failed. A server that is stopping leaves a recovery to its next start.
+  private void onFailure(Throwable cause) {
+    MemberFailed event = toEvent(cause);
+    if (host.lifecycle.on(event) instanceof ServerState.Failed
+        || !isRecovering(ServerState.INITIAL.next(event))) {
       reportFatal(cause);
     }
-    reported.complete(failure);
   }
 
-  private Failure classify(Throwable cause) {
-    return new Failure(
-        cause, recoveries.stream().filter(recovery -> recovery.appliesTo(cause)).findFirst());
+  private void onRemoval() {
+    host.lifecycle.on(new LifecycleEvent.MemberRemoved());
+    removalListener.run();
   }
 
   private void reportFatal(Throwable cause) {
@@ -140,43 +193,30 @@ final class Supervisor {
     }
   }
 
-  private void watch(Run run) {
-    var unused =
-        run.failure()
-            .thenAccept(
-                failure ->
-                    failure.recovery().ifPresent(recovery -> restartLater(recovery, failure)));
-  }
-
-  private void restartLater(Recovery recovery, Failure failure) {
+  private void restartLater(Throwable failure) {
     synchronized (lock) {
-      if (!isStopping) {
+      if (isRecovering(host.lifecycle.state())) {
         isInterruptible = false;
-        thread = threads.newThread(() -> restart(recovery, failure.cause()));
+        thread = threads.newThread(() -> restart(failure));
         thread.start();
       }
     }
   }
 
-  private void restart(Recovery recovery, Throwable cause) {
+  private void restart(Throwable failure) {
     try {
       try {
-        recovery.prepare(cause);
+        markIfDamaged(failure);
       } finally {
         closeFailedMember();
       }
       synchronized (lock) {
-        if (isStopping) {
-          return;
-        }
         isInterruptible = true;
       }
-      recover(recovery, cause);
-      Run next = startMember();
-      member = next.member();
-      watch(next);
+      runUntilServing(Optional.of(failure));
     } catch (StartupException | RuntimeException | Error e) {
-      if (!isStopping()) {
+      if (!(host.lifecycle.on(new MemberFailed(FailureKind.of(e), false, false))
+          instanceof ServerState.Stopping)) {
         reportFatal(e);
       }
     }
@@ -185,32 +225,42 @@ final class Supervisor {
   /// A damaged store can fail to close cleanly, but it still releases its resources.
   private void closeFailedMember() {
     try {
-      member.crash();
+      member().crash();
     } catch (IllegalStateException e) {
       log.atWarn().setCause(e).log("failed member did not close cleanly");
     }
   }
 
-  private boolean isStopping() {
-    synchronized (lock) {
-      return isStopping;
-    }
-  }
-
   /// Returns the running member or, during a recovery, the closed one that preceded it.
   Member member() {
-    return member;
+    return requireNonNull(member);
+  }
+
+  /// See [KvorumServer#close].
+  void close() {
+    stop(Member::close);
+  }
+
+  /// See [ServerAdmin#crash].
+  void crash() {
+    stop(
+        running -> {
+          host.clients
+              .abort(); // first, so that no client sees the errors that the next steps cause
+          host.peers.stopListening();
+          running.crash();
+        });
   }
 
   /// Aborts any recovery, which resumes at the next start, and then stops the member with `action`.
   /// Only the first call has an effect.
-  void stop(Consumer<Member> action) {
+  private void stop(Consumer<Member> action) {
     Thread last;
     synchronized (lock) {
-      if (isStopping) {
+      if (host.lifecycle.state() instanceof ServerState.Stopping) {
         return;
       }
-      isStopping = true;
+      host.lifecycle.on(new LifecycleEvent.StopRequested());
       last = thread;
       if (last != null && isInterruptible) {
         last.interrupt();
@@ -219,8 +269,12 @@ final class Supervisor {
     if (last != null) {
       Threads.joinUninterruptibly(last);
     }
-    try (ports) {
-      action.accept(member);
+    String name = host.config.identity().name();
+    log.atInfo().addKeyValue("name", name).log("closing etcd server");
+    try (ports;
+        host) {
+      action.accept(member());
     }
+    log.atInfo().addKeyValue("name", name).log("closed etcd server");
   }
 }

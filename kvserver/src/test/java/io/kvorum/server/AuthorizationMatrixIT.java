@@ -42,8 +42,8 @@ import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.lock.LockGrpc;
+import io.kvorum.server.api.RpcTable;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.tls.TestCa;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
@@ -218,7 +218,7 @@ class AuthorizationMatrixIT {
     boolean isServedAs(ApiProtocol protocol) {
       return switch (protocol) {
         case GRPC -> true;
-        case JSON -> !Gateway.pathsForMethod(method.getFullMethodName()).isEmpty();
+        case JSON -> !RpcTable.row(method.getFullMethodName()).paths().isEmpty();
       };
     }
 

@@ -27,11 +27,11 @@ import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.MemberStorage;
-import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -97,7 +97,8 @@ class ForceNewClusterRecoveryIT {
   }
 
   private void open(MemberConfig config, StorageAction storageAction) throws Exception {
-    MemberStorage files = Bootstrapper.open(config, LogOptions.defaults(System::nanoTime));
+    MemberStorage files =
+        Bootstrapper.open(config, LogOptions.defaults(System::nanoTime), new Lifecycle());
     try {
       storageAction.run(files);
     } finally {
@@ -142,12 +143,10 @@ class ForceNewClusterRecoveryIT {
     List<Integer> exitCodes = new ArrayList<>();
     ManagedChannel channel =
         Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
-    try (Member _ =
-        Member.start(
-            config,
-            ServerHooks.NONE,
-            new AutomaticActions(System::nanoTime),
-            new Lifecycle(_ -> exitCodes.add(1), () -> exitCodes.add(0)))) {
+    try (MemberHost host = new MemberHost(config, ServerHooks.NONE);
+        Member _ =
+            Member.start(
+                host, new MemberResources(_ -> exitCodes.add(1), () -> exitCodes.add(0)))) {
       assertThat(
               KVGrpc.newBlockingStub(channel)
                   .range(RangeRequest.newBuilder().setKey(KEY).build())

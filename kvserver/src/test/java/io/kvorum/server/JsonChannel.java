@@ -12,7 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
-import io.kvorum.server.gateway.Gateway;
+import io.kvorum.server.api.RpcTable;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -76,7 +76,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
           schemeSuffix
               + "://"
               + address
-              + Gateway.pathsForMethod(method.getFullMethodName()).getFirst();
+              + RpcTable.row(method.getFullMethodName()).paths().getFirst();
     }
 
     @Override

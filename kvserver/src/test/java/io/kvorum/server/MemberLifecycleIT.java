@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.kvorum.replica.maintenance.AutomaticActions;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -47,16 +46,24 @@ class MemberLifecycleIT {
     assertThat(member.exitCodes()).isEmpty();
   }
 
-  private Member start() throws StartupException {
-    return start(new Lifecycle(_ -> member.exitCodes().add(1), () -> member.exitCodes().add(0)));
+  private AutoCloseable start() throws StartupException {
+    return start(
+        new MemberResources(_ -> member.exitCodes().add(1), () -> member.exitCodes().add(0)));
   }
 
-  private Member start(Lifecycle lifecycle) throws StartupException {
-    return Member.start(
-        member.config(List.of(member)),
-        ServerHooks.NONE,
-        new AutomaticActions(System::nanoTime),
-        lifecycle);
+  private AutoCloseable start(MemberResources resources) throws StartupException {
+    MemberHost host = new MemberHost(member.config(List.of(member)), ServerHooks.NONE);
+    try {
+      Member started = Member.start(host, resources);
+      return () -> {
+        try (host) {
+          started.close();
+        }
+      };
+    } catch (StartupException | RuntimeException e) {
+      host.close();
+      throw e;
+    }
   }
 
   /// The process's threads and the number of event loops with native handles.
@@ -110,12 +117,12 @@ class MemberLifecycleIT {
   }
 
   /// Injects a fault at the given component, counting from 1.
-  private final class FaultyLifecycle extends Lifecycle {
+  private final class FaultyResources extends MemberResources {
     private final Fault fault;
     private final int faultyComponent;
     private int components;
 
-    FaultyLifecycle(Fault fault, int faultyComponent) {
+    FaultyResources(Fault fault, int faultyComponent) {
       super(_ -> member.exitCodes().add(1), () -> member.exitCodes().add(0));
       this.fault = fault;
       this.faultyComponent = faultyComponent;
@@ -140,10 +147,10 @@ class MemberLifecycleIT {
   }
 
   /// Starts and stops a member without faults and returns its number of components.
-  private int countComponents() throws StartupException {
-    FaultyLifecycle lifecycle = new FaultyLifecycle(Fault.NONE, 0);
-    start(lifecycle).close();
-    return lifecycle.components;
+  private int countComponents() throws Exception {
+    FaultyResources resources = new FaultyResources(Fault.NONE, 0);
+    start(resources).close();
+    return resources.components;
   }
 
   @Test
@@ -152,8 +159,8 @@ class MemberLifecycleIT {
     ResourceSnapshot before = ResourceSnapshot.now();
 
     for (int component = 1; component <= components; component++) {
-      FaultyLifecycle lifecycle = new FaultyLifecycle(Fault.START, component);
-      assertThatThrownBy(() -> start(lifecycle)).hasMessageStartingWith("cannot go on after");
+      FaultyResources resources = new FaultyResources(Fault.START, component);
+      assertThatThrownBy(() -> start(resources)).hasMessageStartingWith("cannot go on after");
       assertNoLeaksSince(before);
     }
   }
@@ -164,7 +171,7 @@ class MemberLifecycleIT {
     ResourceSnapshot before = ResourceSnapshot.now();
 
     for (int component = 1; component <= components; component++) {
-      Member running = start(new FaultyLifecycle(Fault.CLOSE, component));
+      AutoCloseable running = start(new FaultyResources(Fault.CLOSE, component));
       assertThatThrownBy(running::close)
           .satisfies(failure -> assertThat(failure.getSuppressed()).hasSize(1));
       assertNoLeaksSince(before);
@@ -191,7 +198,8 @@ class MemberLifecycleIT {
 
   @Test
   void dataDirectoryInUse_started_doesNotAffectOtherMember() throws Exception {
-    try (Member _ = start()) {
+    try (AutoCloseable _ = start()) {
+      member = EmbeddedMember.in(directory, member.name()); // other ports
       assertStartFails(member.data().toString());
     }
   }

@@ -144,7 +144,7 @@ class RejectedMemberIT {
     start(a, b);
 
     assertThat(awaitReadyz(b, 503, "store replaced"))
-        .contains("[-]membership failed", "remove this member");
+        .contains("[-]state failed: the member is rejected by its peers", "remove this member");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.kvorum.cli.admin;
 import static io.kvorum.cli.admin.Humanize.size;
 import static io.kvorum.cli.command.Rpcs.await;
 
+import io.grpc.Status;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
@@ -87,7 +88,14 @@ final class DoctorCommand implements Callable<Integer> {
       try {
         reports.add(await(call.getValue()));
       } catch (RpcException e) {
-        String problem = Rpcs.describe(e);
+        // A member that is not serving can refuse gRPC, but says why on /readyz.
+        String problem =
+            e.code() == Status.Code.UNAVAILABLE || e.code() == Status.Code.DEADLINE_EXCEEDED
+                ? context
+                    .clientBuilder(List.of(call.getKey()))
+                    .probeState()
+                    .orElseGet(() -> Rpcs.describe(e))
+                : Rpcs.describe(e);
         context.warn(problem.contains(call.getKey()) ? problem : call.getKey() + ": " + problem);
         exitCode = Rpcs.lacksAdminApi(e) ? exitCode : EXIT_CRITICAL;
       }
@@ -114,6 +122,7 @@ final class DoctorCommand implements Callable<Integer> {
             "MEMBER",
             "ID",
             "ROLE",
+            ">INDEX",
             ">LAG",
             ">FSYNC",
             ">SIZE",
@@ -140,6 +149,7 @@ final class DoctorCommand implements Callable<Integer> {
         name,
         id,
         member.getLearner() ? "learner" : member.getRole().name().toLowerCase(Locale.ROOT),
+        Humanize.number(member.getAppliedIndex()),
         Humanize.number(member.getLagEntries()),
         String.format(Locale.ROOT, "%.1f ms", member.getDiskLatencyMicros() / 1000.0),
         size(member.getSizeBytes()),

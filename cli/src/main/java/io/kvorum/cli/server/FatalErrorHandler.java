@@ -1,13 +1,6 @@
 package io.kvorum.cli.server;
 
-import io.kvorum.common.InvariantViolationException;
-import io.kvorum.mvcc.rocks.StorageException;
-import io.kvorum.mvcc.rocks.StoreOpenException;
-import io.kvorum.raft.LogRolledBackException;
-import io.kvorum.raft.log.UnusableLogException;
-import io.kvorum.replica.command.IncompatibleVersionException;
-import io.kvorum.server.StartupException;
-import java.io.IOException;
+import io.kvorum.server.lifecycle.FailureKind;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
@@ -29,10 +22,6 @@ final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
   /// The cluster uses a feature that this build does not support.
   static final int EXIT_UPGRADE_REQUIRED = 78;
 
-  private static final String REPLACE_MEMBER_REMEDY =
-      "remove this member from the cluster and add it again with empty data and log directories,"
-          + " or restore a backup if it is the only member";
-
   private final AtomicBoolean halted = new AtomicBoolean();
   private final IntConsumer halt;
 
@@ -51,11 +40,15 @@ final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
     if (!halted.compareAndSet(false, true)) {
       return;
     }
-    int status = statusFor(cause);
+    FailureKind kind = FailureKind.of(cause);
+    int status =
+        kind == FailureKind.UPGRADE_REQUIRED
+            ? EXIT_UPGRADE_REQUIRED
+            : kind.remedy().isPresent() ? EXIT_STORAGE_ERROR : EXIT_INTERNAL_ERROR;
     try {
       LoggingEventBuilder event = log.atError().addKeyValue("error", cause);
       if (status == EXIT_STORAGE_ERROR) {
-        event = event.addKeyValue("remedy", remedyFor(cause));
+        event = event.addKeyValue("remedy", kind.remedy().orElseThrow());
       }
       event
           .addKeyValue("status", status)
@@ -71,66 +64,6 @@ final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
     } finally {
       halt.accept(status);
     }
-  }
-
-  private static int statusFor(Throwable cause) {
-    if (cause instanceof IncompatibleVersionException) {
-      return EXIT_UPGRADE_REQUIRED;
-    }
-    return isStorageError(cause) ? EXIT_STORAGE_ERROR : EXIT_INTERNAL_ERROR;
-  }
-
-  private static boolean isStorageError(Throwable cause) {
-    for (Throwable current = cause; current != null; current = current.getCause()) {
-      if (current instanceof InvariantViolationException) {
-        return false;
-      }
-      if (current instanceof IOException
-          || current instanceof LogRolledBackException
-          || current instanceof StorageException
-          || current instanceof StoreOpenException) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /// Returns whether startup failed because the log or the database is corrupt or inaccessible.
-  static boolean isCausedByStorage(StartupException failure) {
-    for (Throwable current = failure; current != null; current = current.getCause()) {
-      if (current instanceof StoreOpenException store) {
-        return store.reason() == StoreOpenException.Reason.UNREADABLE
-            || store.reason() == StoreOpenException.Reason.DISK_FULL;
-      }
-      if (current instanceof StorageException || isCorruptLog(current)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /// Returns the recommended operator action for a storage error.
-  static String remedyFor(Throwable cause) {
-    for (Throwable current = cause; current != null; current = current.getCause()) {
-      if (isCorruptLog(current) || current instanceof LogRolledBackException) {
-        return REPLACE_MEMBER_REMEDY;
-      }
-    }
-    return switch (StorageException.kindOf(cause)) {
-      case CORRUPTION -> REPLACE_MEMBER_REMEDY;
-      case DISK_FULL -> "free up disk space and restart the member";
-      case TOO_MANY_OPEN_FILES -> "raise the open file limit and restart the member";
-      case IO_ERROR ->
-          "check the disk and file permissions, then restart the member; if the error"
-              + " persists, "
-              + REPLACE_MEMBER_REMEDY;
-    };
-  }
-
-  private static boolean isCorruptLog(Throwable failure) {
-    return failure instanceof UnusableLogException unusable
-        && (unusable.reason() == UnusableLogException.Reason.CORRUPT
-            || unusable.reason() == UnusableLogException.Reason.GAP);
   }
 
   @Override

@@ -89,8 +89,8 @@ public final class ServerCommand {
       hook.exit(1);
     } catch (StartupException e) {
       LoggingEventBuilder event = log.atError().addKeyValue("error", e);
-      if (FatalErrorHandler.isCausedByStorage(e)) {
-        event = event.addKeyValue("remedy", FatalErrorHandler.remedyFor(e));
+      if (e.remedy().isPresent()) {
+        event = event.addKeyValue("remedy", e.remedy().get());
       }
       event.log(e.isDiscoveryFailure() ? "discovery failed" : "failed to start");
       hook.exit(1);

@@ -6,6 +6,7 @@ import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.replica.command.IncompatibleVersionException;
+import io.kvorum.server.lifecycle.FailureKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ class FatalErrorHandlerTest {
     handler.stop(cause);
 
     assertThat(exitCodes).containsExactly(FatalErrorHandler.EXIT_STORAGE_ERROR);
-    assertThat(FatalErrorHandler.remedyFor(cause)).startsWith("remove this member");
+    assertThat(FailureKind.of(cause).remedy().orElseThrow()).startsWith("remove this member");
   }
 
   @Test

@@ -40,7 +40,7 @@ class CorruptionIT {
 
   @Test
   void corruptMember_doesNotServe_orRaisesAlarmThatBlocksWrites() throws Exception {
-    try (Cluster cluster = Cluster.start(directory, PERIODIC_CHECK)) {
+    try (Cluster cluster = Cluster.start(directory, PERIODIC_CHECK, "--auto-repair=false")) {
       ClusterMember leader = cluster.leader();
       ClusterMember healthy = cluster.followers().getFirst();
       ClusterMember corrupted = cluster.followers().getLast();
@@ -82,7 +82,8 @@ class CorruptionIT {
 
       member.restart();
 
-      assertThat(Files.readString(member.logFile())).contains("same hash values as remote peer");
+      assertThat(Files.readString(member.logFile()))
+          .contains("passed the initial corruption check");
       assertThat(value(member)).isEqualTo("right");
     }
   }

@@ -203,6 +203,9 @@ final class ServerRunner {
     }
     String message =
         ErrorMessages.of(cause).replace("--join-user and --join-password", "rootPassword()");
+    if (cause instanceof StartupException failure && failure.remedy().isPresent()) {
+      message += "; " + failure.remedy().get();
+    }
     return new KvorumException("cannot start " + spec.name() + ": " + message, cause);
   }
 

@@ -22,11 +22,12 @@ import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,15 +42,18 @@ public final class Bootstrapper {
   ///
   /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
   ///   cluster
-  public static MemberStorage open(MemberConfig config, LogOptions logOptions)
+  public static MemberStorage open(MemberConfig config, LogOptions logOptions, Lifecycle lifecycle)
       throws DataDirectoryException {
-    return open(config, logOptions, () -> bootstrap(config, version(config)));
+    return open(config, logOptions, lifecycle, () -> bootstrap(config, version(config)));
   }
 
-  /// Like [#open(MemberConfig, LogOptions)], but `bootstrapper` decides what a new directory
-  /// becomes.
+  /// Like [#open(MemberConfig, LogOptions, Lifecycle)], but `bootstrapper` decides what a new
+  /// directory becomes.
   public static MemberStorage open(
-      MemberConfig config, LogOptions logOptions, DataDirectory.Bootstrapper bootstrapper)
+      MemberConfig config,
+      LogOptions logOptions,
+      Lifecycle lifecycle,
+      DataDirectory.Bootstrapper bootstrapper)
       throws DataDirectoryException {
     MemberConfig.Identity identity = config.identity();
     Path defaultWal = identity.dataDirectory().resolve("member").resolve("wal");
@@ -57,7 +61,14 @@ public final class Bootstrapper {
         Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
     EtcdImporter.convertIfPresent(identity.dataDirectory(), wal, logOptions);
     return MemberStorage.open(
-        DataDirectory.open(identity.dataDirectory(), wal, logOptions.syncMode(), bootstrapper),
+        DataDirectory.open(
+            identity.dataDirectory(),
+            wal,
+            logOptions.syncMode(),
+            () -> {
+              lifecycle.on(new LifecycleEvent.DirectoryEmpty());
+              return bootstrapper.resolve();
+            }),
         new MemberStorage.Options(
             version(config),
             config.get(STORAGE_MEMORY_BYTES),
@@ -118,19 +129,10 @@ public final class Bootstrapper {
   /// that this data directory is a copy. Peers cannot detect this case, because it looks like a
   /// restart to them.
   ///
-  /// @param localUrls this member's peer URLs, which this process has not bound yet
+  /// @param localUrls this member's peer URLs
   public static Optional<String> findDuplicate(
       MemberConfig config, MemberId self, long clusterId, List<String> localUrls) {
     return RemoteClusterClient.findDuplicate(self, clusterId, localUrls, config.tls().peers());
-  }
-
-  /// Completes a join: requests promotion to voter in the background until the leader accepts it or
-  /// the returned handle is closed.
-  ///
-  /// @param isLearner whether this member is still a learner, according to its local state
-  public static AutoCloseable startPromotion(
-      MemberId self, Discovery.Join join, BooleanSupplier isLearner) {
-    return LearnerPromoter.start(self, join, isLearner);
   }
 
   /// Resolves the bootstrap state for a new data directory from the configuration and by querying

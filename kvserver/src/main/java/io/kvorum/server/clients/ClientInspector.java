@@ -14,9 +14,9 @@ import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.raft.RoleKind;
+import io.kvorum.replica.peer.PeerBroadcaster;
+import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.server.admission.ConnectionAccount;
-import io.kvorum.server.peer.AdminFanOut;
-import io.kvorum.server.peer.AdminFanOut.MemberResponse;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.watch.WatchService;
@@ -44,9 +44,9 @@ public final class ClientInspector {
   private static final long MAX_ID_OFFSET = 1L << 48;
 
   private final ServiceContext context;
-  private final AdminFanOut.Method<TopRequest, TopResponse> top;
-  private final AdminFanOut.Method<ClientsRequest, MemberClients> clients;
-  private final AdminFanOut.Method<DisconnectRequest, BoolValue> disconnect;
+  private final PeerBroadcaster.Broadcast<TopRequest, TopResponse> top;
+  private final PeerBroadcaster.Broadcast<ClientsRequest, MemberClients> clients;
+  private final PeerBroadcaster.Broadcast<DisconnectRequest, BoolValue> disconnect;
 
   private record Limit(int defaultValue, int max) {
     int resolve(int requested) {
@@ -57,7 +57,7 @@ public final class ClientInspector {
   /// @param connections supplies this member's open connections, on any thread
   public ClientInspector(
       ServiceContext context,
-      AdminFanOut fanOut,
+      PeerBroadcaster broadcaster,
       LoadRecorder recorder,
       Supplier<List<ConnectionAccount>> connections,
       WatchService watches,
@@ -78,15 +78,16 @@ public final class ClientInspector {
             random.nextLong(MAX_ID_OFFSET),
             context.pools().smallReads());
     this.top =
-        fanOut.register("top", TopRequest.parser(), TopResponse.parser(), request -> load.report());
+        broadcaster.register(
+            "top", TopRequest.parser(), TopResponse.parser(), request -> load.report());
     this.clients =
-        fanOut.register(
+        broadcaster.register(
             "clients",
             ClientsRequest.parser(),
             MemberClients.parser(),
             request -> reporter.report(CONNECTIONS.resolve(request.getLimit())));
     this.disconnect =
-        fanOut.register(
+        broadcaster.register(
             "disconnect",
             DisconnectRequest.parser(),
             BoolValue.parser(),

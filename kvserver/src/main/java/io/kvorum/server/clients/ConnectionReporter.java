@@ -8,9 +8,9 @@ import io.kvorum.mvcc.watch.WatchStream.WatcherLag;
 import io.kvorum.proto.admin.Connection;
 import io.kvorum.proto.admin.MemberClients;
 import io.kvorum.proto.admin.WatchInfo;
+import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.ConnectionActivity;
-import io.kvorum.server.peer.AdminFanOut;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,7 @@ final class ConnectionReporter {
   static final int MAX_KEY_BYTES = 128;
 
   /// Leaves room for the other fields of the report.
-  private static final int MAX_CONNECTIONS_BYTES = AdminFanOut.MAX_RESPONSE_BYTES - 64;
+  private static final int MAX_CONNECTIONS_BYTES = PeerRpc.MAX_RESPONSE_BYTES - 64;
 
   private static final ByteString UNBOUNDED_END = ByteString.copyFrom(new byte[] {0});
 

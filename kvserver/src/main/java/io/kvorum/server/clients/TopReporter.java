@@ -3,7 +3,7 @@ package io.kvorum.server.clients;
 import io.kvorum.proto.admin.ClientLoad;
 import io.kvorum.proto.admin.MemberLoad;
 import io.kvorum.proto.admin.TopResponse;
-import io.kvorum.server.peer.AdminFanOut.MemberResponse;
+import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -2,9 +2,9 @@ package io.kvorum.server.doctor;
 
 import io.kvorum.proto.admin.MemberRef;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.peer.AdminFanOut.MemberResponse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

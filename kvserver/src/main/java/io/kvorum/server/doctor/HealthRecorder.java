@@ -3,6 +3,7 @@ package io.kvorum.server.doctor;
 import io.kvorum.backup.BackupScheduler;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.AutomaticActions;
+import io.kvorum.server.rpc.DiskSpaceGuard;
 import io.kvorum.server.tls.Tls;
 import java.time.Duration;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -28,7 +30,7 @@ public final class HealthRecorder {
   private volatile List<Leadership> leaderships = List.of(); // newest first
   private volatile Optional<BackupScheduler> backups = Optional.empty();
   private volatile OptionalLong downloadNanos = OptionalLong.empty();
-  private volatile boolean rejectsGrowth;
+  private volatile BooleanSupplier rejectsGrowth = () -> false;
 
   /// A period with one leader, or with none.
   record Leadership(long startNanos, long term, Optional<MemberId> leader) {}
@@ -75,8 +77,8 @@ public final class HealthRecorder {
     }
   }
 
-  void recordRejectsGrowth(boolean rejects) {
-    rejectsGrowth = rejects;
+  public void register(DiskSpaceGuard guard) {
+    rejectsGrowth = guard::rejectsGrowth;
   }
 
   public void register(Tls tls) {
@@ -121,8 +123,8 @@ public final class HealthRecorder {
     return known.getFirst().leader().isEmpty() ? millisSince(known.getFirst().startNanos()) : 0;
   }
 
-  boolean rejectsGrowth() {
-    return rejectsGrowth;
+  public boolean rejectsGrowth() {
+    return rejectsGrowth.getAsBoolean();
   }
 
   List<Tls> certificates() {

@@ -17,12 +17,13 @@ import io.kvorum.replica.data.DiskSpace;
 import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.HealthReportRequest;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.peer.AdminFanOut;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.tls.Tls;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -44,13 +45,14 @@ public final class HealthReporter {
   private final Sources sources;
   private final HealthRecorder recorder;
   private final ProgressSampler progress;
-  private final AdminFanOut.Method<HealthReportRequest, HealthReport> method;
+  private final PeerBroadcaster.Broadcast<HealthReportRequest, HealthReport> method;
   private final SingleFlight<ClusterReport> collection;
 
   /// The parts of a member that its report describes.
   ///
   /// @param cluster supplies the cluster state as of the last applied batch
   public record Sources(
+      Supplier<ServerState> state,
       MvccStore store,
       Supplier<RaftStatus> raft,
       Supplier<ClusterState> cluster,
@@ -60,13 +62,13 @@ public final class HealthReporter {
       InstantSource clock) {}
 
   public HealthReporter(
-      MemberConfig config, Sources sources, HealthRecorder recorder, AdminFanOut fanOut) {
+      MemberConfig config, Sources sources, HealthRecorder recorder, PeerBroadcaster broadcaster) {
     this.config = config;
     this.sources = sources;
     this.recorder = recorder;
     this.progress = new ProgressSampler(recorder.startNanos(), sources.store().compactedRevision());
     this.method =
-        fanOut.register(
+        broadcaster.register(
             "health",
             HealthReportRequest.parser(),
             HealthReport.parser(),
@@ -160,7 +162,11 @@ public final class HealthReporter {
   }
 
   private MemberHealth.Builder health(RaftStatus status) {
+    ServerState state = sources.state().get();
     return MemberHealth.newBuilder()
+        .setState(state.name())
+        .setStateDescription(state.description())
+        .setAppliedIndex(sources.store().appliedIndex())
         .setMember(
             MemberRef.newBuilder().setId(status.self().value()).setName(config.identity().name()))
         .setRole(

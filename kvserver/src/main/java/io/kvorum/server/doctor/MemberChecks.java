@@ -9,9 +9,9 @@ import static io.kvorum.server.doctor.Phrases.subjects;
 
 import io.kvorum.proto.admin.Finding.Severity;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.peer.AdminFanOut.MemberResponse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +31,15 @@ final class MemberChecks {
 
   static Findings reachability(ClusterReport cluster) {
     Findings findings = new Findings("members");
+    for (HealthReport report : cluster.reports()) {
+      if (!List.of("", "serving").contains(report.getHealth().getState())) {
+        findings.add(
+            Severity.WARNING,
+            "Member %s does not serve clients, because it is %s."
+                .formatted(ClusterReport.name(report), report.getHealth().getStateDescription()),
+            "If this lasts, see the other findings and its log.");
+      }
+    }
     for (Member member : cluster.unreachable()) {
       String subject =
           (member.getLearner() ? "Learner " : "Member ") + cluster.name(member.getId());

@@ -8,6 +8,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.kvorum.server.api.RpcTable;
 import io.kvorum.server.net.HttpExchange;
 import io.kvorum.server.net.ListenerSpec.GrpcServices;
 import io.kvorum.server.net.RequestHead;
@@ -39,17 +40,11 @@ public final class Gateway implements HttpExchange.Handler {
     this.isCertAuthEnabled = isCertAuthEnabled;
     for (ServerServiceDefinition service : grpcServices.services()) {
       for (ServerMethodDefinition<?, ?> method : grpcServices.intercept(service).getMethods()) {
-        GatewayPaths.forMethod(method.getMethodDescriptor().getFullMethodName())
+        RpcTable.row(method.getMethodDescriptor())
+            .paths()
             .forEach(path -> methods.put(path, method));
       }
     }
-  }
-
-  /// Returns the paths of a gRPC method, or an empty list if it is available only over gRPC.
-  ///
-  /// @param method the full method name, such as `etcdserverpb.KV/Range`
-  public static List<String> pathsForMethod(String method) {
-    return GatewayPaths.forMethod(method);
   }
 
   /// Returns whether the gateway handles `path`.
@@ -78,7 +73,8 @@ public final class Gateway implements HttpExchange.Handler {
     return path.startsWith(LEGACY_ROOT) ? ROOT + path.substring(LEGACY_ROOT.length()) : path;
   }
 
-  private static void reject(HttpExchange exchange, Status status) {
+  /// Responds with an error in the format of the gateway.
+  public static void reject(HttpExchange exchange, Status status) {
     exchange.send(GatewayErrors.toResponse(status, GatewayErrors.unaryError(status)));
   }
 

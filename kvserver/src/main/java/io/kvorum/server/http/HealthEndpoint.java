@@ -47,15 +47,18 @@ final class HealthEndpoint implements HttpExchange.Handler {
 
   private void respond(HttpExchange exchange, Optional<String> error) {
     resultListener.accept(error.isEmpty());
-    exchange.send(
-        error
-            .map(
-                reason ->
-                    SimpleHttpResponse.text(
-                        503,
-                        "{\"health\":\"false\",\"reason\":\"%s\"}\n"
-                            .formatted(reason.replace("\\", "\\\\").replace("\"", "\\\""))))
-            .orElseGet(() -> healthyResponse("{\"health\":\"true\",\"reason\":\"\"}")));
+    exchange.send(response(error));
+  }
+
+  static SimpleHttpResponse response(Optional<String> error) {
+    return error
+        .map(
+            reason ->
+                SimpleHttpResponse.text(
+                    503,
+                    "{\"health\":\"false\",\"reason\":\"%s\"}\n"
+                        .formatted(reason.replace("\\", "\\\\").replace("\"", "\\\""))))
+        .orElseGet(() -> healthyResponse("{\"health\":\"true\",\"reason\":\"\"}"));
   }
 
   private static SimpleHttpResponse healthyResponse(String body) {

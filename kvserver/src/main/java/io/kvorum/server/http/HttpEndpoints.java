@@ -9,20 +9,24 @@ import com.google.protobuf.ByteString;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.net.HttpExchange;
 import io.kvorum.server.net.RequestHead;
 import io.kvorum.server.net.SimpleHttpResponse;
 import io.kvorum.server.net.SimpleHttpResponse.Header;
+import io.kvorum.server.rpc.ReadinessInterceptor;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /// Routes HTTP requests on a client port: `/health`, `/livez`, `/readyz`, `/version`, `/metrics`,
-/// `/debug/vars`, the JSON gateway, and the web console (spec/operations.md §2).
+/// `/debug/vars`, the JSON gateway, and the web console (spec/operations.md §2). They respond in
+/// every [ServerState], whether or not a member is attached. Thread-safe.
 public final class HttpEndpoints implements HttpExchange.Handler {
   private static final SimpleHttpResponse HOST_NOT_WHITELISTED =
       SimpleHttpResponse.text(421, "request host is not whitelisted (--host-whitelist)\n");
@@ -32,10 +36,15 @@ public final class HttpEndpoints implements HttpExchange.Handler {
       SimpleHttpResponse.text(
           403, "request host is not advertised or whitelisted (--host-whitelist or --cors)\n");
 
+  private static final Pattern MONITORING_PATH =
+      Pattern.compile("/metrics|/health|/(livez|readyz)(/.*)?");
+
   private final OriginPolicy policy;
-  private final Map<String, HttpExchange.Handler> handlersByPath;
-  private final Optional<Gateway> gateway;
+  private final Supplier<ServerState> state;
+  private final HttpExchange.Handler metrics;
+  private final boolean isGatewayEnabled;
   private final Optional<ConsoleEndpoint> console;
+  private volatile Optional<Routes> routes = Optional.empty();
 
   /// The origins and host names allowed on the HTTP endpoints; `*` allows all.
   ///
@@ -64,57 +73,36 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     }
   }
 
-  /// Supplies the response bodies of the informational endpoints.
-  ///
-  /// @param versionJson the body of `/version`
-  /// @param debugVarsJson the body of `/debug/vars`
-  public record BodySuppliers(
-      Supplier<String> versionJson, Supplier<String> debugVarsJson, Supplier<String> metricsText) {}
+  /// The endpoints that belong to the attached member.
+  private record Routes(Map<String, HttpExchange.Handler> byPath, Optional<Gateway> gateway) {}
 
-  /// Creates the endpoints for a client URL.
+  /// Creates the endpoints for a client URL, with no member attached.
   ///
-  /// @param gateway empty if the API is served only over gRPC
-  /// @param executor the executor that renders metrics and reads the console's files; must not be
-  ///   an event loop
+  /// @param executor renders metrics and reads the console's files; must not be an event loop
   public HttpEndpoints(
-      HttpAccess access,
-      HealthProbes probes,
-      ServerMetrics metrics,
-      BodySuppliers bodies,
-      Optional<Gateway> gateway,
-      Executor executor) {
-    this(new OriginPolicy(access), new TreeMap<>(), gateway, console(access, executor));
-    for (HealthCheckEndpoint checks :
-        List.of(
-            HealthCheckEndpoint.livez(probes, metrics.checkListener("livez")),
-            HealthCheckEndpoint.readyz(probes, metrics.checkListener("readyz")))) {
-      checks.paths().forEach(path -> handlersByPath.put(path, checks));
-    }
-    handlersByPath.put("/health", new HealthEndpoint(probes, metrics::recordHealthResult));
-    handlersByPath.put(
-        "/metrics", new MetricsEndpoint(bodies.metricsText(), executor, metrics::recordScrape));
-    handlersByPath.put("/version", exchange -> exchange.send(json(bodies.versionJson().get())));
-    handlersByPath.put(
-        "/debug/vars", exchange -> exchange.send(json(bodies.debugVarsJson().get())));
+      HttpAccess access, Supplier<ServerState> state, ServerMetrics metrics, Executor executor) {
+    this(
+        access,
+        state,
+        new MetricsEndpoint(metrics::scrape, executor, metrics::recordScrape),
+        executor);
   }
 
   private HttpEndpoints(
-      OriginPolicy policy,
-      Map<String, HttpExchange.Handler> handlersByPath,
-      Optional<Gateway> gateway,
-      Optional<ConsoleEndpoint> console) {
-    this.policy = policy;
-    this.handlersByPath = handlersByPath;
-    this.gateway = gateway;
-    this.console = console;
-  }
-
-  /// Returns the endpoints for a metrics URL, which serves only metrics and health
-  /// (spec/operations.md §2).
-  public static HttpEndpoints forMetricsUrl(HttpEndpoints clientEndpoints) {
-    Map<String, HttpExchange.Handler> handlers = new TreeMap<>(clientEndpoints.handlersByPath);
-    handlers.keySet().removeAll(List.of("/version", "/debug/vars"));
-    return new HttpEndpoints(clientEndpoints.policy, handlers, Optional.empty(), Optional.empty());
+      HttpAccess access,
+      Supplier<ServerState> state,
+      HttpExchange.Handler metrics,
+      Executor executor) {
+    this.policy = new OriginPolicy(access);
+    this.state = state;
+    this.metrics = metrics;
+    this.isGatewayEnabled = access.isGatewayEnabled();
+    this.console =
+        access.isConsoleEnabled()
+            ? Optional.of(
+                new ConsoleEndpoint(
+                    new ConsoleFiles(HttpEndpoints.class.getClassLoader()), executor))
+            : Optional.empty();
   }
 
   /// Returns the endpoints of `kvorum console`: the web console and a gateway, under the default
@@ -123,29 +111,59 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   /// @param executor the executor that reads the console's files; must not be an event loop
   public static HttpEndpoints forConsole(Gateway gateway, Executor executor) {
     var access = new HttpAccess(List.of(), List.of(), List.of(), true, true);
-    return new HttpEndpoints(
-        new OriginPolicy(access), Map.of(), Optional.of(gateway), console(access, executor));
+    var endpoints =
+        new HttpEndpoints(access, ServerState.Serving::new, HttpEndpoints::notFound, executor);
+    endpoints.routes = Optional.of(new Routes(Map.of(), Optional.of(gateway)));
+    return endpoints;
   }
 
-  private static Optional<ConsoleEndpoint> console(HttpAccess access, Executor executor) {
-    return access.isConsoleEnabled()
-        ? Optional.of(
-            new ConsoleEndpoint(new ConsoleFiles(HttpEndpoints.class.getClassLoader()), executor))
-        : Optional.empty();
+  /// Starts serving a member's health checks, its API, and the JSON bodies of `documents`, by path.
+  public void attach(
+      HealthProbes probes,
+      ServerMetrics recorder,
+      Map<String, Supplier<String>> documents,
+      Gateway gateway) {
+    Map<String, HttpExchange.Handler> byPath = new TreeMap<>();
+    for (HealthCheckEndpoint checks :
+        List.of(
+            HealthCheckEndpoint.livez(probes, recorder.checkListener("livez")),
+            HealthCheckEndpoint.readyz(probes, recorder.checkListener("readyz")))) {
+      checks.paths().forEach(path -> byPath.put(path, checks));
+    }
+    byPath.put("/health", new HealthEndpoint(probes, recorder::recordHealthResult));
+    documents.forEach(
+        (path, body) -> byPath.put(path, exchange -> exchange.send(json(body.get()))));
+    routes =
+        Optional.of(new Routes(byPath, Optional.of(gateway).filter(unused -> isGatewayEnabled)));
+  }
+
+  public void detach() {
+    routes = Optional.empty();
+  }
+
+  /// Returns the endpoints for a metrics URL, which serves only metrics and health
+  /// (spec/operations.md §2).
+  public HttpExchange.Handler forMetricsUrl() {
+    return exchange ->
+        handle(exchange, MONITORING_PATH.matcher(exchange.request().path()).matches());
   }
 
   @Override
   public void handle(HttpExchange exchange) {
+    handle(exchange, /* isServedHere= */ true);
+  }
+
+  private void handle(HttpExchange exchange, boolean isServedHere) {
     RequestHead request = exchange.request();
     exchange.addHeaders(policy.corsHeaders(request));
     switch (policy.check(request, exchange.isEncrypted())) {
-      case ALLOWED -> route(exchange);
+      case ALLOWED -> route(exchange, isServedHere);
       case HOST_NOT_WHITELISTED -> exchange.send(HOST_NOT_WHITELISTED);
       case CROSS_ORIGIN -> exchange.send(CROSS_ORIGIN);
       case UNKNOWN_HOST -> {
         // The console's files are public. Once it has loaded, it shows why its calls are denied.
         if (ConsoleEndpoint.handles(request.path())) {
-          route(exchange);
+          route(exchange, isServedHere);
         } else {
           exchange.send(UNKNOWN_HOST);
         }
@@ -153,23 +171,51 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     }
   }
 
-  private void route(HttpExchange exchange) {
+  private void route(HttpExchange exchange, boolean isServedHere) {
     RequestHead request = exchange.request();
-    HttpExchange.Handler endpoint = handlersByPath.get(request.path());
+    String path = request.path();
+    ServerState current = state.get();
+    Optional<Routes> member = routes;
     if (request.method().equals("OPTIONS")) {
       exchange.send(new SimpleHttpResponse(200, List.of(), ByteString.EMPTY));
-    } else if (gateway.isPresent() && Gateway.handles(request.path())) {
-      gateway.get().handle(exchange);
-    } else if (console.isPresent() && ConsoleEndpoint.handles(request.path())) {
+    } else if (!isServedHere) {
+      notFound(exchange);
+    } else if (isGatewayEnabled && Gateway.handles(path)) {
+      member
+          .flatMap(Routes::gateway)
+          .ifPresentOrElse(
+              gateway -> gateway.handle(exchange),
+              () -> Gateway.reject(exchange, ReadinessInterceptor.statusOf(current)));
+    } else if (console.isPresent() && ConsoleEndpoint.handles(path)) {
       console.get().handle(exchange);
-    } else if (endpoint == null) {
-      exchange.send(SimpleHttpResponse.NOT_FOUND);
-    } else if (!request.method().equals("GET")) {
+    } else {
+      endpoint(path, current, member)
+          .ifPresentOrElse(endpoint -> get(endpoint, exchange), () -> notFound(exchange));
+    }
+  }
+
+  private Optional<HttpExchange.Handler> endpoint(
+      String path, ServerState current, Optional<Routes> member) {
+    if (path.equals("/metrics")) {
+      return Optional.of(metrics);
+    }
+    Optional<HttpExchange.Handler> own = member.map(attached -> attached.byPath().get(path));
+    return current instanceof ServerState.Serving || (member.isPresent() && own.isEmpty())
+        ? own
+        : Optional.of(new StateEndpoint(current, own));
+  }
+
+  private static void get(HttpExchange.Handler endpoint, HttpExchange exchange) {
+    if (exchange.request().method().equals("GET")) {
+      endpoint.handle(exchange);
+    } else {
       exchange.addHeaders(List.of(new Header("allow", "GET")));
       exchange.send(SimpleHttpResponse.METHOD_NOT_ALLOWED);
-    } else {
-      endpoint.handle(exchange);
     }
+  }
+
+  private static void notFound(HttpExchange exchange) {
+    exchange.send(SimpleHttpResponse.NOT_FOUND);
   }
 
   private static SimpleHttpResponse json(String body) {

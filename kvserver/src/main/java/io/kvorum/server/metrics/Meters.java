@@ -13,13 +13,44 @@ import io.micrometer.core.instrument.distribution.pause.PauseDetector;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
 
 /// Creates and registers meters. Thread-safe.
 final class Meters {
   private static final Duration NO_EXPIRY = Duration.ofDays(3650);
 
-  private final MeterRegistry registry = new Registry();
+  private final MeterRegistry registry;
+
+  /// The names of the meters that this instance has registered.
+  private final Set<String> names = ConcurrentHashMap.newKeySet();
+
+  Meters() {
+    this(new Registry());
+  }
+
+  private Meters(MeterRegistry registry) {
+    this.registry = registry;
+  }
+
+  /// Returns an instance whose meters are scraped with this one's, but can be removed separately.
+  Meters newScope() {
+    return new Meters(registry);
+  }
+
+  /// Removes all series of the meters that this instance has registered.
+  void clear() {
+    registry.getMeters().stream()
+        .filter(meter -> names.contains(meter.getId().getName()))
+        .forEach(registry::remove);
+    names.clear();
+  }
+
+  private String own(String name) {
+    names.add(name);
+    return name;
+  }
 
   /// Creates histograms without Micrometer's per-bucket gauges, which are unused and slow down
   /// startup.
@@ -49,7 +80,7 @@ final class Meters {
 
   /// Registers a cumulative histogram.
   Timer histogram(String name, String help, Duration[] bounds, String... tags) {
-    return Timer.builder(name)
+    return Timer.builder(own(name))
         .description(help)
         .tags(tags)
         .serviceLevelObjectives(bounds)
@@ -59,11 +90,11 @@ final class Meters {
   }
 
   Counter counter(String name, String help, String... tags) {
-    return Counter.builder(name).description(help).tags(tags).register(registry);
+    return Counter.builder(own(name)).description(help).tags(tags).register(registry);
   }
 
   void gauge(String name, String help, DoubleSupplier value, String... tags) {
-    Gauge.builder(name, value::getAsDouble)
+    Gauge.builder(own(name), value::getAsDouble)
         .description(help)
         .tags(tags)
         .strongReference(true)
@@ -72,14 +103,14 @@ final class Meters {
 
   /// Registers a gauge with a dynamic set of series.
   MultiGauge multiGauge(String name, String help) {
-    return MultiGauge.builder(name).description(help).register(registry);
+    return MultiGauge.builder(own(name)).description(help).register(registry);
   }
 
   /// Registers a counter backed by `value`. Micrometer references the state object weakly and stops
   /// counting once it is collected, so this long-lived instance is passed as the state object. The
   /// function, which is strongly referenced, reads the actual source.
   void functionCounter(String name, String help, DoubleSupplier value, String... tags) {
-    FunctionCounter.builder(name, this, meters -> value.getAsDouble())
+    FunctionCounter.builder(own(name), this, meters -> value.getAsDouble())
         .description(help)
         .tags(tags)
         .register(registry);

@@ -30,6 +30,7 @@ import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.FeatureGates;
 import io.kvorum.server.doctor.ClusterMonitor;
 import io.kvorum.server.doctor.HealthRecorder;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.rpc.CallRecorder;
 import io.kvorum.server.rpc.WriteExecutor;
 import io.kvorum.server.tls.Tls;
@@ -48,9 +49,11 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Declares a member's metrics, under etcd's names (spec/operations.md §3). Thread-safe.
+/// Declares a server's metrics, under etcd's names (spec/operations.md §3). Those that read a
+/// member's components exist only until [#detachMember]. Thread-safe.
 public final class ServerMetrics {
   private final Meters meters = new Meters();
+  private final Meters memberMeters = meters.newScope();
   private final ClientTrafficMetrics clientTraffic = new ClientTrafficMetrics(meters);
   private final HealthRecorder health;
   private final StorageMetrics storage;
@@ -60,6 +63,8 @@ public final class ServerMetrics {
   private final SnapshotMetrics snapshots = new SnapshotMetrics(meters);
   private final LongSupplier nanoClock;
   private final Set<String> clusterVersions = ConcurrentHashMap.newKeySet(); // already exported
+  private volatile BooleanSupplier hasLeader = () -> false;
+  private volatile BooleanSupplier hasCorruptFile = () -> false;
   private volatile Runnable refresh = () -> {}; // registers new series before a scrape
   private final Counter leaderChanges =
       meters.counter(
@@ -73,13 +78,60 @@ public final class ServerMetrics {
   private final Counter healthFailures =
       meters.counter("etcd_server_health_failures", "Total number of failed health checks.");
 
-  public ServerMetrics(MemberConfig config, AutomaticActions actions, LongSupplier nanoClock) {
+  public ServerMetrics(
+      MemberConfig config,
+      Supplier<ServerState> state,
+      AutomaticActions actions,
+      LongSupplier nanoClock) {
     this.health = new HealthRecorder(actions, nanoClock);
     this.storage = new StorageMetrics(meters, health);
     this.applyMetrics = new ApplyMetrics(meters, config.get(WARNING_APPLY_DURATION));
     this.calls = new CallMetrics(meters, config, health);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
+    registerState(state);
+    for (AutomaticActions.Kind kind : AutomaticActions.Kind.values()) {
+      meters.functionCounter(
+          "kvorum_automatic_actions_total",
+          "Total number of actions that this member took without being asked.",
+          () -> actions.count(kind),
+          "action",
+          kind.label());
+    }
+    ProcessMetrics.register(meters);
+  }
+
+  private void registerState(Supplier<ServerState> state) {
+    for (String name : ServerState.names()) {
+      meters.gauge(
+          "kvorum_server_state",
+          "1 for the state that the server is in.",
+          () -> state.get().name().equals(name) ? 1 : 0,
+          "state",
+          name);
+    }
+    meters.gauge(
+        "etcd_server_has_leader",
+        "1 if a leader is known.",
+        () -> hasLeader.getAsBoolean() ? 1 : 0);
+    meters.gauge(
+        "kvorum_store_damaged",
+        "1 if this member has found damage in its files that has not been repaired yet.",
+        () ->
+            state.get() instanceof ServerState.Repairing || hasCorruptFile.getAsBoolean() ? 1 : 0);
+    meters.gauge(
+        "kvorum_repair_limit_reached",
+        "1 if the store is damaged, but has been repaired too often to be repaired again.",
+        () -> state.get() instanceof ServerState.Repairing repair && repair.isAtLimit() ? 1 : 0);
+  }
+
+  /// Removes the metrics of the current member, which is being closed.
+  public void detachMember() {
+    hasLeader = () -> false;
+    hasCorruptFile = () -> false;
+    refresh = () -> {};
+    clusterVersions.clear();
+    memberMeters.clear();
   }
 
   /// Returns the recorder for the Doctor call. These metrics pass it the events that both need.
@@ -134,13 +186,13 @@ public final class ServerMetrics {
 
   /// Creates the peer network metrics for the local member `self`.
   public PeerListener peerMetrics(MemberId self) {
-    return new PeerMetrics(meters, self);
+    return new PeerMetrics(memberMeters, self);
   }
 
   /// Creates the known peers gauge for the local member `self`. The returned consumer must be given
   /// the full set of members whenever membership changes.
   public Consumer<Set<MemberId>> membershipListener(MemberId self) {
-    return new KnownPeerMetrics(meters, self)::updateMembers;
+    return new KnownPeerMetrics(memberMeters, self)::updateMembers;
   }
 
   /// Wraps a defragmentation task to time it.
@@ -181,7 +233,7 @@ public final class ServerMetrics {
     Map<String, Boolean> lastResults = new ConcurrentHashMap<>();
     return (name, isHealthy) -> {
       if (lastResults.put(name, isHealthy) == null) {
-        meters.gauge(
+        memberMeters.gauge(
             "etcd_server_healthcheck",
             "Latest result of each health check (1 is healthy).",
             () -> lastResults.getOrDefault(name, false) ? 1 : 0,
@@ -190,7 +242,7 @@ public final class ServerMetrics {
             "name",
             name);
       }
-      meters
+      memberMeters
           .counter(
               "etcd_server_healthchecks_total",
               "Total number of runs of each health check.",
@@ -223,93 +275,91 @@ public final class ServerMetrics {
   /// Registers the gauges, which are evaluated on each scrape.
   public void register(Sources sources) {
     Supplier<RaftStatus> raft = sources.raft();
-    meters.gauge(
-        "etcd_server_has_leader",
-        "1 if a leader is known.",
-        () -> raft.get().leader().isPresent() ? 1 : 0);
-    meters.gauge(
+    hasLeader = () -> raft.get().leader().isPresent();
+    memberMeters.gauge(
         "etcd_server_is_leader",
         "1 if this member is the leader.",
         () -> raft.get().role() == RoleKind.LEADER ? 1 : 0);
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_is_learner",
         "1 if this member is a learner.",
         () -> sources.isLearner().getAsBoolean() ? 1 : 0);
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_id", "ID of this member.", () -> 1, "server_id", raft.get().self().toString());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_version",
         "The version this member reports.",
         () -> 1,
         "server_version",
         sources.version());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_proposals_committed_total", "Commit index.", () -> raft.get().commitIndex());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_proposals_applied_total",
         "Applied index.",
         () -> sources.store().appliedIndex());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_proposals_pending",
         "Current number of pending proposals.",
         sources.pendingProposals());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_quota_backend_bytes", "Storage quota in bytes.", () -> sources.quotaBytes());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_mvcc_db_total_size_in_bytes",
         "Store size in bytes, as counted against the quota.",
         () -> sources.store().sizeBytes());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
         "Store size in use. Always equal to the total size.",
         () -> sources.store().sizeBytes());
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_store_file_bytes",
         "On-disk size of the store in bytes.",
         () -> sources.store().fileBytes());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_mvcc_current_revision",
         "Current revision of the store.",
         () -> sources.store().currentRevision());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_mvcc_compact_revision",
         "Compacted revision.",
         () -> sources.store().compactedRevision());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_auth_revision",
         "Current revision of the auth store.",
         () -> sources.store().auth(AuthState::of).revision());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_mvcc_watch_stream_total",
         "Total number of watch streams.",
         () -> sources.watches().streams());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_mvcc_watcher_total",
         "Total number of watchers.",
         () -> sources.watches().watchers());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_mvcc_slow_watcher_total",
         "Number of unsynced watchers.",
         () -> sources.watches().slowWatchers());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_mvcc_pending_events_total",
         "Number of events pending delivery.",
         () -> sources.watches().pendingEvents());
-    meters.functionCounter(
+    memberMeters.functionCounter(
         "etcd_debugging_mvcc_events_total",
         "Events sent to watchers.",
         () -> sources.watches().sentEvents());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_debugging_mvcc_keys_total",
         "Total number of keys.",
         () -> sources.store().liveKeyCount());
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_mvcc_db_open_read_transactions",
         "Number of open read transactions.",
         () -> sources.store().openReadCount());
     sources.gates().states().forEach(this::registerFeatureGate);
     AlarmMetrics alarms =
-        new AlarmMetrics(meters, raft.get().self(), () -> sources.cluster().get().alarms().all());
+        new AlarmMetrics(
+            memberMeters, raft.get().self(), () -> sources.cluster().get().alarms().all());
     refresh =
         () -> {
           alarms.refresh();
@@ -317,55 +367,28 @@ public final class ServerMetrics {
               .filter(clusterVersions::add)
               .ifPresent(newVersion -> registerClusterVersion(newVersion, sources.cluster()));
         };
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_cluster_feature_level",
         "Cluster feature level, or 0 if not yet set.",
         () -> sources.cluster().get().version().map(ClusterVersion::getFeatureLevel).orElse(0));
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_cluster_pending_replacements",
         "Number of learners that have replaced a voting member and await their promotion.",
         () -> ClusterState.replacements(sources.cluster().get().membership()).size());
-    for (AutomaticActions.Kind kind : AutomaticActions.Kind.values()) {
-      meters.functionCounter(
-          "kvorum_automatic_actions_total",
-          "Total number of actions that this member took without being asked.",
-          () -> health.actions().count(kind),
-          "action",
-          kind.label());
-    }
-    ProcessMetrics.register(meters);
-  }
-
-  /// Renders the only metrics of a member that is repairing its store.
-  public static String scrapeDuringRepair(boolean isAtLimit) {
-    Meters meters = new Meters();
-    registerRepair(meters, () -> true, isAtLimit);
-    return meters.scrape();
-  }
-
-  private static void registerRepair(Meters meters, BooleanSupplier isDamaged, boolean isAtLimit) {
-    meters.gauge(
-        "kvorum_store_damaged",
-        "1 if this member has found damage in its files that has not been repaired yet.",
-        () -> isDamaged.getAsBoolean() ? 1 : 0);
-    meters.gauge(
-        "kvorum_repair_limit_reached",
-        "1 if the store is damaged, but has been repaired too often to be repaired again.",
-        () -> isAtLimit ? 1 : 0);
   }
 
   /// Registers the metrics for the failure tolerance and for disk space.
   public void register(ClusterMonitor cluster, DiskSpaceMonitor disks) {
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_cluster_failure_tolerance",
         "Number of further voting members that can fail. Negative if too few are available.",
         () -> orNaN(cluster.failureTolerance()));
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_cluster_voters", "Number of voting members.", () -> orNaN(cluster.voters()));
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_disk_rejecting_writes",
         "1 if puts are rejected because too few voting members have disk space.",
-        () -> cluster.rejectsGrowth() ? 1 : 0);
+        () -> health.rejectsGrowth() ? 1 : 0);
     registerDiskSpace("data", disks::dataSpace);
     registerDiskSpace("log", disks::logSpace);
   }
@@ -375,13 +398,13 @@ public final class ServerMetrics {
   }
 
   private void registerDiskSpace(String directory, Supplier<DiskSpace> space) {
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_disk_free_bytes",
         "Free space on the file system of a directory.",
         () -> space.get().isKnown() ? space.get().freeBytes() : Double.NaN,
         "directory",
         directory);
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_disk_nearly_full",
         "1 if the file system of a directory is nearly full.",
         () -> space.get().isNearlyFull() ? 1 : 0,
@@ -391,16 +414,16 @@ public final class ServerMetrics {
 
   /// Registers the metrics for divergence checks and the scrub.
   public void register(DivergenceMonitor divergence, Scrubber scrubber) {
-    registerRepair(meters, scrubber::hasFoundCorruption, /* isAtLimit= */ false);
-    meters.gauge(
+    hasCorruptFile = scrubber::hasFoundCorruption;
+    memberMeters.gauge(
         "kvorum_state_confirmed_index",
         "Highest index at which a majority has confirmed this member's state hash.",
         divergence::confirmedIndex);
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_scrub_interval_seconds",
         "Scrub interval in seconds, or 0 if the scrub is disabled.",
         () -> scrubber.interval().toMillis() / 1e3);
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_scrub_last_success_timestamp_seconds",
         "Unix time of the latest scrub that found no damage, or else of the member's creation.",
         () -> scrubber.lastSuccessMillis() / 1e3);
@@ -453,32 +476,32 @@ public final class ServerMetrics {
   /// Registers the metrics for scheduled backups.
   public void register(BackupScheduler backups) {
     health.register(backups);
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_backup_interval_seconds",
         "Backup interval in seconds.",
         () -> backups.interval().toMillis() / 1e3);
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_backup_last_success_timestamp_seconds",
         "Unix time of the latest backup, or 0 if there is none.",
         () -> backups.latest().map(backup -> backup.writtenAt().getEpochSecond()).orElse(0L));
-    meters.gauge(
+    memberMeters.gauge(
         "kvorum_backup_last_size_bytes",
         "Size of the latest backup, or 0 if there is none.",
         () -> backups.latest().map(BackupDirectory.Backup::bytes).orElse(0L));
-    meters.functionCounter(
+    memberMeters.functionCounter(
         "kvorum_backup_failures_total", "Total number of failed backups.", backups::failures);
   }
 
   /// Registers the metrics of the audit log.
   public void register(AuditLog auditLog) {
-    meters.functionCounter(
+    memberMeters.functionCounter(
         "kvorum_audit_dropped_records_total",
         "Total number of audit records dropped because the queue was full.",
         auditLog::droppedCount);
   }
 
   private void registerFeatureGate(String name, boolean isEnabled) {
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_server_feature_enabled",
         "1 if the feature gate is enabled.",
         () -> isEnabled ? 1 : 0,
@@ -491,7 +514,7 @@ public final class ServerMetrics {
   /// Adds a series for a cluster version. As in etcd, it drops to 0 but remains after the cluster
   /// is upgraded.
   private void registerClusterVersion(String version, Supplier<ClusterState> cluster) {
-    meters.gauge(
+    memberMeters.gauge(
         "etcd_cluster_version",
         "1 for the current cluster version.",
         () -> minorVersion(cluster.get()).filter(version::equals).isPresent() ? 1 : 0,

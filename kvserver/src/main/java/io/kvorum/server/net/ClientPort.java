@@ -16,6 +16,7 @@ import io.kvorum.server.tls.Tls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.socket.SocketChannelConfig;
 import io.netty.channel.unix.UnixChannelOption;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /// Listens for client connections. Each socket serves gRPC, HTTP/1.1 and plain HTTP/2. gRPC's
@@ -47,6 +49,8 @@ public final class ClientPort implements AutoCloseable {
   private final ConnectionAdmitter admitter;
   private final InFlightRequestTracker inFlight = new InFlightRequestTracker();
   private final HealthStatusManager health = new HealthStatusManager();
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+  private final ServiceRegistry registry = new ServiceRegistry();
   private final List<Server> servers = new ArrayList<>();
 
   private ClientPort(
@@ -73,6 +77,11 @@ public final class ClientPort implements AutoCloseable {
       Consumer<Channel> hook)
       throws IOException {
     ClientPort port = new ClientPort(limits, loops, tls, hook);
+    listeners.stream()
+        .map(ListenerSpec::grpc)
+        .filter(grpc -> !grpc.services().isEmpty())
+        .findFirst()
+        .ifPresent(port::attach);
     try {
       for (ListenerSpec listener : listeners) {
         boolean isShared = listeners.stream().anyMatch(listener::sharesSocketWith);
@@ -160,9 +169,14 @@ public final class ClientPort implements AutoCloseable {
   private void addServices(NettyServerBuilder builder, ListenerSpec.GrpcServices grpcServices) {
     grpcServices.tracers().forEach(builder::addStreamTracerFactory);
     builder.addStreamTracerFactory(inFlight);
-    if (grpcServices.services().isEmpty()) {
-      return;
+    if (!grpcServices.equals(ListenerSpec.GrpcServices.none())) {
+      builder.fallbackHandlerRegistry(registry);
     }
+  }
+
+  /// Serves these services on every listener that serves gRPC. Their tracers must be the
+  /// listeners'.
+  public void attach(ListenerSpec.GrpcServices grpcServices) {
     List<ServerServiceDefinition> allServices = new ArrayList<>(grpcServices.services());
     for (BindableService builtIn :
         List.of(
@@ -171,9 +185,17 @@ public final class ClientPort implements AutoCloseable {
             legacyReflectionService())) {
       allServices.add(grpcServices.decodingLimiter().apply(builtIn.bindService()));
     }
-    for (ServerServiceDefinition service : allServices) {
-      builder.addService(grpcServices.intercept(service));
-    }
+    registry.replace(allServices.stream().map(grpcServices::intercept).toList());
+  }
+
+  /// Stops serving the attached services, and resets all connections, so that nothing refers to
+  /// them any more. The port keeps listening. Must not be called on an event loop.
+  public void detach() {
+    registry.replace(List.of());
+    ChannelGroupFuture closed = admitter.openChannels().newCloseFuture();
+    admitter.openChannels().forEach(ClientPort::reset);
+    closed.awaitUninterruptibly(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    loops.awaitQueuedTasks();
   }
 
   @SuppressWarnings("deprecation") // v1alpha, for older versions of grpcurl
@@ -214,6 +236,9 @@ public final class ClientPort implements AutoCloseable {
   /// Must not be called on an event loop.
   @Override
   public void close() {
+    if (isClosed.getAndSet(true)) {
+      return;
+    }
     health.enterTerminalState();
     servers.forEach(Server::shutdown);
     admitter.openChannels().forEach(ClientPort::drainHttp1);

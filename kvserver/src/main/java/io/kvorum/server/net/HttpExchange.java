@@ -29,7 +29,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Supplier;
 
 /// An HTTP request and its response, over either HTTP/1 or HTTP/2.
 ///
@@ -57,6 +56,7 @@ public final class HttpExchange {
     void handle(HttpExchange exchange);
 
     /// If false, the listener closes HTTP/2 connections, so that gRPC clients use another member.
+    /// With TLS, it then prefers HTTP/1.1 in ALPN, for clients that offer both.
     default boolean acceptsHttp2() {
       return true;
     }
@@ -442,22 +442,5 @@ public final class HttpExchange {
   private void cancel() {
     state = State.CANCELLED;
     cancelAction.run();
-  }
-
-  /// Responds to every request with 503 and an explanation.
-  ///
-  /// A port with this handler only serves HTTP/1. It closes HTTP/2 connections, because a connected
-  /// gRPC client would send its calls here instead of failing over to another member. With TLS, the
-  /// port must prefer HTTP/1.1 in ALPN, for clients such as curl that offer both.
-  public record UnavailableHandler(Supplier<String> body) implements HttpExchange.Handler {
-    @Override
-    public void handle(HttpExchange exchange) {
-      exchange.send(SimpleHttpResponse.text(503, body.get()));
-    }
-
-    @Override
-    public boolean acceptsHttp2() {
-      return false;
-    }
   }
 }

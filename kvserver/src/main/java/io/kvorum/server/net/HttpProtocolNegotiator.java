@@ -6,6 +6,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.kvorum.server.admission.FairExecutor;
+import io.kvorum.server.tls.Tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -85,7 +86,14 @@ record HttpProtocolNegotiator(
       admitter.admit(context.channel());
       if (defaultContext.tls().isPresent()) {
         ChannelHandler tls =
-            defaultContext.tls().get().newServerHandler(handshakeExecutor(context.channel()));
+            defaultContext
+                .tls()
+                .get()
+                .newServerHandler(
+                    handshakeExecutor(context.channel()),
+                    defaultContext.handler().acceptsHttp2()
+                        ? Tls.Preference.DEFAULT
+                        : Tls.Preference.HTTP_1);
         context
             .pipeline()
             .addBefore(context.name(), null, isTlsOptional ? new TlsDetector(tls) : tls);

@@ -4,22 +4,13 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.grpc.health.v1.HealthGrpc;
-import io.kvorum.proto.election.ElectionGrpc;
-import io.kvorum.proto.lock.LockGrpc;
-import java.util.Set;
+import io.kvorum.server.api.RpcTable;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Counts the in-flight requests that graceful shutdown waits for: HTTP requests and single-request
 /// gRPC calls. Long-lived calls are excluded (watches, keep-alives, health watches, lock waiters
 /// and election observers), because clients resume them on another member.
 final class InFlightRequestTracker extends ServerStreamTracer.Factory {
-  private static final Set<String> LONG_LIVED_METHODS =
-      Set.of(
-          HealthGrpc.getWatchMethod().getFullMethodName(),
-          LockGrpc.getLockMethod().getFullMethodName(),
-          ElectionGrpc.getCampaignMethod().getFullMethodName(),
-          ElectionGrpc.getObserveMethod().getFullMethodName());
 
   private final AtomicInteger requests = new AtomicInteger();
 
@@ -39,7 +30,7 @@ final class InFlightRequestTracker extends ServerStreamTracer.Factory {
   /// Returns whether graceful shutdown waits for calls to a method.
   static boolean isTracked(MethodDescriptor<?, ?> method) {
     return method.getType().clientSendsOneMessage()
-        && !LONG_LIVED_METHODS.contains(method.getFullMethodName());
+        && !RpcTable.row(method).is(RpcTable.Trait.LONG_LIVED);
   }
 
   @Override

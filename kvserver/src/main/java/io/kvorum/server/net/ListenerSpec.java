@@ -11,11 +11,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /// A listen URL and the services exposed on it.
@@ -37,8 +40,15 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
       tracers = List.copyOf(tracers);
     }
 
+    private static final GrpcServices NONE = withTracers(List.of());
+
     public static GrpcServices none() {
-      return new GrpcServices(List.of(), List.of(), List.of(), UnaryOperator.identity());
+      return NONE;
+    }
+
+    /// Stands for the services that will be attached later.
+    public static GrpcServices withTracers(List<ServerStreamTracer.Factory> tracers) {
+      return new GrpcServices(List.of(), List.of(), tracers, UnaryOperator.identity());
     }
 
     /// Wraps a service in the port's interceptors.
@@ -49,14 +59,31 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
 
   /// Returns a listener for each configured URL, including metrics URLs. Client URLs serve both
   /// gRPC and HTTP, unless separate HTTP URLs are configured.
+  ///
+  /// @param acceptsGrpc whether the client URLs currently accept HTTP/2 connections
   public static List<ListenerSpec> of(
       MemberConfig.Listeners listeners,
       GrpcServices grpc,
+      BooleanSupplier acceptsGrpc,
       HttpExchange.Handler http,
       HttpExchange.Handler metrics) {
     List<ListenerSpec> specs = new ArrayList<>();
     HttpExchange.Handler clientUrlHandler =
-        listeners.httpUrls().isEmpty() ? http : ListenerSpec::notFound;
+        new HttpExchange.Handler() {
+          @Override
+          public void handle(HttpExchange exchange) {
+            if (listeners.httpUrls().isEmpty()) {
+              http.handle(exchange);
+            } else {
+              exchange.send(SimpleHttpResponse.NOT_FOUND);
+            }
+          }
+
+          @Override
+          public boolean acceptsHttp2() {
+            return acceptsGrpc.getAsBoolean();
+          }
+        };
     listeners.clientUrls().forEach(url -> specs.add(new ListenerSpec(url, grpc, clientUrlHandler)));
     listeners
         .httpUrls()
@@ -67,14 +94,6 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
     return List.copyOf(specs);
   }
 
-  /// Returns a listener for each configured URL that serves only `http`.
-  public static List<ListenerSpec> httpOnly(
-      MemberConfig.Listeners listeners, HttpExchange.Handler http) {
-    return of(listeners, GrpcServices.none(), http, http).stream()
-        .map(listener -> new ListenerSpec(listener.url(), listener.grpc(), http))
-        .toList();
-  }
-
   /// Returns whether `other` exposes the same services at the same address and differs only in its
   /// use of TLS.
   boolean sharesSocketWith(ListenerSpec other) {
@@ -83,10 +102,6 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
         && url.address().equals(other.url.address())
         && grpc.equals(other.grpc)
         && http.equals(other.http);
-  }
-
-  private static void notFound(HttpExchange exchange) {
-    exchange.send(SimpleHttpResponse.NOT_FOUND);
   }
 
   /// Returns the address to bind, first removing any stale Unix socket file that would make the
@@ -106,6 +121,9 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
     if (!loops.usesEpoll()) {
       throw new IOException("cannot listen on " + url + ": Unix domain sockets require Linux");
     }
+    if (isListening(url.host())) {
+      throw new IOException("cannot listen on " + url + ": Address already in use");
+    }
     try {
       Files.deleteIfExists(Path.of(url.host()));
     } catch (IOException e) {
@@ -113,5 +131,14 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
           "cannot listen on " + url + ": failed to remove the stale socket file", e);
     }
     return new DomainSocketAddress(url.host());
+  }
+
+  /// The port is opened before the data directory is locked, so the file can be a running server's.
+  private static boolean isListening(String socketFile) {
+    try (SocketChannel probe = SocketChannel.open(UnixDomainSocketAddress.of(socketFile))) {
+      return probe.isConnected();
+    } catch (IOException e) {
+      return false;
+    }
   }
 }

@@ -94,6 +94,11 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
     throw new AssertionError("unreachable");
   }
 
+  /// Waits, for a few seconds at most, until each loop has run the tasks that are queued now.
+  void awaitQueuedTasks() {
+    loops.forEach(loop -> loop.submit(() -> {}).awaitUninterruptibly(2, TimeUnit.SECONDS));
+  }
+
   /// Returns whether the loops use epoll, which some socket options require.
   boolean usesEpoll() {
     return channelType == EpollServerSocketChannel.class;

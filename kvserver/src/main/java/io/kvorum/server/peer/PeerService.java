@@ -10,38 +10,27 @@ import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.peer.PeerAddress;
-import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.peer.PeerIdentity;
-import io.kvorum.raft.peer.PeerLimits;
 import io.kvorum.raft.peer.PeerListener;
+import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.raft.peer.PeerServer;
-import io.kvorum.raft.peer.PeerTlsProvider;
 import io.kvorum.raft.peer.PeerTransport;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
-import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.replica.peer.PeerConnectionTracker;
-import io.kvorum.replica.peer.PeerHandler;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.UnixDomainSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -57,6 +46,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   private static final int BOOT_EPOCH_SHIFT = 32;
 
   private final long clusterId;
+  private final PeerEndpoint endpoint;
   private final RaftNode raft;
   private final ShutdownListener shutdownListener;
   private final PeerListener metrics;
@@ -78,23 +68,23 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   /// Starts the transport. It does not accept connections until [#listen] or dial peers until
   /// [#updatePeers].
   ///
-  /// @param tls secures connections on TLS URLs
+
   /// @param metrics records connection, message and byte counts
   public PeerService(
       PeerIdentity self,
-      PeerTlsProvider tls,
-      PeerTransport.ChannelHook hook,
+      PeerEndpoint endpoint,
       RaftNode raft,
       ShutdownListener shutdownListener,
       PeerListener metrics,
       LongSupplier nanoClock) {
     this.clusterId = self.clusterId();
+    this.endpoint = endpoint;
     this.raft = raft;
     this.shutdownListener = shutdownListener;
     this.metrics = metrics;
     this.connections = new PeerConnectionTracker(nanoClock);
     this.rpc = newRpc(self, this::send, nanoClock);
-    this.transport = startTransport(self, tls, hook, new TransportListener(), nanoClock);
+    this.transport = endpoint.startTransport(self, new TransportListener(), nanoClock);
   }
 
   /// Returns an RPC layer whose request IDs differ from those of all earlier boot epochs.
@@ -102,22 +92,6 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       PeerIdentity self, PeerRpc.Transport transport, LongSupplier nanoClock) {
     return new PeerRpc(
         self.bootEpoch() << BOOT_EPOCH_SHIFT, transport, PeerRpc.Limits.DEFAULT, nanoClock);
-  }
-
-  /// Starts a transport with the server's limits.
-  public static PeerTransport startTransport(
-      PeerIdentity self,
-      PeerTlsProvider tls,
-      PeerTransport.ChannelHook hook,
-      PeerListener listener,
-      LongSupplier nanoClock) {
-    return PeerTransport.start(
-        self,
-        PeerLimits.defaults(RequestSizes.maxPeerMessageBytes(Runtime.getRuntime().maxMemory())),
-        tls,
-        hook,
-        listener,
-        new Random(nanoClock.getAsLong())); // reconnect jitter
   }
 
   @Override
@@ -150,13 +124,13 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   /// Records that a peer has stopped its Raft node to repair its store. If it was the leader, there
   /// is no need to wait for an election timeout.
   ///
-  /// @return whether this is news
+  /// @return whether the peer was not known to be repairing
   public boolean onPeerRepairing(MemberId peer) {
-    boolean isNews = connections.onRepairing(peer);
-    if (isNews) {
+    boolean isNew = connections.onRepairing(peer);
+    if (isNew) {
       raft.reportPeerDown(peer);
     }
-    return isNews;
+    return isNew;
   }
 
   /// Returns the snapshot transport.
@@ -189,50 +163,33 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     transport.links().updateBackupFingerprint(fingerprint);
   }
 
-  /// Opens the peer port. Call this before [#updatePeers], because peers dial back immediately.
+  /// Starts serving the peer port. Call this before [#updatePeers], because peers dial back
+  // immediately.
   ///
   /// @param knownPeers maps members to their stores; owned by the listener from now on
   /// @param cluster supplies the cluster state as of the last applied batch
-  /// @param handler serves requests from peers
+
   /// @param snapshots receives inbound snapshots
   /// @throws IOException if a URL cannot be bound
   public void listen(
       MemberConfig config,
       KnownPeers knownPeers,
       Supplier<ClusterState> cluster,
-      PeerHandler handler,
       SnapshotConnectionHandler snapshots)
       throws IOException {
-    transport.listen(
-        prepareAddresses(config),
+    transport.serve(
+        endpoint.port(),
         new PeerServer.Context(
                 knownPeers,
                 member -> cluster.get().isRemoved(member),
                 this::onMessageReceived,
-                (from, message) -> rpc.onMessage(from, message, handler),
+                rpc::onMessage,
                 path -> serveHttp(path, config, knownPeers, cluster.get()))
             .withSnapshots(snapshots)
             .withVoters(
                 () ->
                     ClusterState.toConfiguration(cluster.get().membership().getMembersList())
                         .voters()));
-  }
-
-  /// Returns the addresses of the peer port, ready to be bound.
-  public static List<PeerAddress> prepareAddresses(MemberConfig config) throws IOException {
-    List<PeerAddress> addresses = new ArrayList<>();
-    for (ListenUrl url : config.listeners().peerUrls()) {
-      if (url.scheme().isUnixSocket()) {
-        Files.deleteIfExists(Path.of(url.host())); // stale socket file from a killed process
-      }
-      addresses.add(
-          new PeerAddress(
-              url.scheme().isUnixSocket()
-                  ? UnixDomainSocketAddress.of(url.host())
-                  : new InetSocketAddress(url.host(), url.port()),
-              url.scheme().usesTls() ? Security.TLS : Security.PLAINTEXT));
-    }
-    return addresses;
   }
 
   private void onMessageReceived(Envelope envelope) {

@@ -1,10 +1,8 @@
 package io.kvorum.server.repair;
 
-import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;
-import io.kvorum.replica.integrity.DivergedStateException;
 import io.kvorum.replica.proto.storage.Member;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,7 +12,7 @@ import java.util.function.Predicate;
 
 /// Decides whether a member repairs its store. Pure.
 final class RepairPolicy {
-  /// With fewer voters, the others are not a majority, so they cannot vouch for a snapshot.
+  /// With fewer voters, the others are not a majority, so they cannot confirm a snapshot.
   static final int MIN_VOTERS = 3;
 
   /// More repairs within [#WINDOW] point to a failing disk or a bug.
@@ -23,13 +21,6 @@ final class RepairPolicy {
   static final Duration WINDOW = Duration.ofHours(24);
 
   private RepairPolicy() {}
-
-  /// Returns whether the stored state is wrong, as opposed to inaccessible. A snapshot would not
-  /// help a disk that is full or that returns errors.
-  static boolean isDamage(Throwable failure) {
-    return failure instanceof DivergedStateException
-        || StorageException.kindOf(failure) == StorageException.Kind.CORRUPTION;
-  }
 
   static boolean hasEnoughVoters(List<Member> members) {
     return members.stream().filter(member -> !member.getLearner()).count() >= MIN_VOTERS;

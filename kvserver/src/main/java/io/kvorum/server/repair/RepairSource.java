@@ -1,17 +1,15 @@
 package io.kvorum.server.repair;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.snapshot.SnapshotSender;
+import io.kvorum.replica.peer.PeerMethod;
 import io.kvorum.replica.proto.peer.RepairRequest;
 import io.kvorum.replica.proto.peer.RepairResponse;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.peer.AdminFanOut;
 import io.kvorum.server.peer.PeerService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +24,8 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 public final class RepairSource {
-  static final String METHOD = "repair";
+  static final PeerMethod<RepairRequest, RepairResponse> METHOD =
+      new PeerMethod<>("repair", RepairRequest.parser(), RepairResponse.parser());
 
   private final Supplier<RaftStatus> raft;
   private final Supplier<ClusterState> cluster;
@@ -59,14 +58,13 @@ public final class RepairSource {
   }
 
   /// Starts to serve the peers' requests.
-  public void register(AdminFanOut fanOut) {
-    var unused =
-        fanOut.register(
+  public void register() {
+    peers
+        .rpc()
+        .register(
             METHOD,
-            RepairRequest.parser(),
-            RepairResponse.parser(),
-            request ->
-                completedFuture(RepairResponse.newBuilder().setRefusal(serve(request)).build()));
+            (request, executor, reply) ->
+                reply.respond(RepairResponse.newBuilder().setRefusal(serve(request)).build()));
   }
 
   /// Returns the refusal, which is empty if there is none.

@@ -1,13 +1,12 @@
 package io.kvorum.server.repair;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.raft.peer.PeerListener;
+import io.kvorum.raft.peer.PeerPort;
 import io.kvorum.raft.peer.PeerServer;
-import io.kvorum.raft.peer.PeerTlsProvider;
 import io.kvorum.raft.peer.PeerTransport;
 import io.kvorum.raft.snapshot.SnapshotMessage;
 import io.kvorum.raft.snapshot.SnapshotReceiver;
@@ -15,16 +14,12 @@ import io.kvorum.raft.snapshot.SnapshotTarget;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.data.DamagedStorage;
 import io.kvorum.replica.membership.PeerReports;
-import io.kvorum.replica.peer.CallFailure;
-import io.kvorum.replica.peer.PeerRequest;
-import io.kvorum.replica.peer.PeerResponse;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.RepairRequest;
 import io.kvorum.replica.proto.peer.RepairResponse;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.ServerHooks;
-import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.peer.PeerService;
 import io.kvorum.server.replacement.AutoReplace;
 import io.kvorum.server.replacement.StalenessMonitor;
@@ -49,6 +44,8 @@ import java.util.stream.Collectors;
 ///
 /// Confined to the thread that runs the repair, except for the callbacks of the transport.
 final class SnapshotFetcher implements AutoCloseable {
+  static final String CONNECTING = "connecting to the peers";
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
@@ -76,8 +73,7 @@ final class SnapshotFetcher implements AutoCloseable {
   SnapshotFetcher(
       DamagedStorage storage,
       List<Member> members,
-      PeerTlsProvider tls,
-      ServerHooks hooks,
+      PeerEndpoint endpoint,
       Optional<AutoReplace> autoReplace,
       LongSupplier nanoClock) {
     MemberId self = storage.identity().member();
@@ -91,9 +87,7 @@ final class SnapshotFetcher implements AutoCloseable {
     this.nanoClock = nanoClock;
     this.selector = new SourceSelector(peers, nanoClock.getAsLong());
     Callbacks callbacks = new Callbacks();
-    this.transport =
-        PeerService.startTransport(
-            storage.identity(), tls, hooks::onPeerChannel, callbacks, nanoClock);
+    this.transport = endpoint.startTransport(storage.identity(), callbacks, nanoClock);
     this.rpc = PeerService.newRpc(storage.identity(), transport.links()::send, nanoClock);
     this.receiver =
         new SnapshotReceiver(
@@ -115,15 +109,15 @@ final class SnapshotFetcher implements AutoCloseable {
                     failure::complete));
   }
 
-  /// Opens the peer port and dials the peers.
-  void connect(MemberConfig config) throws IOException {
-    transport.listen(
-        PeerService.prepareAddresses(config),
+  /// Starts serving the peer port, and dials the peers.
+  void connect(PeerPort port) {
+    transport.serve(
+        port,
         new PeerServer.Context(
                 storage.knownPeers(),
                 member -> false,
                 raftMessage -> {},
-                rpc::onMessageWhileStopped,
+                rpc::onMessage,
                 this::serveHttp)
             .withSnapshots(receiver));
     transport.links().update(PeerService.addresses(members));
@@ -200,34 +194,13 @@ final class SnapshotFetcher implements AutoCloseable {
             .setWantsSnapshot(wantsSnapshot)
             .setMinIndex(storage.minSnapshotIndex())
             .build();
-    CompletableFuture<Optional<RepairResponse>> result = new CompletableFuture<>();
-    rpc.call(
-        peer,
-        new PeerRequest.Admin(RepairSource.METHOD, request.toByteString()),
-        REQUEST_TIMEOUT,
-        Runnable::run,
-        new PeerRpc.Callback<>() {
-          @Override
-          public void onResponse(PeerResponse.Admin response) {
-            try {
-              result.complete(Optional.of(RepairResponse.parseFrom(response.payload())));
-            } catch (InvalidProtocolBufferException e) {
-              result.complete(Optional.empty());
-            }
-          }
-
-          @Override
-          public void onFailure(CallFailure cause) {
-            result.complete(Optional.empty());
-          }
-        });
-    return result;
+    return rpc.call(peer, RepairSource.METHOD, request, REQUEST_TIMEOUT);
   }
 
   /// Describes what each peer said when it was last asked.
   String status() {
     if (statusByPeer.isEmpty()) {
-      return StatusServer.CONNECTING.detail();
+      return CONNECTING;
     }
     return statusByPeer.entrySet().stream()
         .map(entry -> "member " + entry.getKey() + ": " + entry.getValue())

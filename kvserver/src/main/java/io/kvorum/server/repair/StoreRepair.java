@@ -11,10 +11,12 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.ServerHooks;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.ServerState;
+import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.replacement.AutoReplace;
-import io.kvorum.server.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -30,14 +32,13 @@ import org.slf4j.LoggerFactory;
 public final class StoreRepair {
   private static final Logger log = LoggerFactory.getLogger(StoreRepair.class);
 
-  private static final StatusServer.Status AT_LIMIT =
-      new StatusServer.Status(
-          "it has been repaired %d times in %d hours, so check the disk and replace the member"
-              .formatted(RepairPolicy.MAX_REPAIRS, RepairPolicy.WINDOW.toHours()),
-          true);
+  private static final String AT_LIMIT =
+      "it has been repaired %d times in %d hours, so check the disk and replace the member"
+          .formatted(RepairPolicy.MAX_REPAIRS, RepairPolicy.WINDOW.toHours());
 
   private final MemberConfig config;
-  private final ServerHooks hooks;
+  private final PeerEndpoint peers;
+  private final Lifecycle lifecycle;
   private final AutomaticActions actions;
   private final LongSupplier nanoClock;
   private final InstantSource clock;
@@ -53,12 +54,14 @@ public final class StoreRepair {
 
   public StoreRepair(
       MemberConfig config,
-      ServerHooks hooks,
+      PeerEndpoint peers,
+      Lifecycle lifecycle,
       AutomaticActions actions,
       LongSupplier nanoClock,
       InstantSource clock) {
     this.config = config;
-    this.hooks = hooks;
+    this.peers = peers;
+    this.lifecycle = lifecycle;
     this.actions = actions;
     this.nanoClock = nanoClock;
     this.clock = clock;
@@ -66,10 +69,9 @@ public final class StoreRepair {
     this.marker = new DamageMarker(dataDirectory);
   }
 
-  /// Returns whether `failure` calls for a repair. At most one small file is read.
-  public boolean appliesTo(Throwable failure) {
+  /// Returns whether the settings and the cluster allow a repair. At most one small file is read.
+  public boolean isPossible() {
     return config.isAutoRepairEnabled()
-        && RepairPolicy.isDamage(failure)
         && RepairPolicy.hasEnoughVoters(MemberListFile.read(dataDirectory));
   }
 
@@ -80,34 +82,37 @@ public final class StoreRepair {
   }
 
   /// Repairs the marked store. If this method throws, the next call starts over.
-  public Outcome run(LogOptions logOptions)
+  ///
+  /// @param autoReplace if present, ends the repair of a directory that has to be replaced instead
+  public Outcome run(LogOptions logOptions, Optional<AutoReplace> autoReplace)
       throws IOException, DataDirectoryException, ExecutionException, InterruptedException {
     List<Member> members = MemberListFile.read(dataDirectory);
     try (DamagedStorage storage =
             DamagedStorage.open(dataDirectory, config.identity().logDirectory(), logOptions);
-        StatusServer status = new StatusServer();
-        PeerTls tls = PeerTls.start(config.tls().peers(), certificates -> {});
         SnapshotFetcher fetcher =
-            new SnapshotFetcher(
-                storage,
-                members,
-                tls,
-                hooks,
-                AutoReplace.of(config, actions, nanoClock),
-                nanoClock)) {
-      status.listen(config, hooks);
-      fetcher.connect(config);
+            new SnapshotFetcher(storage, members, peers, autoReplace, nanoClock)) {
+      fetcher.connect(peers.port());
       while (!fetcher.isRemoved() && RepairPolicy.isAtLimit(marker.repairs(), clock.instant())) {
-        status.update(AT_LIMIT);
+        if (!(lifecycle.state() instanceof ServerState.Repairing(var detail, var isAtLimit)
+            && isAtLimit)) {
+          log.atError().addKeyValue("status", AT_LIMIT).log("stopped repairing the store");
+          lifecycle.on(new LifecycleEvent.RepairLimitReached(AT_LIMIT));
+        }
         fetcher.idle();
       }
       storage.makeRoom();
+      String status = SnapshotFetcher.CONNECTING;
+      lifecycle.on(new LifecycleEvent.StepStarted(status));
       while (!fetcher.isRemoved()) {
         Optional<Envelope> offer = fetcher.poll();
         if (offer.isPresent() && install(storage, offer.get())) {
           return Outcome.REPAIRED;
         }
-        status.update(new StatusServer.Status(fetcher.status(), false));
+        if (!fetcher.status().equals(status)) {
+          status = fetcher.status();
+          log.atWarn().addKeyValue("status", status).log("waiting for a snapshot");
+          lifecycle.on(new LifecycleEvent.StepStarted(status));
+        }
       }
       return Outcome.REMOVED;
     }

@@ -4,11 +4,7 @@ import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
 
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
-import io.kvorum.raft.LogRolledBackException;
-import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.raft.log.UnusableLogException;
-import io.kvorum.raft.peer.UnusableKnownPeersException;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.LockedDirectory;
@@ -27,11 +23,14 @@ import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Identity;
+import io.kvorum.server.lifecycle.FailureKind;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.replacement.LocalMember.Origin;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -56,11 +55,20 @@ public final class AutoReplace {
   private static final long BOOTSTRAP_INDEX = 1;
 
   private final MemberConfig config;
+  private final PeerEndpoint peers;
+  private final Lifecycle lifecycle;
   private final AutomaticActions actions;
   private final LongSupplier nanoClock;
 
-  private AutoReplace(MemberConfig config, AutomaticActions actions, LongSupplier nanoClock) {
+  private AutoReplace(
+      MemberConfig config,
+      PeerEndpoint peers,
+      Lifecycle lifecycle,
+      AutomaticActions actions,
+      LongSupplier nanoClock) {
     this.config = config;
+    this.peers = peers;
+    this.lifecycle = lifecycle;
     this.actions = actions;
     this.nanoClock = nanoClock;
   }
@@ -68,19 +76,23 @@ public final class AutoReplace {
   /// Returns empty unless `--auto-replace` is on. `--force-new-cluster` turns it off, because the
   /// operator has then declared this directory to be the truth.
   public static Optional<AutoReplace> of(
-      MemberConfig config, AutomaticActions actions, LongSupplier nanoClock) {
+      MemberConfig config,
+      PeerEndpoint peers,
+      Lifecycle lifecycle,
+      AutomaticActions actions,
+      LongSupplier nanoClock) {
     return config
         .identity()
         .autoReplace()
         .filter(unused -> !config.get(FORCE_NEW_CLUSTER))
-        .map(unused -> new AutoReplace(config, actions, nanoClock));
+        .map(unused -> new AutoReplace(config, peers, lifecycle, actions, nanoClock));
   }
 
-  /// Like [Bootstrapper#open(MemberConfig, LogOptions)], but first makes sure that the member may
-  /// use its directory, and replaces the member if not.
+  /// Like [Bootstrapper#open(MemberConfig, LogOptions, Lifecycle)], but first makes sure that the
+  /// member may use its directory, and replaces the member if not.
   public MemberStorage open(LogOptions logOptions) throws DataDirectoryException {
     withLock(this::checkWithPeers);
-    return Bootstrapper.open(config, logOptions, () -> translate(this::bootstrap));
+    return Bootstrapper.open(config, logOptions, lifecycle, () -> translate(this::bootstrap));
   }
 
   /// Starts watching a member that is running or being repaired, until the returned handle is
@@ -100,42 +112,18 @@ public final class AutoReplace {
         .start();
   }
 
-  /// Returns whether `failure` shows that the data directory is stale. Errors that say nothing
-  /// about its contents do not, and neither does a directory that belongs to another member.
-  public static boolean isStale(Throwable failure) {
-    return causes(failure)
-        .anyMatch(
-            cause ->
-                (cause instanceof UnusableLogException log && isLost(log.reason()))
-                    || (cause instanceof UnusableKnownPeersException peers && peers.isCorrupt())
-                    || (cause instanceof DataDirectoryException files && files.isStale())
-                    || cause instanceof LogRolledBackException
-                    || cause instanceof RaftRecoveryException
-                    || cause instanceof StalenessMonitor.RejectedException);
-  }
-
-  private static boolean isLost(UnusableLogException.Reason reason) {
-    return switch (reason) {
-      case MISSING, CORRUPT, GAP -> true;
-      case LOCKED, ALREADY_EXISTS, IDENTITY_MISMATCH, NEWER_FORMAT, OLDER_FORMAT -> false;
-    };
-  }
-
-  private static Stream<Throwable> causes(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
-  }
-
-  /// Prepares the next [#open] after a failure for which [#isStale] holds. The member must be
+  /// Prepares the next [#open] after a failure that [FailureKind#isStale]. The member must be
   /// closed.
   public void recover(Throwable failure) throws DataDirectoryException {
-    if (causes(failure).anyMatch(StalenessMonitor.RejectedException.class::isInstance)) {
+    FailureKind kind = FailureKind.of(failure);
+    if (kind == FailureKind.REJECTED_DIRECTORY) {
       logStale(failure);
       return; // the next start asks the peers again
     }
     withLock(
         directory -> {
           // Damaged files show at every start, but only the current leader knows of lost entries.
-          if (causes(failure).anyMatch(LogRolledBackException.class::isInstance)) {
+          if (kind == FailureKind.ROLLED_BACK_LOG) {
             directory.markRolledBack();
           }
           discard(directory, failure);
@@ -171,12 +159,12 @@ public final class AutoReplace {
         PeerReports.newBuilder(store.clusterId(), store.memberId(), directory.knownPeers(store))
             .setState(State.CHECKING)
             .build();
-    return StartupLoop.run(
-        config,
-        localMember(config.identity(), usable),
-        seeds(config.identity()),
-        report,
-        nanoClock);
+    return poll(localMember(config.identity(), usable), seeds(config.identity()), report);
+  }
+
+  private StartupLoop.Result poll(LocalMember local, List<List<String>> seeds, PeerReport report)
+      throws IOException, DataDirectoryException, InterruptedException {
+    return new StartupLoop(config, local, seeds, lifecycle, nanoClock).run(peers, report);
   }
 
   /// Has the member replaced, and sets its directory aside.
@@ -191,18 +179,18 @@ public final class AutoReplace {
       throw new DataDirectoryException("this member has no peers to recover from", reason);
     }
     logStale(reason);
+    lifecycle.on(new LifecycleEvent.DirectoryStale());
     LocalMember local = localMember(identity, new LocalMember.Stale(readableIdentity(directory)));
     PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
-    StartupDecision outcome = StartupLoop.run(config, local, seeds, report, nanoClock).outcome();
+    StartupDecision outcome = poll(local, seeds, report).outcome();
     Invariant.check(
         outcome instanceof StartupDecision.SetAside, "%s with a stale directory", outcome);
     setAside(directory);
   }
 
-  /// Omits the error's advice, because a member that an operator removes does not return by itself.
   private static void logStale(Throwable reason) {
     log.atWarn()
-        .addKeyValue("error", ErrorMessages.of(reason).replaceFirst("; remove this member .*", ""))
+        .addKeyValue("error", ErrorMessages.of(reason))
         .log("the data directory is stale; this member will replace itself");
   }
 
@@ -232,7 +220,7 @@ public final class AutoReplace {
     Origin origin = origin(identity);
     LocalMember local = localMember(identity, new LocalMember.Empty(origin));
     PeerReport report = PeerReport.newBuilder().setState(State.EMPTY).build();
-    StartupLoop.Result result = StartupLoop.run(config, local, seeds(identity), report, nanoClock);
+    StartupLoop.Result result = poll(local, seeds(identity), report);
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
       return initialMember(identity);
     }

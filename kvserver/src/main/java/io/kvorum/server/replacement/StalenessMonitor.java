@@ -6,6 +6,7 @@ import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.DirectoryRejectedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -29,13 +30,6 @@ public final class StalenessMonitor implements AutoCloseable {
   private final Consumer<Throwable> onStale;
   private final BlockingQueue<Runnable> removal = new ArrayBlockingQueue<>(1);
   private final Thread thread;
-
-  /// The failure with which the monitor stops a member.
-  static final class RejectedException extends RuntimeException {
-    private RejectedException() {
-      super("the peers have rejected the data directory, and no longer need it");
-    }
-  }
 
   StalenessMonitor(
       MemberConfig config,
@@ -70,7 +64,7 @@ public final class StalenessMonitor implements AutoCloseable {
       while (true) {
         Runnable leave = removal.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         if ((leave != null || !rejections.get().isEmpty()) && isStale()) {
-          onStale.accept(new RejectedException());
+          onStale.accept(new DirectoryRejectedException());
           return;
         }
         if (leave != null) {

@@ -6,6 +6,10 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.ServerState;
+import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.replacement.ClusterRequests.TransientException;
 import io.kvorum.server.replacement.StartupDecision.Defer;
 import io.kvorum.server.replacement.StartupDecision.Fail;
@@ -13,7 +17,6 @@ import io.kvorum.server.replacement.StartupDecision.Join;
 import io.kvorum.server.replacement.StartupDecision.Outcome;
 import io.kvorum.server.replacement.StartupDecision.Replace;
 import io.kvorum.server.replacement.StartupDecision.Wait;
-import io.kvorum.server.tls.Tls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +39,7 @@ final class StartupLoop {
   private final List<List<String>> seeds;
   private final ReportCollector collector;
   private final ClusterRequests requests;
+  private final Lifecycle lifecycle;
   private final LongSupplier nanoClock;
   private @Nullable StandbyPort standby; // null until the member has to wait
   private @Nullable Defer lastDeferral;
@@ -46,8 +50,14 @@ final class StartupLoop {
   /// An outcome, and the reports that led to it.
   record Result(Outcome outcome, ClusterView view) {}
 
-  private StartupLoop(
-      MemberConfig config, LocalMember local, List<List<String>> seeds, LongSupplier nanoClock) {
+  /// @param seeds the peer URLs of each other member that is known without asking
+  StartupLoop(
+      MemberConfig config,
+      LocalMember local,
+      List<List<String>> seeds,
+      Lifecycle lifecycle,
+      LongSupplier nanoClock) {
+    this.lifecycle = lifecycle;
     this.config = config;
     this.local = local;
     this.seeds = new ArrayList<>(seeds);
@@ -64,30 +74,22 @@ final class StartupLoop {
     this.nanoClock = nanoClock;
   }
 
-  /// Blocks until the member can proceed, and returns with the peer port free.
+  /// Blocks until the member can proceed, and returns with nothing attached to the peer port.
   ///
-  /// @param seeds the peer URLs of each other member that is known without asking
   /// @param report what the member tells its peers in the meantime
   /// @throws DataDirectoryException if waiting is pointless
-  static Result run(
-      MemberConfig config,
-      LocalMember local,
-      List<List<String>> seeds,
-      PeerReport report,
-      LongSupplier nanoClock)
+  Result run(PeerEndpoint peers, PeerReport report)
       throws IOException, DataDirectoryException, InterruptedException {
-    Tls.generateCertificate(config.tls().peers()); // concurrent requests would race to do it
-    StartupLoop loop = new StartupLoop(config, local, seeds, nanoClock);
     try {
-      return loop.run(report);
+      return loop(peers, report);
     } finally {
-      if (loop.standby != null) {
-        loop.standby.close();
+      if (standby != null) {
+        standby.close();
       }
     }
   }
 
-  private Result run(PeerReport report)
+  private Result loop(PeerEndpoint peers, PeerReport report)
       throws IOException, DataDirectoryException, InterruptedException {
     while (true) {
       ClusterView view = poll();
@@ -100,7 +102,7 @@ final class StartupLoop {
         throw new DataDirectoryException(message);
       }
       if (standby == null) {
-        standby = StandbyPort.open(config, report);
+        standby = StandbyPort.open(peers, report);
       }
       act(decision, view);
       Thread.sleep(INTERVAL);
@@ -164,6 +166,11 @@ final class StartupLoop {
   }
 
   private void logWaiting(String waitingFor) {
+    String step =
+        lifecycle.state() instanceof ServerState.Checking
+            ? "its data directory with its peers: "
+            : "";
+    lifecycle.on(new LifecycleEvent.StepStarted(step + "it is waiting for " + waitingFor));
     long nowNanos = nanoClock.getAsLong();
     if (!waitingFor.equals(lastLogged) || nowNanos - loggedNanos >= LOG_INTERVAL.toNanos()) {
       lastLogged = waitingFor;

@@ -23,6 +23,7 @@ import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.api.AuditPolicy;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.audit.AuditRecord;
 import io.kvorum.server.audit.AuditRecord.Result;

@@ -4,11 +4,11 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.LinearizableReads.Requirement;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.api.RpcTable;
 import io.kvorum.server.net.EventLoops;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,6 @@ import java.util.function.Consumer;
 /// call has been applied. Doctor is exempt, because it must work without a quorum. May be called
 /// from any event loop.
 final class CallStarter implements CallValidationInterceptor.HandlerStarter {
-  private static final String DOCTOR = AdminGrpc.getDoctorMethod().getFullMethodName();
 
   private final AccessControl access;
   private final LinearizableReads.Barrier barrier;
@@ -39,7 +38,7 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
       ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
     ClientCredentials clientCredentials = ClientCredentials.of(headers, call.getAttributes());
     if (!access.requiresCatchUp(clientCredentials)
-        || call.getMethodDescriptor().getFullMethodName().equals(DOCTOR)) {
+        || RpcTable.row(call.getMethodDescriptor()).is(RpcTable.Trait.IN_ANY_STATE)) {
       return clientCredentials.start(call, headers, handler);
     }
     DelayedListener<ReqT> delayedListener = new DelayedListener<>();

@@ -7,17 +7,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.kvorum.proto.admin.AdminGrpc;
-import io.kvorum.proto.election.ElectionGrpc;
-import io.kvorum.proto.etcd.KVGrpc;
-import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.replica.state.ServingState;
+import io.kvorum.server.api.RpcTable;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.Optional;
-import java.util.Set;
 
 /// Rejects calls before they reach their handler if they have invalid metadata, require a leader
 /// when none is known (spec/api.md §4.1 steps 4 and 5, spec/api.md §5.1), or are not supported on a
@@ -31,14 +27,6 @@ final class CallValidationInterceptor implements ServerInterceptor {
 
   /// `true` if the client requires this member to have a leader.
   private static final Metadata.Key<byte[]> HAS_LEADER = rawKey("hasleader");
-
-  private static final Set<String> LEARNER_METHODS =
-      Set.of(
-          AdminGrpc.getDoctorMethod().getFullMethodName(),
-          KVGrpc.getRangeMethod().getFullMethodName(),
-          KVGrpc.getRangeStreamMethod().getFullMethodName(),
-          MaintenanceGrpc.getStatusMethod().getFullMethodName(),
-          MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
 
   private static final ByteBuffer TRUE =
       ByteBuffer.wrap("true".getBytes(StandardCharsets.US_ASCII));
@@ -69,8 +57,7 @@ final class CallValidationInterceptor implements ServerInterceptor {
     if (!isUtf8(firstValue(headers, CLIENT_API_VERSION))) {
       return reject(call, GrpcErrors.INVALID_CLIENT_API_VERSION);
     }
-    boolean leaderRequired =
-        firstValue(headers, HAS_LEADER).map(ByteBuffer::wrap).filter(TRUE::equals).isPresent();
+    boolean leaderRequired = requiresLeader(headers);
     if (leaderRequired && !servingState.hasLeader()) {
       return reject(call, GrpcErrors.NO_LEADER);
     }
@@ -80,16 +67,21 @@ final class CallValidationInterceptor implements ServerInterceptor {
         : handlerStarter.start(call, headers, next);
   }
 
-  /// Returns whether calls to this method stay open until the client closes them.
+  static boolean requiresLeader(Metadata headers) {
+    return firstValue(headers, HAS_LEADER).map(ByteBuffer::wrap).filter(TRUE::equals).isPresent();
+  }
+
+  /// Returns whether the method is a stream that stays open until the client closes it.
   private static boolean isLongLived(MethodDescriptor<?, ?> method) {
     return !method.getType().clientSendsOneMessage()
-        || method.getFullMethodName().equals(ElectionGrpc.getObserveMethod().getFullMethodName());
+        || (!method.getType().serverSendsOneMessage()
+            && RpcTable.row(method).is(RpcTable.Trait.LONG_LIVED));
   }
 
   /// Returns whether this member is a learner and the method is not supported on learners.
   boolean isRejectedByLearner(ServerCall<?, ?> call) {
     return servingState.isLearner()
-        && !LEARNER_METHODS.contains(call.getMethodDescriptor().getFullMethodName());
+        && !RpcTable.row(call.getMethodDescriptor()).is(RpcTable.Trait.ON_LEARNER);
   }
 
   static <ReqT, RespT> ServerCall.Listener<ReqT> reject(

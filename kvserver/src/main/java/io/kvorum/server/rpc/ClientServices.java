@@ -12,6 +12,8 @@ import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.server.api.MethodAuthPolicy;
+import io.kvorum.server.api.RpcTable;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.net.EventLoops;
 import io.kvorum.server.net.ListenerSpec;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /// Installs the interceptor chain on each client API service: [TracingInterceptor] if tracing is
 /// enabled, then [MetricsInterceptor], then [CallValidationInterceptor], then [RequestDecoder],
@@ -57,18 +60,27 @@ public final class ClientServices {
   ///
   /// @param tracing present if tracing is enabled; runs first, so that rejected calls are also
   ///   traced
-  /// @param trafficTracers record the size of every message
+  /// @param readiness rejects the calls that the member does not serve yet
+  /// @param tracers the result of [#tracers]
   public ListenerSpec.GrpcServices bind(
       List<BindableService> services,
       Optional<TracingInterceptor> tracing,
-      List<ServerStreamTracer.Factory> trafficTracers) {
+      ServerInterceptor readiness,
+      List<ServerStreamTracer.Factory> tracers) {
     List<ServerInterceptor> interceptors = new ArrayList<>();
     tracing.ifPresent(interceptors::add);
+    interceptors.add(readiness);
     interceptors.add(portInterceptor());
-    List<ServerStreamTracer.Factory> tracers = new ArrayList<>(List.of(new StreamResetTracer()));
-    tracers.addAll(trafficTracers);
     return new ListenerSpec.GrpcServices(
         services.stream().map(this::intercept).toList(), interceptors, tracers, decoder::wrap);
+  }
+
+  /// Returns the tracers for a port, which outlive the services.
+  ///
+  /// @param trafficTracers record the size of every message
+  public static List<ServerStreamTracer.Factory> tracers(
+      ServerStreamTracer.Factory... trafficTracers) {
+    return Stream.concat(Stream.of(new StreamResetTracer()), Stream.of(trafficTracers)).toList();
   }
 
   /// Closes the streams that require a leader if there has been none for too long. Called once per
@@ -86,8 +98,7 @@ public final class ClientServices {
       public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
           ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
         if (access.isEnabled()
-            && MethodAuthPolicy.of(call.getMethodDescriptor().getFullMethodName())
-                == MethodAuthPolicy.UNDEFINED) {
+            && RpcTable.row(call.getMethodDescriptor()).auth() == MethodAuthPolicy.UNDEFINED) {
           return CallValidationInterceptor.reject(
               call, GrpcErrors.toStatus(AuthError.PERMISSION_DENIED));
         }

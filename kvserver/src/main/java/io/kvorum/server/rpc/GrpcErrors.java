@@ -256,6 +256,7 @@ public final class GrpcErrors {
   public static Status toStatus(ReadFailure failure) {
     return switch (failure) {
       case TIMED_OUT -> TIMED_OUT;
+      case NO_LEADER -> NO_LEADER;
       case LEADER_CHANGED -> LEADER_CHANGED;
       case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
       case STOPPED -> STOPPED;

@@ -10,12 +10,10 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.grpc.health.v1.HealthGrpc;
-import io.kvorum.proto.admin.AdminGrpc;
-import io.kvorum.proto.etcd.ClusterGrpc;
-import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.api.MethodAuthPolicy;
+import io.kvorum.server.api.RpcTable;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.net.CallStream;
 import io.kvorum.server.net.EventLoops;
@@ -38,7 +36,6 @@ import java.util.function.Supplier;
 /// The transport's message size limit must be higher than this class's. Otherwise the transport
 /// rejects the message first, with a different error.
 final class RequestDecoder {
-  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
   /// gRPC's reflection service retains a request, outside any budget, until the client reads the
   /// response.
@@ -81,7 +78,7 @@ final class RequestDecoder {
     MethodDescriptor<ReqT, RespT> original = method.getMethodDescriptor();
     MethodDescriptor<Decoded<ReqT>, RespT> wrapped =
         original.toBuilder(marshaller(original), original.getResponseMarshaller()).build();
-    MethodAuthPolicy policy = MethodAuthPolicy.of(original.getFullMethodName());
+    MethodAuthPolicy policy = RpcTable.row(original).auth();
     ServerCallHandler<Decoded<ReqT>, RespT> decoding =
         new DecodingCallHandler<>(
             original,
@@ -114,14 +111,6 @@ final class RequestDecoder {
         (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxBytes);
   }
 
-  /// Returns whether calls to a method are admitted even if the client exceeds its share.
-  private static boolean isLivenessCritical(MethodDescriptor<?, ?> method) {
-    return method.getFullMethodName().equals(KEEP_ALIVE)
-        || method.getFullMethodName().equals(AdminGrpc.getDoctorMethod().getFullMethodName())
-        || ClusterGrpc.SERVICE_NAME.equals(method.getServiceName())
-        || HealthGrpc.SERVICE_NAME.equals(method.getServiceName());
-  }
-
   /// Passes only decoded, authorized requests to a handler, and only authorized responses to the
   /// client.
   ///
@@ -140,7 +129,8 @@ final class RequestDecoder {
         ServerCall<Decoded<ReqT>, RespT> call, Metadata headers) {
       CallAccount account = CallAccount.current();
       access.attributeToUser(account);
-      if (!account.connection().canAllocate(0) && !isLivenessCritical(method)) {
+      if (!account.connection().canAllocate(0)
+          && !RpcTable.row(method).is(RpcTable.Trait.CRITICAL)) {
         return CallValidationInterceptor.reject(call, GrpcErrors.TOO_MANY_REQUESTS);
       }
       AbortableCall<ReqT, RespT> abortable =

@@ -101,7 +101,11 @@ public final class PeerTls implements PeerTlsProvider, AutoCloseable {
 
   @Override
   public void initServerChannel(Channel channel) {
-    channel.pipeline().addLast(requireTls().newServerHandler(task -> runWhileOpen(channel, task)));
+    channel
+        .pipeline()
+        .addLast(
+            requireTls()
+                .newServerHandler(task -> runWhileOpen(channel, task), Tls.Preference.DEFAULT));
     channel
         .pipeline()
         .addLast(new PeerAddressVerifier(requireTls(), config.trust(), lookupExecutor));

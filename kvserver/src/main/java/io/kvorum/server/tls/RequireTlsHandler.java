@@ -2,12 +2,14 @@ package io.kvorum.server.tls;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.ssl.SslHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /// Sniffs the first byte of a connection to a TLS port. If it starts a TLS handshake, this handler
 /// replaces itself with the `SslHandler`. A plaintext client gets an error and is disconnected.
@@ -39,12 +41,12 @@ final class RequireTlsHandler extends ByteToMessageDecoder {
           .getBytes(StandardCharsets.US_ASCII);
 
   private final Tls tls;
-  private final Executor handshakeExecutor;
+  private final Function<Channel, SslHandler> sslHandler;
   private boolean isRejected;
 
-  RequireTlsHandler(Tls tls, Executor handshakeExecutor) {
+  RequireTlsHandler(Tls tls, Function<Channel, SslHandler> sslHandler) {
     this.tls = tls;
-    this.handshakeExecutor = handshakeExecutor;
+    this.sslHandler = sslHandler;
   }
 
   @Override
@@ -54,9 +56,7 @@ final class RequireTlsHandler extends ByteToMessageDecoder {
       in.skipBytes(in.readableBytes());
     } else if (first == HANDSHAKE_RECORD_TYPE) {
       // Buffered bytes are forwarded to the new handler.
-      context
-          .pipeline()
-          .replace(this, null, tls.newServerSslHandler(context.channel(), handshakeExecutor));
+      context.pipeline().replace(this, null, sslHandler.apply(context.channel()));
     } else {
       isRejected = true;
       tls.recordRejection(context.channel(), "received plaintext data, but this port requires TLS");

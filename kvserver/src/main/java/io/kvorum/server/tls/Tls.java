@@ -55,7 +55,7 @@ public final class Tls implements AutoCloseable {
 
   private final EndpointType endpointType;
   private final TlsConfig config;
-  private final List<String> protocols;
+
   private final ScheduledExecutorService reloadExecutor;
   private final Map<Channel, RemoteIdentity> remoteIdentities = new ConcurrentHashMap<>();
   private final AtomicLong rejectedConnections = new AtomicLong();
@@ -87,16 +87,21 @@ public final class Tls implements AutoCloseable {
     }
   }
 
+  /// Which protocol ALPN selects for a client that offers several.
+  public enum Preference {
+    DEFAULT,
+    HTTP_1
+  }
+
   /// The certificate chain presented by the remote end of an open connection.
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record RemoteIdentity(X509Certificate[] chain, TlsRole tlsRole) {}
 
-  private Tls(EndpointType endpointType, TlsConfig config, List<String> protocols)
-      throws IOException {
+  private Tls(EndpointType endpointType, TlsConfig config) throws IOException {
     this.endpointType = endpointType;
     this.config = config;
-    this.protocols = protocols;
-    this.tlsCredentials = loadCredentials(endpointType, config, protocols);
+
+    this.tlsCredentials = loadCredentials(endpointType, config);
     this.reloadExecutor =
         Executors.newSingleThreadScheduledExecutor(Threads.factory("certificates"));
     var unused =
@@ -108,13 +113,7 @@ public final class Tls implements AutoCloseable {
   ///
   /// @throws IOException if the certificates are invalid; the message names the file
   public static Tls start(EndpointType endpointType, TlsConfig config) throws IOException {
-    return new Tls(endpointType, config, endpointType.protocols());
-  }
-
-  /// Like [#start] for the client endpoint, but ALPN selects HTTP/2 only if the client offers
-  /// nothing else.
-  public static Tls startPreferringHttp1(TlsConfig config) throws IOException {
-    return new Tls(EndpointType.CLIENT, config, EndpointType.CLIENT.protocols().reversed());
+    return new Tls(endpointType, config);
   }
 
   /// Generates the certificate for `--auto-tls` or `--peer-auto-tls`, unless it already exists. Not
@@ -132,11 +131,11 @@ public final class Tls implements AutoCloseable {
     SelfSignedCertificate.generate(files, options);
   }
 
-  private static TlsCredentials loadCredentials(
-      EndpointType endpointType, TlsConfig config, List<String> protocols) throws IOException {
+  private static TlsCredentials loadCredentials(EndpointType endpointType, TlsConfig config)
+      throws IOException {
     generateCertificate(config);
     try {
-      return TlsCredentials.of(TlsCredentials.read(config), config, protocols);
+      return TlsCredentials.of(TlsCredentials.read(config), config, endpointType.protocols());
     } catch (GeneralSecurityException e) {
       throw new IOException(
           "failed to load the certificates for " + endpointType + " connections", e);
@@ -146,8 +145,9 @@ public final class Tls implements AutoCloseable {
   /// Returns the first pipeline handler for an inbound connection.
   ///
   /// @param handshakeExecutor runs handshake cryptography, which can take milliseconds
-  public ChannelHandler newServerHandler(Executor handshakeExecutor) {
-    return new RequireTlsHandler(this, handshakeExecutor);
+  public ChannelHandler newServerHandler(Executor handshakeExecutor, Preference preference) {
+    return new RequireTlsHandler(
+        this, channel -> newServerSslHandler(channel, handshakeExecutor, preference));
   }
 
   /// Returns the first pipeline handler for an outbound connection. The server's certificate must
@@ -169,20 +169,22 @@ public final class Tls implements AutoCloseable {
   /// for `host`. It uses the JDK's engine, which supports every key type without a fallback.
   public static SslHandler peerClientHandler(TlsConfig config, Channel channel, String host)
       throws IOException {
-    return loadCredentials(EndpointType.PEER, config, EndpointType.PEER.protocols())
+    return loadCredentials(EndpointType.PEER, config)
         .withJdkEngine()
         .clientContext()
         .newHandler(channel.alloc(), host, 0);
   }
 
   /// Returns the `SslHandler` for an inbound connection.
-  SslHandler newServerSslHandler(Channel channel, Executor handshakeExecutor) {
+  private SslHandler newServerSslHandler(
+      Channel channel, Executor handshakeExecutor, Preference preference) {
     TlsCredentials credentials = tlsCredentials;
     String host =
         channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getHostString() : "";
+    TlsCredentials engine = selectEngine(host, credentials);
     return monitorHandshake(
         credentials,
-        selectEngine(host, credentials)
+        (preference == Preference.HTTP_1 ? engine.preferringHttp1() : engine)
             .serverContext()
             .newHandler(channel.alloc(), handshakeExecutor),
         channel,
@@ -302,7 +304,7 @@ public final class Tls implements AutoCloseable {
       boolean isStable = files.equals(lastReadFiles); // replacing several files is not atomic
       lastReadFiles = files;
       if (isStable && !tlsCredentials.hasContents(files)) {
-        tlsCredentials = TlsCredentials.of(files, config, protocols);
+        tlsCredentials = TlsCredentials.of(files, config, endpointType.protocols());
         log.atInfo()
             .addKeyValue("endpoint", endpointType)
             .addKeyValue("expiry", tlsCredentials.expiry().map(Instant::toString).orElse("none"))

@@ -67,6 +67,7 @@ final class TlsCredentials {
   private final Optional<SslContext> serverContext;
   private final SslContext clientContext;
   private volatile @Nullable TlsCredentials jdkFallback;
+  private volatile @Nullable TlsCredentials http1Variant;
 
   /// A certificate chain and its private key.
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -245,6 +246,25 @@ final class TlsCredentials {
                 .anyMatch(EngineFallback::hasJdkOnlyKey));
   }
 
+  /// Returns the equivalent credentials with the order of the ALPN protocols reversed, built
+  /// lazily.
+  TlsCredentials preferringHttp1() {
+    TlsCredentials reversed = http1Variant;
+    if (reversed == null) {
+      reversed = variant(protocols.reversed(), provider);
+      http1Variant = reversed;
+    }
+    return reversed;
+  }
+
+  private TlsCredentials variant(List<String> alpnProtocols, SslProvider engine) {
+    try {
+      return new TlsCredentials(files, config, alpnProtocols, engine);
+    } catch (IOException | GeneralSecurityException e) {
+      throw new IllegalStateException("failed to load the certificates for " + engine, e);
+    }
+  }
+
   /// Returns the equivalent credentials for the JDK's engine, built lazily.
   TlsCredentials withJdkEngine() {
     if (provider == SslProvider.JDK) {
@@ -252,12 +272,7 @@ final class TlsCredentials {
     }
     TlsCredentials fallback = jdkFallback;
     if (fallback == null) {
-      try {
-        fallback = new TlsCredentials(files, config, protocols, SslProvider.JDK);
-      } catch (IOException | GeneralSecurityException e) {
-        throw new IllegalStateException(
-            "failed to load the certificates into the JDK's TLS engine", e);
-      }
+      fallback = variant(protocols, SslProvider.JDK);
       jdkFallback = fallback; // benign race: at worst, built twice
     }
     return fallback;

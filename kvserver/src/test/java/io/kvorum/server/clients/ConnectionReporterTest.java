@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.proto.admin.Connection;
 import io.kvorum.proto.admin.MemberClients;
+import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.server.admission.ClientBudget;
 import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.LoadCounter.MessageKind;
-import io.kvorum.server.peer.AdminFanOut;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,6 +46,6 @@ class ConnectionReporterTest {
 
     assertThat(report.getConnections(0).getPrincipal()).hasSize(128);
     assertThat(report.getSerializedSize())
-        .isBetween(AdminFanOut.MAX_RESPONSE_BYTES - 1_000, AdminFanOut.MAX_RESPONSE_BYTES);
+        .isBetween(PeerRpc.MAX_RESPONSE_BYTES - 1_000, PeerRpc.MAX_RESPONSE_BYTES);
   }
 }

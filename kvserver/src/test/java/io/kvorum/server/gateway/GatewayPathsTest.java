@@ -3,6 +3,7 @@ package io.kvorum.server.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Descriptors.MethodDescriptor;
+import io.kvorum.server.api.RpcTable;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ class GatewayPathsTest {
   void everyApiMethod_hasGatewayPath() {
     assertThat(JsonMappingTest.methods().map(GatewayPathsTest::nameOf))
         .hasSize(49)
-        .filteredOn(name -> GatewayPaths.forMethod(name).isEmpty())
+        .filteredOn(name -> RpcTable.row(name).paths().isEmpty())
         .containsExactly("etcdserverpb.KV/RangeStream"); // as in etcd
   }
 
@@ -25,7 +26,7 @@ class GatewayPathsTest {
   void allPaths_areUniqueAndRoutedToGateway() {
     List<String> paths =
         JsonMappingTest.methods()
-            .flatMap(method -> GatewayPaths.forMethod(nameOf(method)).stream())
+            .flatMap(method -> RpcTable.row(nameOf(method)).paths().stream())
             .collect(Collectors.toList());
 
     assertThat(paths).doesNotHaveDuplicates().hasSize(51).allMatch(Gateway::handles);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.gateway.Gateway;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.metrics.TestObservability;
 import io.kvorum.server.net.ClientPort;
@@ -22,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -84,7 +86,10 @@ class HttpEndpointsIT {
   private final FakeHealthProbes probes = new FakeHealthProbes();
   private final ServerMetrics metrics =
       new ServerMetrics(
-          TestObservability.BASIC, new AutomaticActions(System::nanoTime), System::nanoTime);
+          TestObservability.BASIC,
+          ServerState.Serving::new,
+          new AutomaticActions(System::nanoTime),
+          System::nanoTime);
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private NettyEventLoops loops;
@@ -100,11 +105,14 @@ class HttpEndpointsIT {
     HttpEndpoints endpoints =
         new HttpEndpoints(
             new HttpEndpoints.HttpAccess(origins, hosts, List.of(), true, true),
-            probes,
+            ServerState.Serving::new,
             metrics,
-            new HttpEndpoints.BodySuppliers(() -> "{\"v\":1}", () -> "{\"d\":2}", metrics::scrape),
-            Optional.of(new Gateway(ListenerSpec.GrpcServices.none(), () -> false)),
             ASYNC_EXECUTOR);
+    endpoints.attach(
+        probes,
+        metrics,
+        Map.of("/version", () -> "{\"v\":1}", "/debug/vars", () -> "{\"d\":2}"),
+        new Gateway(ListenerSpec.GrpcServices.none(), () -> false));
     PortLimits limits =
         new PortLimits(
             100,
@@ -120,7 +128,7 @@ class HttpEndpointsIT {
             limits,
             loops,
             Optional.empty(),
-            List.of(listenerSpec(endpoints), listenerSpec(HttpEndpoints.forMetricsUrl(endpoints))),
+            List.of(listenerSpec(endpoints), listenerSpec(endpoints.forMetricsUrl())),
             _ -> {});
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.server.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.maintenance.AutomaticActions;
+import io.kvorum.server.lifecycle.ServerState;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,7 +23,10 @@ class PrometheusFormatterTest {
 
   private final ServerMetrics metrics =
       new ServerMetrics(
-          TestObservability.BASIC, new AutomaticActions(System::nanoTime), System::nanoTime);
+          TestObservability.BASIC,
+          ServerState.Serving::new,
+          new AutomaticActions(System::nanoTime),
+          System::nanoTime);
 
   /// Maps each sample name and its labels to its value. Fails on malformed output.
   private Map<String, Double> samples() {

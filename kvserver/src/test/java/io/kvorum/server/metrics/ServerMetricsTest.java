@@ -35,6 +35,7 @@ import io.kvorum.replica.proto.command.LeaseExpiry;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.rpc.CallRecorder;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +54,11 @@ class ServerMetricsTest {
 
   private final AtomicLong clock = new AtomicLong();
   private final ServerMetrics metrics =
-      new ServerMetrics(TestObservability.BASIC, new AutomaticActions(clock::get), clock::get);
+      new ServerMetrics(
+          TestObservability.BASIC,
+          ServerState.Serving::new,
+          new AutomaticActions(clock::get),
+          clock::get);
 
   private static LogCommand put(String key, String value) {
     return LogCommand.newBuilder().setPut(putRequest(key, value)).build();
@@ -298,7 +303,10 @@ class ServerMetricsTest {
   void calls_extensiveMetrics_haveLatencyHistograms() {
     ServerMetrics extensive =
         new ServerMetrics(
-            TestObservability.EXTENSIVE, new AutomaticActions(clock::get), clock::get);
+            TestObservability.EXTENSIVE,
+            ServerState.Serving::new,
+            new AutomaticActions(clock::get),
+            clock::get);
     for (ServerMetrics each : new ServerMetrics[] {metrics, extensive}) {
       CallRecorder.MethodRecorder range =
           each.calls().forMethod("unary", "etcdserverpb.KV", "Range");

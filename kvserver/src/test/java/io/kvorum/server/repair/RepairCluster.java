@@ -222,7 +222,9 @@ final class RepairCluster implements AutoCloseable {
       eventually(
           () ->
               assertThat(get("/metrics"))
-                  .contains("kvorum_automatic_actions_total{action=\"store_repair\"} " + count));
+                  .contains(
+                      "kvorum_automatic_actions_total{action=\"store_repair\"} " + count,
+                      "kvorum_server_state{state=\"serving\"} 1"));
     }
 
     Path file(String name) {

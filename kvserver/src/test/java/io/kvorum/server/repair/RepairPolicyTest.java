@@ -2,11 +2,7 @@ package io.kvorum.server.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.mvcc.rocks.StorageException;
-import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.integrity.DivergedStateException;
 import io.kvorum.replica.proto.storage.Member;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -19,27 +15,6 @@ class RepairPolicyTest {
   private static boolean isAtLimit(long... agesInHours) {
     return RepairPolicy.isAtLimit(
         LongStream.of(agesInHours).mapToObj(age -> NOW.minus(Duration.ofHours(age))).toList(), NOW);
-  }
-
-  @Test
-  void wrongState_classified_isDamage() {
-    assertThat(
-            List.of(
-                StorageException.corruption("bad block"),
-                new DataDirectoryException(StorageException.corruption("bad manifest")),
-                new DivergedStateException("outvoted")))
-        .allMatch(RepairPolicy::isDamage);
-  }
-
-  @Test
-  void failingDiskOrBug_classified_isNotDamage() {
-    assertThat(
-            List.of(
-                new IOException("Input/output error"),
-                new IOException("No space left on device"),
-                new DataDirectoryException("data directory is in use by another process"),
-                new IllegalStateException()))
-        .noneMatch(RepairPolicy::isDamage);
   }
 
   @Test

@@ -27,7 +27,6 @@ import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.AutomaticActions;
-import io.kvorum.replica.maintenance.KeyspaceHasher;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.membership.LeadershipTransferManager;
 import io.kvorum.replica.membership.ReconfigurationChecks;
@@ -65,12 +64,14 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -122,7 +123,8 @@ public final class ApiServerFixture implements AutoCloseable {
   final SimpleTokenProvider tokens = new SimpleTokenProvider(Duration.ofMinutes(5), clock);
   final AccessControl access;
   private final ReadIndexBarrier readIndexBarrier;
-  public final KeyspaceHasher hashes;
+  public final ExecutorService hashes =
+      new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16));
   public final KvService kv;
   public final MaintenanceService maintenance;
   public final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
@@ -180,9 +182,7 @@ public final class ApiServerFixture implements AutoCloseable {
 
     this.readIndexBarrier = new ReadIndexBarrier(this::whenReady, servingState, loops());
     this.access = new AccessControl(store, tokens, false, readIndexBarrier);
-    this.hashes =
-        new KeyspaceHasher(
-            store, KeyspaceHasher.CompactionHashing.DISABLED, Throwable::printStackTrace);
+
     ServiceContext context = context();
     RequestSizes sizes = new RequestSizes(MAX_REQUEST_BYTES);
     this.kv = new KvService(context, sizes, MAX_TXN_OPERATIONS, _ -> {});
@@ -511,6 +511,7 @@ public final class ApiServerFixture implements AutoCloseable {
     group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     pool.shutdownNow();
     pool.close();
+    hashes.shutdownNow();
     hashes.close();
     backups.shutdownNow();
     backups.close();

@@ -66,7 +66,7 @@ class SessionResumptionIT {
                   protected void initChannel(Channel channel) {
                     channel
                         .pipeline()
-                        .addLast(tls.newServerHandler(Runnable::run), new EchoHandler());
+                        .addLast(tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT), new EchoHandler());
                   }
                 })
             .bind("127.0.0.1", 0)

@@ -20,9 +20,7 @@ public final class UnusableLogException extends IOException {
   /// Reports corruption of durable data. The member must be replaced.
   static UnusableLogException corrupt(String location, String detail) {
     return new UnusableLogException(
-        Reason.CORRUPT,
-        "the log is corrupt: %s: %s; remove this member and add it again"
-            .formatted(location, detail));
+        Reason.CORRUPT, "the log is corrupt: %s: %s".formatted(location, detail));
   }
 
   public Reason reason() {

@@ -158,8 +158,7 @@ public final class KnownPeers {
   }
 
   private static UnusableKnownPeersException corruption(String detail) {
-    return UnusableKnownPeersException.corrupt(
-        "%s is corrupt: %s; remove this member and add it again".formatted(FILE, detail));
+    return UnusableKnownPeersException.corrupt("%s is corrupt: %s".formatted(FILE, detail));
   }
 
   private static int computeCrc(ByteBuffer bytes) {

@@ -10,14 +10,12 @@ import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.HttpServerCodec;
 import java.io.IOException;
 import java.net.SocketAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -34,8 +32,8 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Listens on the peer port: validates connecting peers, serves HTTP requests, and receives
-/// snapshots. Message connections are passed to [PeerLinks] once their handshake is accepted.
+/// Serves the peer port: validates connecting peers, serves HTTP requests, and receives snapshots.
+/// Message connections are passed to [PeerLinks] once their handshake is accepted.
 ///
 /// Confined to the event loop, except for the known-peers file: identities are validated
 /// sequentially on the `peer-files` thread.
@@ -48,7 +46,8 @@ public final class PeerServer implements AutoCloseable {
   private final ExecutorService fileExecutor;
   private final PendingConnection.Limiter pendingLimiter;
   private final ChannelGroup channels;
-  private final List<SocketAddress> boundAddresses = new ArrayList<>();
+  private final PeerPort port;
+  private volatile boolean ownsPort;
   private int snapshotConnections;
 
   /// The state and callbacks that the member supplies to the server.
@@ -107,7 +106,9 @@ public final class PeerServer implements AutoCloseable {
     }
   }
 
-  private PeerServer(Context context, PeerLinks links, SnapshotDialer snapshots) {
+  /// @param links receives peer connections and messages
+  /// @param snapshots opens snapshot connections on behalf of peers that cannot dial this member
+  PeerServer(PeerPort port, Context context, PeerLinks links, SnapshotDialer snapshots) {
     this.context = context;
     this.links = links;
     this.snapshots = snapshots;
@@ -115,41 +116,30 @@ public final class PeerServer implements AutoCloseable {
     this.pendingLimiter =
         new PendingConnection.Limiter(links.sockets().limits().pendingHandshakes());
     this.channels = new DefaultChannelGroup(links.sockets().loop(), true);
+    this.port = port;
+    links.setServer(this);
+    port.attach(links.sockets(), this::initChannel);
   }
 
-  /// Binds to all addresses.
-  ///
-  /// @param links receives peer connections and messages
-  /// @param snapshots opens snapshot connections on behalf of peers that cannot dial this member
-  /// @throws IOException if any address cannot be bound, in which case none remains bound
-  static PeerServer bind(
-      List<PeerAddress> addresses, Context context, PeerLinks links, SnapshotDialer snapshots)
-      throws IOException {
-    PeerServer server = new PeerServer(context, links, snapshots);
-    links.setServer(server);
-    for (PeerAddress address : addresses) {
-      ChannelFuture bindFuture =
-          links.sockets().listen(address, server::initChannel).awaitUninterruptibly();
-      if (!bindFuture.isSuccess()) {
-        server.close();
-        throw new IOException("cannot listen on " + address, bindFuture.cause());
-      }
-      server.channels.add(bindFuture.channel());
-      server.boundAddresses.add(bindFuture.channel().localAddress());
-    }
-    return server;
+  PeerServer owningPort() {
+    ownsPort = true;
+    return this;
   }
 
   /// The bound addresses, with their actual ports.
   public List<SocketAddress> addresses() {
-    return List.copyOf(boundAddresses);
+    return port.addresses();
   }
 
-  /// Stops listening and closes all inbound connections. Messages already received are delivered
+  /// Leaves the port and closes all inbound connections. Messages already received are delivered
   /// before this returns, and none afterward. Does not shut down the event loop and must not be
   /// called on it.
   @Override
   public void close() {
+    port.detach();
+    if (ownsPort) {
+      port.close();
+    }
     channels.close().awaitUninterruptibly();
     fileExecutor.shutdown();
   }

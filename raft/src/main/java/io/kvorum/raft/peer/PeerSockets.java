@@ -4,8 +4,8 @@ import io.kvorum.common.ErrorMessages;
 import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import io.netty.bootstrap.Bootstrap;
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -15,12 +15,9 @@ import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerDomainSocketChannel;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.SocketChannelConfig;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
-import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.codec.DecoderException;
@@ -137,35 +134,27 @@ final class PeerSockets {
         .connect(target);
   }
 
-  /// Listens on a resolved address. For a Unix domain socket, the file must not exist.
+  /// Takes over a connection that a [PeerPort] has accepted.
   ///
-  /// @param handlers adds the handlers to each accepted channel, on the event loop
-  ChannelFuture listen(PeerAddress address, Consumer<Channel> handlers) {
+  /// @param handlers adds the handlers to the channel, on the event loop
+  void accept(Channel channel, Security security, Consumer<Channel> handlers) {
     Consumer<Channel> tlsInitializer =
-        switch (address.security()) {
-          case PLAINTEXT -> channel -> {};
+        switch (security) {
+          case PLAINTEXT -> unused -> {};
           case TLS -> tlsProvider::initServerChannel;
         };
-    ServerBootstrap bootstrap =
-        new ServerBootstrap()
-            .group(loop)
-            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, waterMark())
-            .childHandler(initializer(address.security(), tlsInitializer, handlers));
-    if (address.socket() instanceof UnixDomainSocketAddress file) {
-      return bootstrap
-          .channel(
-              isEpoll() ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class)
-          .bind(isEpoll() ? new DomainSocketAddress(file.getPath().toFile()) : file);
+    try {
+      channel.config().setWriteBufferWaterMark(waterMark());
+      if (channel.config() instanceof SocketChannelConfig tcp) {
+        tcp.setTcpNoDelay(true).setKeepAlive(true);
+        tcp.setOption(
+            EpollChannelOption.TCP_USER_TIMEOUT, tcpUserTimeoutMillis()); // ignored by NIO
+      }
+      channel.pipeline().addLast(initializer(security, tlsInitializer, handlers));
+      var unused = loop.register(channel); // closes the channel if the loop has stopped
+    } catch (ChannelException e) {
+      channel.unsafe().closeForcibly(); // the peer has already reset the connection
     }
-    if (isEpoll()) {
-      bootstrap.childOption(EpollChannelOption.TCP_USER_TIMEOUT, tcpUserTimeoutMillis());
-    }
-    return bootstrap
-        .channel(isEpoll() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
-        .option(ChannelOption.SO_REUSEADDR, true)
-        .childOption(ChannelOption.TCP_NODELAY, true)
-        .childOption(ChannelOption.SO_KEEPALIVE, true)
-        .bind(address.socket());
   }
 
   private boolean isEpoll() {

@@ -24,7 +24,7 @@ public final class PeerTransport implements AutoCloseable {
   private final EventLoopGroup group;
   private final PeerLinks links;
   private final SnapshotDialer snapshots;
-  private @Nullable PeerServer server; // null until listen()
+  private @Nullable PeerServer server; // null until serve()
 
   /// Customizes the transport's connections.
   @FunctionalInterface
@@ -58,17 +58,17 @@ public final class PeerTransport implements AutoCloseable {
       ChannelHook hook,
       PeerListener listener,
       RandomGenerator random) {
-    EventLoopGroup group = startEventLoop();
+    EventLoopGroup group = startEventLoop("peer");
     PeerSockets sockets = new PeerSockets(group.next(), limits, tlsProvider, hook);
     return new PeerTransport(group, new PeerLinks(self, sockets, listener, random));
   }
 
-  static EventLoopGroup startEventLoop() {
+  static EventLoopGroup startEventLoop(String name) {
     IoHandlerFactory handlers =
         Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     // Closing a group of event loops would start Netty's global non-daemon thread.
     return new SingleThreadIoEventLoop(
-        null, Threads.factory("peer", FastThreadLocalThread::new), handlers);
+        null, Threads.factory(name, FastThreadLocalThread::new), handlers);
   }
 
   /// Stops the loop, and waits for its thread to finish.
@@ -86,14 +86,19 @@ public final class PeerTransport implements AutoCloseable {
     return snapshots;
   }
 
-  /// Listens on all given addresses. Must be called at most once, and before any peer is dialed,
-  /// because a dialed peer immediately dials back.
+  /// Starts serving the connections of `port`, until the transport is closed. Must be called at
+  /// most once, and before any peer is dialed, because a dialed peer immediately dials back.
+  public PeerServer serve(PeerPort port, PeerServer.Context context) {
+    server = new PeerServer(port, context, links, snapshots);
+    return server;
+  }
+
+  /// Like [#serve], on a port of its own, which is closed with the server.
   ///
   /// @throws IOException if any address cannot be bound
   public PeerServer listen(List<PeerAddress> addresses, PeerServer.Context context)
       throws IOException {
-    server = PeerServer.bind(addresses, context, links, snapshots);
-    return server;
+    return serve(PeerPort.bind(addresses), context).owningPort();
   }
 
   /// Closes all connections and shuts down the event loop.

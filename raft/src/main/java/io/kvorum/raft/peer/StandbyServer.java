@@ -1,7 +1,6 @@
 package io.kvorum.raft.peer;
 
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
@@ -9,51 +8,35 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.HttpServerCodec;
-import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Listens on the peer port of a member that is waiting to start (decision 58). It serves HTTP
+/// Serves the peer port of a member that is waiting to start (decision 58). It serves HTTP
 /// requests, but closes every other connection without a reply, so no peer can take it for a
 /// running member. Thread-safe.
 public final class StandbyServer implements AutoCloseable {
-  private final EventLoopGroup group = PeerTransport.startEventLoop();
+  private final EventLoopGroup group = PeerTransport.startEventLoop("peer");
   private final ChannelGroup channels = new DefaultChannelGroup(group.next(), true);
+  private final PeerPort port;
   private final PeerSockets sockets;
   private final PendingConnection.Limiter pendingLimiter;
   private final Function<String, Optional<String>> httpEndpoints;
   private volatile boolean isDialed;
 
-  private StandbyServer(
-      PeerTlsProvider tlsProvider, Function<String, Optional<String>> httpEndpoints) {
+  /// Starts serving the connections of `port`.
+  ///
+  /// @param httpEndpoints as in [PeerServer.Context]
+  public StandbyServer(
+      PeerPort port,
+      PeerTlsProvider tlsProvider,
+      Function<String, Optional<String>> httpEndpoints) {
     PeerLimits limits = PeerLimits.defaults(0); // it receives no messages
     this.sockets =
         new PeerSockets(group.next(), limits, tlsProvider, PeerTransport.ChannelHook.NONE);
     this.pendingLimiter = new PendingConnection.Limiter(limits.pendingHandshakes());
     this.httpEndpoints = httpEndpoints;
-  }
-
-  /// Binds to all addresses.
-  ///
-  /// @param httpEndpoints as in [PeerServer.Context]
-  /// @throws IOException if any address cannot be bound, in which case none remains bound
-  public static StandbyServer bind(
-      List<PeerAddress> addresses,
-      PeerTlsProvider tlsProvider,
-      Function<String, Optional<String>> httpEndpoints)
-      throws IOException {
-    StandbyServer server = new StandbyServer(tlsProvider, httpEndpoints);
-    for (PeerAddress address : addresses) {
-      ChannelFuture bound =
-          server.sockets.listen(address, server::initChannel).awaitUninterruptibly();
-      if (!bound.isSuccess()) {
-        server.close();
-        throw new IOException("cannot listen on " + address, bound.cause());
-      }
-      server.channels.add(bound.channel());
-    }
-    return server;
+    this.port = port;
+    port.attach(sockets, this::initChannel);
   }
 
   /// Returns whether a member has tried to connect, whose cluster thus has a member at this
@@ -98,9 +81,10 @@ public final class StandbyServer implements AutoCloseable {
         new HttpServerCodec(), new PeerHttpHandler(Optional.empty(), httpEndpoints, connection));
   }
 
-  /// Closes all connections, and returns once the addresses can be bound again.
+  /// Leaves the port, and closes all connections.
   @Override
   public void close() {
+    port.detach();
     channels.close().awaitUninterruptibly(); // an event loop can stop without closing its channels
     PeerTransport.stopEventLoop(group);
   }

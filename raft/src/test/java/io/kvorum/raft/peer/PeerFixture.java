@@ -89,22 +89,24 @@ final class PeerFixture {
   PeerServer server(LogFiles files, int port, PeerLimits limits) throws IOException {
     PeerLinks own = new PeerLinks(FIRST_IDENTITY, sockets(limits), serverEvents, new Random(1));
     PeerServer server =
-        PeerServer.bind(
-            List.of(
-                PeerAddress.plaintext(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port))),
-            new PeerServer.Context(
-                    KnownPeers.open(files, FIRST_IDENTITY.storeUuid()),
-                    removed::contains,
-                    this::onMessage,
-                    this::onServerMessage,
-                    path ->
-                        path.equals("/version")
-                            ? Optional.of("{\"etcdserver\":\"3.6.0\"}")
-                            : Optional.empty())
-                .withVoters(() -> new TreeSet<>(Set.of(FIRST, THIRD))),
-            own,
-            snapshots(own));
+        new PeerServer(
+                PeerPort.bind(
+                    List.of(
+                        PeerAddress.plaintext(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), port)))),
+                new PeerServer.Context(
+                        KnownPeers.open(files, FIRST_IDENTITY.storeUuid()),
+                        removed::contains,
+                        this::onMessage,
+                        this::onServerMessage,
+                        path ->
+                            path.equals("/version")
+                                ? Optional.of("{\"etcdserver\":\"3.6.0\"}")
+                                : Optional.empty())
+                    .withVoters(() -> new TreeSet<>(Set.of(FIRST, THIRD))),
+                own,
+                snapshots(own))
+            .owningPort();
     opened.add(server);
     return server;
   }

@@ -49,20 +49,23 @@ class SnapshotSocketIT {
     snapshotFixture = new SnapshotFixture(directory, peer -> dialer.open(peer));
     PeerLinks receiving = links(SECOND_IDENTITY);
     server =
-        PeerServer.bind(
-            List.of(
-                PeerAddress.plaintext(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
-            new PeerServer.Context(
-                    KnownPeers.open(
-                        DirectoryFiles.openDirectory(directory.resolve("peers")),
-                        SECOND_IDENTITY.storeUuid()),
-                    fixture.removed::contains,
-                    fixture.delivered::add,
-                    (_, _) -> {},
-                    _ -> Optional.empty())
-                .withSnapshots(snapshotFixture.receiver),
-            receiving,
-            PeerFixture.snapshots(receiving));
+        new PeerServer(
+                PeerPort.bind(
+                    List.of(
+                        PeerAddress.plaintext(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)))),
+                new PeerServer.Context(
+                        KnownPeers.open(
+                            DirectoryFiles.openDirectory(directory.resolve("peers")),
+                            SECOND_IDENTITY.storeUuid()),
+                        fixture.removed::contains,
+                        fixture.delivered::add,
+                        (_, _) -> {},
+                        _ -> Optional.empty())
+                    .withSnapshots(snapshotFixture.receiver),
+                receiving,
+                PeerFixture.snapshots(receiving))
+            .owningPort();
     proxy = new DisconnectingProxy(addressOf(server));
     dialer = dialer(FIRST_IDENTITY);
     snapshotFixture.senderState.advanceTo(9, STATE);
@@ -134,20 +137,23 @@ class SnapshotSocketIT {
     CountDownLatch stopped = new CountDownLatch(1);
     PeerLinks receiving = links(SECOND_IDENTITY);
     PeerServer silent =
-        PeerServer.bind(
-            List.of(
-                PeerAddress.plaintext(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))),
-            new PeerServer.Context(
-                    KnownPeers.open(
-                        DirectoryFiles.openDirectory(directory.resolve("others")),
-                        SECOND_IDENTITY.storeUuid()),
-                    _ -> false,
-                    fixture.delivered::add,
-                    (_, _) -> {},
-                    _ -> Optional.empty())
-                .withSnapshots((_, _) -> awaitUninterruptibly(stopped)),
-            receiving,
-            PeerFixture.snapshots(receiving));
+        new PeerServer(
+                PeerPort.bind(
+                    List.of(
+                        PeerAddress.plaintext(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)))),
+                new PeerServer.Context(
+                        KnownPeers.open(
+                            DirectoryFiles.openDirectory(directory.resolve("others")),
+                            SECOND_IDENTITY.storeUuid()),
+                        _ -> false,
+                        fixture.delivered::add,
+                        (_, _) -> {},
+                        _ -> Optional.empty())
+                    .withSnapshots((_, _) -> awaitUninterruptibly(stopped)),
+                receiving,
+                PeerFixture.snapshots(receiving))
+            .owningPort();
     SnapshotDialer direct = dialer(FIRST_IDENTITY, addressOf(silent));
     SnapshotConnection connection = direct.open(SnapshotFixture.RECEIVER);
     SnapshotMessage.Chunk chunk =

@@ -230,9 +230,7 @@ public final class DataDirectory implements AutoCloseable {
       throws IOException, DataDirectoryException {
     String incomplete = "data directory is incomplete: %s is missing or empty";
     if (!hasEntries(directory.wal())) {
-      throw DataDirectoryException.stale(
-          incomplete.formatted(directory.wal())
-              + "; a member that has lost its log must be removed from the cluster and re-added");
+      throw DataDirectoryException.stale(incomplete.formatted(directory.wal()));
     }
     if (!hasEntries(directory.database()) && !new DamageMarker(directory.path()).exists()) {
       throw new DataDirectoryException(

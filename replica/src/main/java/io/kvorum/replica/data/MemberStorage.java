@@ -5,9 +5,11 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
+import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.OpenedLog;
+import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.log.UnusableLogException;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -16,6 +18,7 @@ import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.raft.peer.UnusableKnownPeersException;
 import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.state.ClusterState;
@@ -42,6 +45,8 @@ public record MemberStorage(
     OpenedLog openedLog)
     implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberStorage.class);
+
+  private static final long TAIL_READ_BYTES = 1 << 20;
 
   /// Options for opening the storage.
   ///
@@ -195,6 +200,30 @@ public record MemberStorage(
   /// Returns whether this is the first start with this data directory.
   public boolean isFirstStart() {
     return openedLog.recoveredLog().bootEpoch() == 1;
+  }
+
+  /// Returns the index up to which the member must apply its log before its auth store is as recent
+  /// as it was before the restart. The stored commit index can be lower. Call it before Raft
+  /// starts.
+  public long currentAuthIndex() throws IOException {
+    RecoveredLog recovered = openedLog.recoveredLog();
+    long index = recovered.hardState().commitIndex();
+    long next = Math.max(index + 1, recovered.firstIndex());
+    while (next <= recovered.lastIndex()) {
+      for (Entry entry : openedLog.log().read(next, recovered.lastIndex() + 1, TAIL_READ_BYTES)) {
+        index = mayChangeAuth(entry) ? next : index;
+        next++;
+      }
+    }
+    return index;
+  }
+
+  private static boolean mayChangeAuth(Entry entry) {
+    try {
+      return !entry.payload().isEmpty() && CommandCodec.decode(entry.payload()).hasAuthChange();
+    } catch (InvariantViolationException | IncompatibleVersionException e) {
+      return true; // the applier reports it if it is ever committed
+    }
   }
 
   /// Returns the last applied entry and the configuration at that entry.

@@ -99,8 +99,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   }
 
   private static DataDirectoryException corrupt(Path file) {
-    return DataDirectoryException.stale(
-        "identity file " + file + " is corrupt; remove this member and add it again");
+    return DataDirectoryException.stale("identity file " + file + " is corrupt");
   }
 
   private static List<String> parseValues(String content) {

@@ -1,8 +1,12 @@
 package io.kvorum.replica.integrity;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.HashVote.Verdict;
-import io.kvorum.replica.maintenance.CorruptAlarm;
+import io.kvorum.replica.peer.PeerBroadcaster;
+import io.kvorum.replica.proto.peer.PeerStateHashesRequest;
+import io.kvorum.replica.proto.peer.PeerStateHashesResponse;
 import io.kvorum.replica.state.StateHashes;
 import io.kvorum.replica.state.StateHashes.Sample;
 import java.time.Duration;
@@ -10,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -29,6 +34,7 @@ public final class DivergenceMonitor {
   private static final Duration FALLBACK_INTERVAL = Duration.ofSeconds(5);
 
   private final Sources sources;
+  private final PeerBroadcaster.Broadcast<PeerStateHashesRequest, PeerStateHashesResponse> method;
   private final Duration interval;
   private final CorruptAlarm alarm;
   private final Consumer<Throwable> onFailure;
@@ -42,12 +48,12 @@ public final class DivergenceMonitor {
   ///
   /// @param hashes supplies the hashes of the current database
   /// @param voters supplies the voters as of the last applied batch
-  /// @param peers polls the members. The future must not fail
+
   public record Sources(
       MemberId self,
       Supplier<StateHashes> hashes,
       Supplier<Set<MemberId>> voters,
-      Supplier<CompletableFuture<Map<MemberId, List<Sample>>>> peers) {}
+      PeerBroadcaster peers) {}
 
   /// The member's settings.
   ///
@@ -73,11 +79,18 @@ public final class DivergenceMonitor {
     this.onFailure = onFailure;
     this.policy = new DivergencePolicy(options.autoRepair(), 0);
     this.lastCheckNanos = nowNanos;
+    this.method =
+        sources
+            .peers()
+            .register(
+                "StateHashes",
+                PeerStateHashesRequest.parser(),
+                PeerStateHashesResponse.parser(),
+                request -> completedFuture(encode(samples())));
   }
 
-  /// Returns the samples to report to peers. A member whose data has been altered vouches for no
-  /// one.
-  public List<Sample> samples() {
+  /// Returns the samples to report to peers. A member whose data has been altered confirms no one.
+  private List<Sample> samples() {
     StateHashes database = database();
     return alterationOf(database).isPresent() ? List.of() : database.samples();
   }
@@ -115,9 +128,7 @@ public final class DivergenceMonitor {
     StateHashes database = database();
     // Read before the poll, so that two members with altered data cannot count on each other.
     Optional<String> altered = alterationOf(database);
-    return sources
-        .peers()
-        .get()
+    return poll()
         .thenApply(
             peers -> {
               Set<MemberId> voters = sources.voters().get();
@@ -183,13 +194,42 @@ public final class DivergenceMonitor {
   }
 
   private static String describe(Check check) {
-    String difference =
-        check.result().verdict() == Verdict.OUTVOTED
-            ? "this member's state differs from that of the majority"
-            : "the members' states differ, and none has a majority,";
     return check
         .alteration()
         .map(description -> "stored data has been altered: " + description)
-        .orElse(difference + " at or before index " + check.result().index());
+        .or(check.result()::difference)
+        .orElseThrow();
+  }
+
+  private CompletableFuture<Map<MemberId, List<Sample>>> poll() {
+    return method
+        .callAll(PeerStateHashesRequest.getDefaultInstance())
+        .thenApply(
+            responses -> {
+              Map<MemberId, List<Sample>> samples = new TreeMap<>();
+              for (PeerBroadcaster.MemberResponse<PeerStateHashesResponse> each : responses) {
+                MemberId member = new MemberId(each.member().getId());
+                each.response().ifPresent(response -> samples.put(member, decode(response)));
+              }
+              return samples;
+            });
+  }
+
+  private static PeerStateHashesResponse encode(List<Sample> samples) {
+    PeerStateHashesResponse.Builder response = PeerStateHashesResponse.newBuilder();
+    for (Sample sample : samples) {
+      response.addSamples(
+          PeerStateHashesResponse.Sample.newBuilder()
+              .setLastIndex(sample.lastIndex())
+              .setLength(sample.length())
+              .setHash(sample.hash()));
+    }
+    return response.build();
+  }
+
+  private static List<Sample> decode(PeerStateHashesResponse response) {
+    return response.getSamplesList().stream()
+        .map(sample -> new Sample(sample.getLastIndex(), sample.getLength(), sample.getHash()))
+        .toList();
   }
 }

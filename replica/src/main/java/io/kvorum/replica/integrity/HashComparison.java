@@ -7,6 +7,7 @@ import io.kvorum.replica.state.StateHashes.Sample;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -59,8 +60,21 @@ public record HashComparison(Verdict verdict, long index) {
         : new HashComparison(Verdict.SPLIT, result.index());
   }
 
-  /// Returns whether a majority vouches for the member's state at `appliedIndex`.
+  /// Returns whether a majority confirms the member's state at `appliedIndex`.
   boolean confirms(long appliedIndex) {
     return verdict == Verdict.CONFIRMED && index >= appliedIndex;
+  }
+
+  /// Describes how the member differs from its peers, if it does.
+  Optional<String> difference() {
+    return switch (verdict) {
+      case OUTVOTED ->
+          Optional.of(
+              "this member's state differs from that of the majority at or before index " + index);
+      case SPLIT ->
+          Optional.of(
+              "the members' states differ, and none has a majority, at or before index " + index);
+      case CONFIRMED, UNCONFIRMED -> Optional.empty();
+    };
   }
 }

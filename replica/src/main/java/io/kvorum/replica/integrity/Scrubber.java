@@ -49,7 +49,7 @@ public final class Scrubber implements AutoCloseable {
   private final MemberStorage storage;
   private final DivergenceMonitor monitor;
   private final CorruptionLatch corruption;
-  private final Duration interval;
+  private final CheckIntervals intervals;
   private final Sources sources;
   private final Consumer<Throwable> onFailure;
   private final ExecutorService executor =
@@ -57,7 +57,8 @@ public final class Scrubber implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean isRunning;
   private volatile long lastSuccessMillis;
-  private long lastStartMillis; // confined to the ticking thread
+  private long lastStartMillis; // this and the next field are confined to the ticking thread
+  private long scrubbedCompaction;
 
   /// The inputs that decide when a scrub runs.
   ///
@@ -69,19 +70,19 @@ public final class Scrubber implements AutoCloseable {
       LongSupplier nanoClock,
       InstantSource wallClock) {}
 
-  /// @param interval the time between scrubs; zero disables them
   /// @param onFailure stops the member
   public Scrubber(
       MemberStorage storage,
       DivergenceMonitor monitor,
       CorruptionLatch corruption,
-      Duration interval,
+      CheckIntervals intervals,
       Sources sources,
       Consumer<Throwable> onFailure) {
     this.storage = storage;
     this.monitor = monitor;
     this.corruption = corruption;
-    this.interval = interval;
+    this.intervals = intervals;
+    this.scrubbedCompaction = storage.store().compactedRevision();
     this.sources = sources;
     this.onFailure = onFailure;
     this.lastSuccessMillis = storage.directory().lastScrubMillis();
@@ -90,7 +91,7 @@ public final class Scrubber implements AutoCloseable {
 
   /// Returns the time between scrubs, which is zero if they are disabled.
   public Duration interval() {
-    return interval;
+    return intervals.scrub();
   }
 
   /// Returns the Unix time at which the last scrub that found nothing was scheduled, or else at
@@ -112,6 +113,9 @@ public final class Scrubber implements AutoCloseable {
             .map(member -> member.getId())
             .toList();
     int position = members.indexOf(storage.self().value());
+    long compaction = storage.store().compactedRevision();
+    Duration interval =
+        compaction > scrubbedCompaction ? intervals.scrubAfterCompaction() : intervals.scrub();
     if (interval.isZero()
         || isRunning
         || position < 0
@@ -123,6 +127,7 @@ public final class Scrubber implements AutoCloseable {
             .dueTurn(sources.wallClock().millis(), lastStartMillis);
     if (turn.isPresent()) {
       lastStartMillis = turn.getAsLong();
+      scrubbedCompaction = compaction;
       isRunning = true;
       try {
         executor.execute(() -> run(turn.getAsLong()));
@@ -196,12 +201,7 @@ public final class Scrubber implements AutoCloseable {
   private boolean verify(StateHashes database, Path checkpoint, Runnable betweenSteps)
       throws IOException {
     try {
-      Optional<String> alteration =
-          CheckpointVerifier.scrub(checkpoint, storage.tempDirectory(), betweenSteps);
-      if (alteration.isEmpty() && !storage.store().hasIntactMetadata()) {
-        alteration =
-            Optional.of("the leases, users, roles or cluster metadata do not match their hash");
-      }
+      Optional<String> alteration = findAlteration(checkpoint, betweenSteps);
       alteration.ifPresent(description -> monitor.onAltered(database, description));
       return alteration.isEmpty();
     } catch (StoreOpenException | StorageException e) {
@@ -209,6 +209,33 @@ public final class Scrubber implements AutoCloseable {
         onUnreadable(e);
       }
       throw new IOException(e);
+    }
+  }
+
+  private Optional<String> findAlteration(Path checkpoint, Runnable betweenSteps)
+      throws IOException {
+    return CheckpointVerifier.scrub(checkpoint, storage.tempDirectory(), betweenSteps)
+        .or(
+            () ->
+                storage.store().hasIntactMetadata()
+                    ? Optional.empty()
+                    : Optional.of(
+                        "the leases, users, roles or cluster metadata do not match their hash"));
+  }
+
+  /// Runs etcd's initial corruption check: scrubs the database at full speed on the calling thread,
+  /// and compares the state hash with the peers that respond.
+  ///
+  /// @return what is inconsistent, if anything
+  /// @throws StorageException if a file is corrupt or unreadable
+  public Optional<String> findInconsistency() throws IOException {
+    Path checkpoint = storage.tempDirectory().resolve("initial-check");
+    try {
+      storage.store().checkpoint(checkpoint);
+      return findAlteration(checkpoint, this::checkOpen)
+          .or(() -> monitor.compare().join().difference());
+    } finally {
+      FileOperations.deleteTree(checkpoint);
     }
   }
 

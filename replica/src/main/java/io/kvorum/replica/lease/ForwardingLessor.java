@@ -1,5 +1,6 @@
 package io.kvorum.replica.lease;
 
+import com.google.protobuf.MessageLite;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
@@ -8,11 +9,14 @@ import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.peer.CallFailure;
-import io.kvorum.replica.peer.CallFailure.RejectionReason;
-import io.kvorum.replica.peer.PeerRequest;
-import io.kvorum.replica.peer.PeerResponse;
+import io.kvorum.replica.peer.PeerMethod;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.proposal.CallbackBatch;
+import io.kvorum.replica.proto.peer.CallResponse.RejectionReason;
+import io.kvorum.replica.proto.peer.PeerKeepAliveRequest;
+import io.kvorum.replica.proto.peer.PeerKeepAliveResponse;
+import io.kvorum.replica.proto.peer.PeerTimeToLiveRequest;
+import io.kvorum.replica.proto.peer.PeerTimeToLiveResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -42,6 +46,14 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe. Once started, a request is confined to its event loop.
 public final class ForwardingLessor implements Lessor, AutoCloseable {
+  /// Both are safe to retry.
+  private static final PeerMethod<PeerKeepAliveRequest, PeerKeepAliveResponse> KEEP_ALIVE =
+      new PeerMethod<>("KeepAlive", PeerKeepAliveRequest.parser(), PeerKeepAliveResponse.parser());
+
+  private static final PeerMethod<PeerTimeToLiveRequest, PeerTimeToLiveResponse> TIME_TO_LIVE =
+      new PeerMethod<>(
+          "TimeToLive", PeerTimeToLiveRequest.parser(), PeerTimeToLiveResponse.parser());
+
   private final Lessor local;
 
   private final PeerRpc peers;
@@ -65,6 +77,73 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     this.status = status;
     this.limits = limits;
     this.nanoClock = nanoClock;
+  }
+
+  /// Serves the requests that other members forward to this one.
+  public static void serve(PeerRpc peers, Lessor local) {
+    peers.register(
+        KEEP_ALIVE,
+        (request, executor, reply) ->
+            local.keepAlive(
+                new LeaseId(request.getLeaseId()),
+                executor,
+                replyWith(reply, ForwardingLessor::encode)));
+    peers.register(
+        TIME_TO_LIVE,
+        (request, executor, reply) ->
+            local.timeToLive(
+                new LeaseId(request.getLeaseId()),
+                executor,
+                replyWith(reply, ForwardingLessor::encode)));
+  }
+
+  private static PeerKeepAliveResponse encode(KeepAliveResult result) {
+    return PeerKeepAliveResponse.newBuilder()
+        .setTtlSeconds(result instanceof KeepAliveResult.Renewed(var ttl) ? ttl : 0)
+        .build();
+  }
+
+  private static PeerTimeToLiveResponse encode(TimeToLiveResult result) {
+    return result instanceof TimeToLiveResult.Alive(var remaining, var granted)
+        ? PeerTimeToLiveResponse.newBuilder()
+            .setRemainingSeconds(remaining)
+            .setGrantedSeconds(granted)
+            .build()
+        : PeerTimeToLiveResponse.getDefaultInstance();
+  }
+
+  private static KeepAliveResult decode(PeerKeepAliveResponse response) {
+    return response.getTtlSeconds() > 0
+        ? new KeepAliveResult.Renewed(response.getTtlSeconds())
+        : new KeepAliveResult.NotFound();
+  }
+
+  private static TimeToLiveResult decode(PeerTimeToLiveResponse response) {
+    return response.getGrantedSeconds() > 0
+        ? new TimeToLiveResult.Alive(
+            Math.max(0, response.getRemainingSeconds()), response.getGrantedSeconds())
+        : new TimeToLiveResult.NotFound();
+  }
+
+  private static <T, RespT> Callback<T> replyWith(
+      PeerRpc.Reply<RespT> reply, Function<T, RespT> encoder) {
+    return new Callback<>() {
+      @Override
+      public void onSuccess(T result) {
+        reply.respond(encoder.apply(result));
+      }
+
+      @Override
+      public void onFailure(LeaseFailure failure) {
+        reply.reject(
+            switch (failure) {
+              case NOT_PRIMARY, NO_LEADER, LEADER_CHANGED -> RejectionReason.NOT_LEADER;
+              case TIMED_OUT -> RejectionReason.TIMED_OUT;
+              case TOO_MANY_REQUESTS -> RejectionReason.OVERLOADED;
+              case STOPPED -> RejectionReason.STOPPED;
+            });
+      }
+    };
   }
 
   /// Timeouts and the concurrency limit for requests.
@@ -91,9 +170,10 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         (leader, request) ->
             forwardToLeader(
                 leader,
-                new PeerRequest.KeepAlive(lease),
+                KEEP_ALIVE,
+                PeerKeepAliveRequest.newBuilder().setLeaseId(lease.value()).build(),
                 request,
-                PeerResponse.KeepAlive::response));
+                ForwardingLessor::decode));
   }
 
   @Override
@@ -105,9 +185,10 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
         (leader, request) ->
             forwardToLeader(
                 leader,
-                new PeerRequest.TimeToLive(lease),
+                TIME_TO_LIVE,
+                PeerTimeToLiveRequest.newBuilder().setLeaseId(lease.value()).build(),
                 request,
-                PeerResponse.TimeToLive::response));
+                ForwardingLessor::decode));
   }
 
   /// Lists the leases known to this member. It does not query the leader, so recently granted
@@ -117,13 +198,15 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     local.listLeases(eventLoop, callback);
   }
 
-  private <RespT extends PeerResponse, T> void forwardToLeader(
+  private <ReqT extends MessageLite, RespT extends MessageLite, T> void forwardToLeader(
       MemberId leader,
-      PeerRequest<RespT> peerRequest,
+      PeerMethod<ReqT, RespT> method,
+      ReqT peerRequest,
       Request<T> request,
       Function<RespT, T> toResult) {
     peers.call(
         leader,
+        method,
         peerRequest,
         limits.attemptTimeout(),
         request.eventLoop,

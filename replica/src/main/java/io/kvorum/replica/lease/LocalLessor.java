@@ -109,6 +109,7 @@ public final class LocalLessor implements Lessor {
       public void onFailure(ReadFailure failure) {
         callback.onFailure(
             switch (failure) {
+              case NO_LEADER -> LeaseFailure.NO_LEADER;
               case TIMED_OUT -> LeaseFailure.TIMED_OUT;
               case LEADER_CHANGED -> LeaseFailure.LEADER_CHANGED;
               case TOO_MANY_REQUESTS -> LeaseFailure.TOO_MANY_REQUESTS;

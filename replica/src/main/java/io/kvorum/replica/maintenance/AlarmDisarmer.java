@@ -5,21 +5,16 @@ import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Principal;
-import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.QuotaAlarm;
 import io.kvorum.replica.state.ClusterState;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Clears NOSPACE alarms according to a [DisarmPolicy], with one proposal at a time.
 ///
 /// Confined to the thread that calls [#tick].
 public final class AlarmDisarmer {
-  private static final Logger log = LoggerFactory.getLogger(AlarmDisarmer.class);
 
   private final MemberId self;
   private final DisarmPolicy policy;
@@ -57,30 +52,18 @@ public final class AlarmDisarmer {
   private void propose(QuotaAlarm command) {
     inFlight = true;
     MemberId member = new MemberId(command.getMemberId());
-    proposalTracker.submit(
-        Principal.MEMBER,
-        LogCommand.newBuilder().setQuotaAlarm(command),
-        Runnable::run,
-        new ProposalTracker.Callback() {
-          @Override
-          public void onApplied(ApplyResult result) {
-            if (result instanceof ApplyResult.Applied applied
-                && applied.response() instanceof AlarmResponse cleared
-                && cleared.getAlarmsCount() > 0) {
-              actions.record(AutomaticActions.Kind.NOSPACE_DISARM, describe(member));
-            }
-            inFlight = false;
-          }
-
-          @Override
-          public void onFailed(ProposalFailure failure) {
-            log.atWarn()
-                .addKeyValue("member-id", member)
-                .addKeyValue("reason", failure.description())
-                .log("failed to disarm NOSPACE alarm");
-            inFlight = false;
-          }
-        });
+    var unused =
+        proposalTracker
+            .propose("disarm NOSPACE alarm", LogCommand.newBuilder().setQuotaAlarm(command))
+            .whenComplete(
+                (result, failure) -> {
+                  if (result instanceof ApplyResult.Applied applied
+                      && applied.response() instanceof AlarmResponse cleared
+                      && cleared.getAlarmsCount() > 0) {
+                    actions.record(AutomaticActions.Kind.NOSPACE_DISARM, describe(member));
+                  }
+                  inFlight = false;
+                });
   }
 
   private String describe(MemberId member) {

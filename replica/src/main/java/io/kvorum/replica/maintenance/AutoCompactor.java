@@ -2,16 +2,14 @@ package io.kvorum.replica.maintenance;
 
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,8 +24,7 @@ public final class AutoCompactor {
   private final LongSupplier currentRevision;
   private final BooleanSupplier isLeader;
   private final ProposalTracker proposalTracker;
-  private final Queue<Outcome> outcomes = new ArrayBlockingQueue<>(1);
-  private boolean inFlight;
+  private @Nullable CompletableFuture<Outcome> inFlight;
 
   /// @param currentRevision supplies the latest published revision
   public AutoCompactor(
@@ -45,9 +42,9 @@ public final class AutoCompactor {
 
   /// Proposes a compaction if one is due. Called at most a few times per second.
   public void tick(long nowNanos) {
-    Outcome outcome = outcomes.poll();
-    if (outcome != null) {
-      inFlight = false;
+    if (inFlight != null && inFlight.isDone()) {
+      Outcome outcome = inFlight.join();
+      inFlight = null;
       logOutcome(outcome);
       if (outcome.error().isEmpty()) {
         policy.onSuccess(outcome.revision(), nowNanos);
@@ -57,32 +54,28 @@ public final class AutoCompactor {
         .nextCompactRevision(nowNanos, currentRevision.getAsLong())
         .ifPresent(
             revision -> {
-              if (!inFlight && isLeader.getAsBoolean()) {
+              if (inFlight == null && isLeader.getAsBoolean()) {
                 propose(revision);
               }
             });
   }
 
   private void propose(long revision) {
-    inFlight = true;
+
     log.atInfo()
         .addKeyValue("revision", revision)
         .log("starting auto {} compaction", policy.mode());
-    proposalTracker.submit(
-        Principal.MEMBER,
-        LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(revision)),
-        Runnable::run,
-        new ProposalTracker.Callback() {
-          @Override
-          public void onApplied(ApplyResult result) {
-            outcomes.add(new Outcome(revision, errorMessage(result)));
-          }
-
-          @Override
-          public void onFailed(ProposalFailure failure) {
-            outcomes.add(new Outcome(revision, Optional.of(failure.description())));
-          }
-        });
+    CompactionRequest compaction = CompactionRequest.newBuilder().setRevision(revision).build();
+    inFlight =
+        proposalTracker
+            .propose("propose a compaction", LogCommand.newBuilder().setCompaction(compaction))
+            .handle(
+                (result, failure) ->
+                    new Outcome(
+                        revision,
+                        failure == null
+                            ? errorMessage(result)
+                            : Optional.ofNullable(failure.getMessage())));
   }
 
   private void logOutcome(Outcome outcome) {

@@ -7,8 +7,6 @@ import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.Principal;
-import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.ClusterState;
@@ -17,13 +15,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Compacts the oldest history according to a [QuotaCompactionPolicy] (`--compact-near-quota`),
 /// with one proposal at a time. Thread-safe.
 public final class QuotaCompactor {
-  private static final Logger log = LoggerFactory.getLogger(QuotaCompactor.class);
 
   private final MemberId self;
   private final QuotaCompactionPolicy policy;
@@ -99,30 +94,21 @@ public final class QuotaCompactor {
   }
 
   private void propose(long revision) {
-    proposalTracker.submit(
-        Principal.MEMBER,
-        LogCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(revision)),
-        Runnable::run,
-        new ProposalTracker.Callback() {
-          @Override
-          public void onApplied(ApplyResult result) {
-            // It is rejected if another compaction, or a CORRUPT alarm, came first.
-            if (result instanceof ApplyResult.Applied) {
-              actions.record(
-                  AutomaticActions.Kind.QUOTA_COMPACTION,
-                  "compacted the history up to revision " + revision + " to stay within its quota");
-            }
-            state.set(State.IDLE);
-          }
-
-          @Override
-          public void onFailed(ProposalFailure failure) {
-            log.atWarn()
-                .addKeyValue("revision", revision)
-                .addKeyValue("reason", failure.description())
-                .log("failed to compact near the quota");
-            state.set(State.BACKING_OFF);
-          }
-        });
+    CompactionRequest compaction = CompactionRequest.newBuilder().setRevision(revision).build();
+    var unused =
+        proposalTracker
+            .propose("compact near the quota", LogCommand.newBuilder().setCompaction(compaction))
+            .whenComplete(
+                (result, failure) -> {
+                  // It is rejected if another compaction, or a CORRUPT alarm, came first.
+                  if (result instanceof ApplyResult.Applied) {
+                    actions.record(
+                        AutomaticActions.Kind.QUOTA_COMPACTION,
+                        "compacted the history up to revision "
+                            + revision
+                            + " to stay within its quota");
+                  }
+                  state.set(failure == null ? State.IDLE : State.BACKING_OFF);
+                });
   }
 }

@@ -7,11 +7,11 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.peer.CallFailure;
-import io.kvorum.replica.peer.PeerRequest;
-import io.kvorum.replica.peer.PeerResponse;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.peer.PeerChangeRequest;
+import io.kvorum.replica.proto.peer.PeerChangeResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -69,14 +69,15 @@ public final class ChangeRouter {
   private void forward(MemberId peer, long token, ByteString command) {
     peers.call(
         peer,
-        new PeerRequest.Change(command),
+        MemberChangeProposer.METHOD,
+        PeerChangeRequest.newBuilder().setCommand(command).build(),
         timeout,
         Runnable::run,
         new PeerRpc.Callback<>() {
           @Override
-          public void onResponse(PeerResponse.Change response) {
-            switch (response.error()) {
-              case NONE -> {} // the outcome is reported when the entry is applied
+          public void onResponse(PeerChangeResponse response) {
+            switch (response.getError()) {
+              case NONE, UNRECOGNIZED -> {} // the outcome is reported when the entry is applied
               case RETRYABLE ->
                   proposalTracker.onRejected(token, ProposalRejection.CONF_CHANGE_PENDING);
               case LEARNER_NOT_READY -> reject(token, MembershipError.LEARNER_NOT_READY);

@@ -1,24 +1,21 @@
 package io.kvorum.replica.membership;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.kvorum.raft.RoleKind;
-import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.command.ApiVersion;
-import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.FeatureLevel;
-import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.peer.PeerBroadcaster;
-import io.kvorum.replica.peer.PeerRequest;
-import io.kvorum.replica.peer.PeerResponse;
-import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.peer.PeerVersionRequest;
+import io.kvorum.replica.proto.peer.PeerVersionResponse;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -36,27 +33,36 @@ public final class ClusterVersionMonitor {
   /// Short enough for an upgrade to take effect within about four seconds, including an election.
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-  private final PeerResponse.Version localVersion;
+  private final PeerVersionResponse localVersion;
   private final Supplier<ClusterState> cluster;
   private final Supplier<RaftStatus> status;
-  private final PeerBroadcaster peers;
+  private final PeerBroadcaster.Broadcast<PeerVersionRequest, PeerVersionResponse> poll;
   private final ProposalTracker proposalTracker;
   private final AtomicBoolean isPolling = new AtomicBoolean();
   private long lastPollNanos; // written only by tick()
 
-  /// @param localVersion the API version and feature level supported by this build
+  /// @param version the API version that this member reports
   /// @param cluster supplies the cluster state as of the last applied batch
   /// @param status supplies the Raft node's latest published status
   public ClusterVersionMonitor(
-      PeerResponse.Version localVersion,
+      String version,
       Supplier<ClusterState> cluster,
       Supplier<RaftStatus> status,
       PeerBroadcaster peers,
       ProposalTracker proposalTracker) {
-    this.localVersion = localVersion;
+    this.localVersion =
+        PeerVersionResponse.newBuilder()
+            .setVersion(version)
+            .setFeatureLevel(FeatureLevel.latest())
+            .build();
     this.cluster = cluster;
     this.status = status;
-    this.peers = peers;
+    this.poll =
+        peers.register(
+            "Version",
+            PeerVersionRequest.parser(),
+            PeerVersionResponse.parser(),
+            request -> completedFuture(localVersion));
     this.proposalTracker = proposalTracker;
   }
 
@@ -66,18 +72,18 @@ public final class ClusterVersionMonitor {
   /// @param current the cluster's current version and feature level
   /// @param members the version supported by each member; empty for a member that has not responded
   static Optional<ClusterVersion> upgradeTarget(
-      ClusterVersion current, Collection<Optional<PeerResponse.Version>> members) {
+      ClusterVersion current, Collection<Optional<PeerVersionResponse>> members) {
     if (members.stream().anyMatch(Optional::isEmpty)) {
       return Optional.empty();
     }
-    List<PeerResponse.Version> memberVersions = members.stream().flatMap(Optional::stream).toList();
+    List<PeerVersionResponse> memberVersions = members.stream().flatMap(Optional::stream).toList();
     int level =
         memberVersions.stream()
-            .mapToInt(PeerResponse.Version::featureLevel)
+            .mapToInt(PeerVersionResponse::getFeatureLevel)
             .min()
             .orElse(FeatureLevel.INITIAL);
     List<Optional<ApiVersion>> versions =
-        memberVersions.stream().map(member -> ApiVersion.parse(member.version())).toList();
+        memberVersions.stream().map(member -> ApiVersion.parse(member.getVersion())).toList();
     if (versions.stream().anyMatch(Optional::isEmpty)) {
       return Optional.empty();
     }
@@ -106,45 +112,35 @@ public final class ClusterVersionMonitor {
     }
     lastPollNanos = nowNanos;
     var unused =
-        peers
-            .broadcast(new PeerRequest.Version(), POLL_INTERVAL)
+        poll.callAll(PeerVersionRequest.getDefaultInstance())
             .thenAccept(this::maybeUpgrade)
             .whenComplete((result, failure) -> isPolling.set(false));
   }
 
-  private void maybeUpgrade(NavigableMap<MemberId, Optional<PeerResponse.Version>> memberVersions) {
-    memberVersions.put(status.get().self(), Optional.of(localVersion));
+  private void maybeUpgrade(List<PeerBroadcaster.MemberResponse<PeerVersionResponse>> members) {
+    var versions = members.stream().map(PeerBroadcaster.MemberResponse::response).toList();
     cluster
         .get()
         .version()
-        .flatMap(current -> upgradeTarget(current, memberVersions.values()))
+        .flatMap(current -> upgradeTarget(current, versions))
         .ifPresent(this::propose);
   }
 
   private void propose(ClusterVersion next) {
-    proposalTracker.submit(
-        Principal.MEMBER,
-        LogCommand.newBuilder()
-            .setClusterVersion(
-                io.kvorum.replica.proto.command.ClusterVersion.newBuilder()
-                    .setVersion(next.getClusterVersion())
-                    .setFeatureLevel(next.getFeatureLevel())),
-        Runnable::run,
-        new ProposalTracker.Callback() {
-          @Override
-          public void onApplied(ApplyResult result) {
-            log.atInfo()
-                .addKeyValue("cluster-version", next.getClusterVersion())
-                .addKeyValue("feature-level", next.getFeatureLevel())
-                .log("updated cluster version");
-          }
-
-          @Override
-          public void onFailed(ProposalFailure failure) {
-            log.atWarn()
-                .addKeyValue("reason", failure.description())
-                .log("failed to update cluster version");
-          }
-        });
+    var unused =
+        proposalTracker
+            .propose(
+                "update cluster version",
+                LogCommand.newBuilder()
+                    .setClusterVersion(
+                        io.kvorum.replica.proto.command.ClusterVersion.newBuilder()
+                            .setVersion(next.getClusterVersion())
+                            .setFeatureLevel(next.getFeatureLevel())))
+            .thenRun(
+                () ->
+                    log.atInfo()
+                        .addKeyValue("cluster-version", next.getClusterVersion())
+                        .addKeyValue("feature-level", next.getFeatureLevel())
+                        .log("updated cluster version"));
   }
 }

@@ -12,11 +12,13 @@ import io.kvorum.raft.node.LeaderOperations;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.command.MembershipError;
-import io.kvorum.replica.peer.CallFailure.RejectionReason;
-import io.kvorum.replica.peer.PeerHandler;
-import io.kvorum.replica.peer.PeerResponse;
-import io.kvorum.replica.peer.PeerResponse.Change.ChangeError;
+import io.kvorum.replica.peer.PeerMethod;
+import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.proto.peer.CallResponse.RejectionReason;
+import io.kvorum.replica.proto.peer.PeerChangeRequest;
+import io.kvorum.replica.proto.peer.PeerChangeResponse;
+import io.kvorum.replica.proto.peer.PeerChangeResponse.ErrorCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +35,10 @@ import java.util.function.Function;
 ///
 /// Thread-safe.
 public final class MemberChangeProposer {
+  /// Asks the leader to propose a change. Must not be retried.
+  static final PeerMethod<PeerChangeRequest, PeerChangeResponse> METHOD =
+      new PeerMethod<>("Change", PeerChangeRequest.parser(), PeerChangeResponse.parser());
+
   private final LeaderOperations raft;
   private final Function<MemberId, Optional<MembershipError>> replacementCheck;
   private final Map<Long, PendingChange> pending = new ConcurrentHashMap<>();
@@ -48,11 +54,12 @@ public final class MemberChangeProposer {
 
   /// A change requested by a peer.
   ///
-  /// @param deadlineTick the tick at which to respond with [ChangeError#NONE]
+  /// @param deadlineTick the tick at which to respond with [ErrorCode#NONE]
   private record PendingChange(
-      long deadlineTick, Executor replyExecutor, PeerHandler.Reply<PeerResponse.Change> reply) {
-    void respond(ChangeError changeError) {
-      replyExecutor.execute(() -> reply.respond(new PeerResponse.Change(changeError)));
+      long deadlineTick, Executor replyExecutor, PeerRpc.Reply<PeerChangeResponse> reply) {
+    void respond(ErrorCode error) {
+      replyExecutor.execute(
+          () -> reply.respond(PeerChangeResponse.newBuilder().setError(error).build()));
     }
   }
 
@@ -72,9 +79,14 @@ public final class MemberChangeProposer {
     return raft.proposeConfigChange(token, toConfigChange(decodeChange(command)), command);
   }
 
-  /// Proposes a change forwarded by a peer.
-  public void propose(
-      ByteString command, Executor replyExecutor, PeerHandler.Reply<PeerResponse.Change> reply) {
+  /// Starts proposing the changes that peers forward.
+  public void serve(PeerRpc peers) {
+    peers.register(
+        METHOD, (request, executor, reply) -> propose(request.getCommand(), executor, reply));
+  }
+
+  private void propose(
+      ByteString command, Executor replyExecutor, PeerRpc.Reply<PeerChangeResponse> reply) {
     if (raft.status().role() != RoleKind.LEADER) {
       replyExecutor.execute(() -> reply.reject(RejectionReason.NOT_LEADER));
       return;
@@ -86,7 +98,7 @@ public final class MemberChangeProposer {
     PendingChange change = new PendingChange(ticks.get() + 2, replyExecutor, reply);
     Optional<MembershipError> rejection = validate(command);
     if (rejection.isPresent()) {
-      change.respond(toChangeError(rejection.get()));
+      change.respond(toErrorCode(rejection.get()));
       return;
     }
     long token = lastToken.incrementAndGet();
@@ -96,13 +108,13 @@ public final class MemberChangeProposer {
     }
   }
 
-  private static ChangeError toChangeError(MembershipError rejection) {
+  private static ErrorCode toErrorCode(MembershipError rejection) {
     return switch (rejection) {
-      case LEARNER_NOT_READY -> ChangeError.LEARNER_NOT_READY;
-      case MEMBER_NOT_FOUND -> ChangeError.MEMBER_NOT_FOUND;
-      case MEMBER_IS_UP -> ChangeError.MEMBER_IS_UP;
-      case REPLACEMENT_IN_PROGRESS -> ChangeError.REPLACEMENT_IN_PROGRESS;
-      case UNHEALTHY -> ChangeError.UNHEALTHY;
+      case LEARNER_NOT_READY -> ErrorCode.LEARNER_NOT_READY;
+      case MEMBER_NOT_FOUND -> ErrorCode.MEMBER_NOT_FOUND;
+      case MEMBER_IS_UP -> ErrorCode.MEMBER_IS_UP;
+      case REPLACEMENT_IN_PROGRESS -> ErrorCode.REPLACEMENT_IN_PROGRESS;
+      case UNHEALTHY -> ErrorCode.UNHEALTHY;
       case INVALID_URLS,
           MEMBER_EXISTS,
           PEER_URL_EXISTS,
@@ -110,7 +122,7 @@ public final class MemberChangeProposer {
           NOT_A_LEARNER,
           NOT_ENOUGH_STARTED,
           REMOVED_BY_OPERATOR ->
-          ChangeError.INVALID;
+          ErrorCode.INVALID;
     };
   }
 
@@ -126,8 +138,8 @@ public final class MemberChangeProposer {
       case NO_LEADER, NOT_LEADER, STOPPED ->
           change.replyExecutor().execute(() -> change.reply().reject(RejectionReason.NOT_LEADER));
       case CONF_CHANGE_PENDING, TRANSFERRING, UNCOMMITTED_LIMIT ->
-          change.respond(ChangeError.RETRYABLE);
-      case INVALID_CONF_CHANGE, INVALID_TRANSFER_TARGET -> change.respond(ChangeError.INVALID);
+          change.respond(ErrorCode.RETRYABLE);
+      case INVALID_CONF_CHANGE, INVALID_TRANSFER_TARGET -> change.respond(ErrorCode.INVALID);
     }
     return true;
   }
@@ -139,7 +151,7 @@ public final class MemberChangeProposer {
     pending.forEach(
         (token, change) -> {
           if (now >= change.deadlineTick() && pending.remove(token, change)) {
-            change.respond(ChangeError.NONE);
+            change.respond(ErrorCode.NONE);
           }
         });
   }

@@ -2,21 +2,25 @@ package io.kvorum.replica.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.kvorum.common.Invariant;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.peer.CallFailure.RejectionReason;
+import io.kvorum.raft.peer.WireCodec;
 import io.kvorum.replica.proposal.CallbackBatch;
 import io.kvorum.replica.proto.peer.CallRequest;
 import io.kvorum.replica.proto.peer.CallResponse;
+import io.kvorum.replica.proto.peer.CallResponse.RejectionReason;
 import io.kvorum.replica.proto.peer.PeerMessage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -38,6 +42,9 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe. Callbacks are never invoked while holding a lock.
 public final class PeerRpc implements AutoCloseable {
+  /// The maximum size of an encoded response, which must fit in one peer message.
+  public static final int MAX_RESPONSE_BYTES = WireCodec.MAX_SERVER_MESSAGE_BYTES - 1024;
+
   private static final Logger LOG = LoggerFactory.getLogger(PeerRpc.class);
 
   private final Transport transport;
@@ -45,6 +52,7 @@ public final class PeerRpc implements AutoCloseable {
   private final LongSupplier nanoClock;
   private final AtomicLong nextRequestId;
   private final Map<Long, PendingCall<?>> pending = new ConcurrentHashMap<>();
+  private final Map<String, Registration<?, ?>> handlers = new ConcurrentHashMap<>();
   private final AtomicInteger inboundCount = new AtomicInteger();
   private final PeerMessageBatcher outgoing = new PeerMessageBatcher();
   private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
@@ -81,28 +89,55 @@ public final class PeerRpc implements AutoCloseable {
   }
 
   /// Receives the outcome of a request exactly once, on the event loop passed with the request.
-  public interface Callback<RespT extends PeerResponse> {
+  public interface Callback<RespT> {
     void onResponse(RespT response);
 
     void onFailure(CallFailure failure);
   }
 
+  /// Serves one method. It is called on the peer event loop, and must not block.
+  public interface Handler<ReqT, RespT> {
+    /// @param replyExecutor runs a task inline, and then sends all the replies that it produced in
+    ///   one message
+    /// @param reply must be used exactly once, from any thread
+    void handle(ReqT request, Executor replyExecutor, Reply<RespT> reply);
+  }
+
+  /// Completes one inbound request.
+  public interface Reply<RespT> {
+    /// A response above [#MAX_RESPONSE_BYTES] is replaced by a rejection.
+    void respond(RespT response);
+
+    void reject(RejectionReason reason);
+  }
+
+  private record Registration<ReqT extends MessageLite, RespT extends MessageLite>(
+      PeerMethod<ReqT, RespT> method, Handler<ReqT, RespT> handler) {}
+
   /// Sends a request to another member asynchronously.
-  public <RespT extends PeerResponse> void call(
+  public <ReqT extends MessageLite, RespT extends MessageLite> void call(
       MemberId peer,
-      PeerRequest<RespT> request,
+      PeerMethod<ReqT, RespT> method,
+      ReqT request,
       Duration timeout,
       Executor eventLoop,
       Callback<RespT> callback) {
     long deadlineNanos = nanoClock.getAsLong() + timeout.toNanos();
-    PendingCall<RespT> call = new PendingCall<>(peer, request, deadlineNanos, eventLoop, callback);
+    PendingCall<RespT> call =
+        new PendingCall<>(peer, method.responseParser(), deadlineNanos, eventLoop, callback);
     if (isClosed || pending.size() >= limits.maxOutbound()) {
       eventLoop.execute(() -> callback.onFailure(new CallFailure.NotSent()));
       return;
     }
     long requestId = nextRequestId.getAndIncrement();
     pending.put(requestId, call);
-    outgoing.add(peer, CallCodec.encodeRequest(requestId, request));
+    outgoing.add(
+        peer,
+        CallRequest.newBuilder()
+            .setRequestId(requestId)
+            .setMethod(method.name())
+            .setPayload(request.toByteString())
+            .build());
     if (isFlushScheduled.compareAndSet(false, true)) {
       eventLoop.execute(this::flush);
     }
@@ -111,37 +146,53 @@ public final class PeerRpc implements AutoCloseable {
     }
   }
 
-  /// Handles a message from a peer. Called on the event loop of the peer's connection.
+  /// Like the other overload, for a caller that only needs to know whether the peer responded.
   ///
-  /// @param handler serves the requests in the message
-  public void onMessage(MemberId from, ByteString message, PeerHandler handler) {
-    onMessage(from, message, request -> onRequestReceived(from, request, handler));
+  /// @return a future that never fails, and can complete on any thread
+  public <ReqT extends MessageLite, RespT extends MessageLite>
+      CompletableFuture<Optional<RespT>> call(
+          MemberId peer, PeerMethod<ReqT, RespT> method, ReqT request, Duration timeout) {
+    CompletableFuture<Optional<RespT>> result = new CompletableFuture<>();
+    call(
+        peer,
+        method,
+        request,
+        timeout,
+        Runnable::run,
+        new Callback<>() {
+          @Override
+          public void onResponse(RespT response) {
+            result.complete(Optional.of(response));
+          }
+
+          @Override
+          public void onFailure(CallFailure failure) {
+            result.complete(Optional.empty());
+          }
+        });
+    return result;
   }
 
-  /// Like [#onMessage], for a member that only sends requests. It rejects those that it receives.
-  public void onMessageWhileStopped(MemberId from, ByteString message) {
-    onMessage(
-        from,
-        message,
-        request ->
-            outgoing.add(
-                from, CallCodec.encodeRejection(request.getRequestId(), RejectionReason.STOPPED)));
+  /// Starts serving a method. Until then, requests for it are rejected as unsupported.
+  public <ReqT extends MessageLite, RespT extends MessageLite> void register(
+      PeerMethod<ReqT, RespT> method, Handler<ReqT, RespT> handler) {
+    Invariant.check(
+        handlers.putIfAbsent(method.name(), new Registration<>(method, handler)) == null,
+        "%s is already registered",
+        method.name());
   }
 
-  private void onMessage(MemberId from, ByteString message, Consumer<CallRequest> requestHandler) {
-    PeerMessage parsed;
-    try {
-      parsed = PeerMessage.parseFrom(message);
-    } catch (InvalidProtocolBufferException e) {
-      LOG.atWarn().addKeyValue("peer", from).setCause(e).log("failed to parse peer message");
-      return;
-    }
+  /// Handles a message from a peer. Called on the event loop of the peer's connection.
+  public void onMessage(MemberId from, ByteString message) {
+    PeerMessage parsed =
+        parse(PeerMessage.parser(), message).orElse(PeerMessage.getDefaultInstance());
     CallbackBatch tasks = new CallbackBatch();
     for (CallResponse response : parsed.getResponsesList()) {
       onResponseReceived(from, response, tasks);
     }
     tasks.dispatch();
-    runAndFlush(() -> parsed.getRequestsList().forEach(requestHandler));
+    runAndFlush(
+        () -> parsed.getRequestsList().forEach(request -> onRequestReceived(from, request)));
   }
 
   /// Fails the requests already sent to this peer, since they or their responses may have been
@@ -169,39 +220,39 @@ public final class PeerRpc implements AutoCloseable {
     if (call == null || !call.peer.equals(from) || !pending.remove(response.getRequestId(), call)) {
       return;
     }
-    CallCodec.decode(response)
-        .ifPresentOrElse(
-            decoded -> call.complete(decoded, tasks),
-            () -> call.fail(CallCodec.decodeFailure(response), tasks));
-  }
-
-  private void onRequestReceived(MemberId from, CallRequest proto, PeerHandler handler) {
-    Optional<PeerRequest<?>> request = CallCodec.decode(proto);
-    if (request.isEmpty()) {
-      outgoing.add(
-          from, CallCodec.encodeRejection(proto.getRequestId(), RejectionReason.UNSUPPORTED));
-    } else if (inboundCount.incrementAndGet() > limits.maxInbound()) {
-      inboundCount.decrementAndGet();
-      outgoing.add(
-          from, CallCodec.encodeRejection(proto.getRequestId(), RejectionReason.OVERLOADED));
-    } else {
-      handle(request.get(), new RequestOrigin(from, proto.getRequestId()), handler);
+    switch (response.getResponseCase()) {
+      case PAYLOAD -> call.complete(response.getPayload(), tasks);
+      case REJECTION -> call.fail(new CallFailure.Rejected(response.getRejection()), tasks);
+      case RESPONSE_NOT_SET -> call.fail(new CallFailure.NoResponse(), tasks);
     }
   }
 
-  private void handle(PeerRequest<?> request, RequestOrigin origin, PeerHandler handler) {
-    switch (request) {
-      case PeerRequest.KeepAlive(var lease) ->
-          handler.keepAlive(lease, replyExecutor, new InboundReply<>(origin));
-      case PeerRequest.TimeToLive(var lease) ->
-          handler.timeToLive(lease, replyExecutor, new InboundReply<>(origin));
-      case PeerRequest.Change(var command) ->
-          handler.proposeChange(command, replyExecutor, new InboundReply<>(origin));
-      case PeerRequest.Hash(var revision) ->
-          handler.hash(revision, replyExecutor, new InboundReply<>(origin));
-      case PeerRequest.Version() -> handler.version(replyExecutor, new InboundReply<>(origin));
-      case PeerRequest.Admin admin ->
-          handler.admin(admin, replyExecutor, new InboundReply<>(origin));
+  private void onRequestReceived(MemberId from, CallRequest request) {
+    Registration<?, ?> registration = handlers.get(request.getMethod());
+    if (inboundCount.incrementAndGet() > limits.maxInbound()) {
+      new InboundReply<>(from, request.getRequestId()).reject(RejectionReason.OVERLOADED);
+    } else if (registration == null) {
+      new InboundReply<>(from, request.getRequestId()).reject(RejectionReason.UNSUPPORTED);
+    } else {
+      handle(registration, from, request);
+    }
+  }
+
+  private <ReqT extends MessageLite, RespT extends MessageLite> void handle(
+      Registration<ReqT, RespT> registration, MemberId from, CallRequest request) {
+    Reply<RespT> reply = new InboundReply<>(from, request.getRequestId());
+    parse(registration.method().requestParser(), request.getPayload())
+        .ifPresentOrElse(
+            parsed -> registration.handler().handle(parsed, replyExecutor, reply),
+            () -> reply.reject(RejectionReason.UNSUPPORTED));
+  }
+
+  private static <T> Optional<T> parse(Parser<T> parser, ByteString bytes) {
+    try {
+      return Optional.of(parser.parseFrom(bytes));
+    } catch (InvalidProtocolBufferException e) {
+      LOG.atWarn().setCause(e).log("failed to parse peer message");
+      return Optional.empty();
     }
   }
 
@@ -253,9 +304,9 @@ public final class PeerRpc implements AutoCloseable {
 
   /// An outbound request awaiting its response. Only the thread that removes it from the pending
   /// map completes it, so it completes exactly once.
-  private static final class PendingCall<RespT extends PeerResponse> {
+  private static final class PendingCall<RespT> {
     final MemberId peer;
-    private final PeerRequest<RespT> request;
+    private final Parser<RespT> parser;
     private final long deadlineNanos;
     private final Executor eventLoop;
     private final Callback<RespT> callback;
@@ -263,12 +314,12 @@ public final class PeerRpc implements AutoCloseable {
 
     PendingCall(
         MemberId peer,
-        PeerRequest<RespT> request,
+        Parser<RespT> parser,
         long deadlineNanos,
         Executor eventLoop,
         Callback<RespT> callback) {
       this.peer = peer;
-      this.request = request;
+      this.parser = parser;
       this.deadlineNanos = deadlineNanos;
       this.eventLoop = eventLoop;
       this.callback = callback;
@@ -278,13 +329,11 @@ public final class PeerRpc implements AutoCloseable {
       return nowNanos - deadlineNanos >= 0;
     }
 
-    void complete(PeerResponse response, CallbackBatch tasks) {
-      if (request.responseType().isInstance(response)) {
-        RespT typed = request.responseType().cast(response);
-        tasks.add(eventLoop, () -> callback.onResponse(typed));
-      } else {
-        fail(new CallFailure.NoResponse(), tasks);
-      }
+    void complete(ByteString payload, CallbackBatch tasks) {
+      parse(parser, payload)
+          .ifPresentOrElse(
+              response -> tasks.add(eventLoop, () -> callback.onResponse(response)),
+              () -> fail(new CallFailure.NoResponse(), tasks));
     }
 
     void fail(CallFailure failure, CallbackBatch tasks) {
@@ -292,26 +341,33 @@ public final class PeerRpc implements AutoCloseable {
     }
   }
 
-  /// The sender and ID of an inbound request.
-  private record RequestOrigin(MemberId from, long requestId) {}
+  private final class InboundReply<RespT extends MessageLite> implements Reply<RespT> {
+    private final MemberId from;
+    private final CallResponse.Builder response;
 
-  private final class InboundReply<RespT extends PeerResponse> implements PeerHandler.Reply<RespT> {
-    private final RequestOrigin origin;
-
-    InboundReply(RequestOrigin origin) {
-      this.origin = origin;
+    InboundReply(MemberId from, long requestId) {
+      this.from = from;
+      this.response = CallResponse.newBuilder().setRequestId(requestId);
     }
 
     @Override
-    public void respond(RespT response) {
-      inboundCount.decrementAndGet();
-      outgoing.add(origin.from(), CallCodec.encodeResponse(origin.requestId(), response));
+    public void respond(RespT result) {
+      if (result.getSerializedSize() > MAX_RESPONSE_BYTES) {
+        LOG.atWarn().addKeyValue("peer", from).log("response is too large for a peer");
+        reject(RejectionReason.UNSPECIFIED);
+      } else {
+        send(response.setPayload(result.toByteString()));
+      }
     }
 
     @Override
     public void reject(RejectionReason reason) {
+      send(response.setRejection(reason));
+    }
+
+    private void send(CallResponse.Builder complete) {
       inboundCount.decrementAndGet();
-      outgoing.add(origin.from(), CallCodec.encodeRejection(origin.requestId(), reason));
+      outgoing.add(from, complete.build());
     }
   }
 }

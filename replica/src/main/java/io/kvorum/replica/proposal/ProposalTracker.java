@@ -16,11 +16,14 @@ import io.kvorum.replica.proto.command.LogCommand;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Tracks this member's pending proposals.
 ///
@@ -39,6 +42,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. The thread that removes a command from the map reports its outcome.
 public final class ProposalTracker implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ProposalTracker.class);
+
+  /// A constant, because there is a coalescer for each executor.
+  private static final Executor DIRECT = Runnable::run;
+
   /// The size of etcd's request header, which counts against the request size limit. It is used in
   /// place of this server's header, which is longer and grows with the sequence number, and so
   /// would shrink the maximum request size.
@@ -116,6 +124,36 @@ public final class ProposalTracker implements AutoCloseable {
   public interface CompletionHandle {
     /// Adds the completion callback to `tasks`.
     void complete(ApplyResult result, CallbackBatch tasks);
+  }
+
+  /// Proposes a command with the member's own authority, and logs a warning if that fails.
+  ///
+  /// @param action what the command does, for the warning, as in `raise the CORRUPT alarm`
+  /// @return a future that completes once this member has applied the command, or fails with a
+  ///   [ProposalException]. It can complete on any thread, so dependent actions must not block
+  public CompletableFuture<ApplyResult> propose(String action, LogCommand.Builder command) {
+    CompletableFuture<ApplyResult> result = new CompletableFuture<>();
+    submit(
+        Principal.MEMBER,
+        command,
+        DIRECT,
+        new Callback() {
+          @Override
+          public void onApplied(ApplyResult applied) {
+            result.complete(applied);
+          }
+
+          @Override
+          public void onFailed(ProposalFailure failure) {
+            if (!(failure
+                instanceof
+                ProposalFailure.ChangeRejected)) { // a learner that is catching up retries often
+              LOG.atWarn().addKeyValue("reason", failure.description()).log("failed to {}", action);
+            }
+            result.completeExceptionally(new ProposalException(failure));
+          }
+        });
+    return result;
   }
 
   /// Proposes a validated command on behalf of `principal`. Thread-safe and non-blocking.

@@ -5,6 +5,9 @@ package io.kvorum.replica.read;
 public enum ReadFailure {
   /// The member did not obtain a read index, or did not apply up to it, within the request timeout.
   TIMED_OUT,
+  /// The member has not had a quorum since it started.
+  NO_LEADER,
+
   /// The leader changed while the read was pending.
   LEADER_CHANGED,
   /// Too many reads are pending, or the Raft thread is overloaded.

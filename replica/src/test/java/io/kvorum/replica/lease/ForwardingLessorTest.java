@@ -8,20 +8,14 @@ import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
-import io.kvorum.replica.LocalPeerHandler;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
 import io.kvorum.replica.RecordingLeaseCallback;
-import io.kvorum.replica.membership.MemberChangeProposer;
 import io.kvorum.replica.peer.InMemoryPeerNetwork;
 import io.kvorum.replica.peer.ManualLocalLessor;
 import io.kvorum.replica.peer.PeerRpc;
-import io.kvorum.replica.peer.RecordingLeaderOperations;
-import io.kvorum.replica.peer.StubHashSource;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -66,16 +60,8 @@ class ForwardingLessorTest {
               inMemoryPeerNetwork.transportFor(self),
               PeerRpc.Limits.DEFAULT,
               clock);
-      inMemoryPeerNetwork.join(
-          self,
-          calls,
-          new LocalPeerHandler(
-              member,
-              new MemberChangeProposer(
-                  new RecordingLeaderOperations(status), _ -> Optional.empty()),
-              new StubHashSource()::hash,
-              StubHashSource.VERSION,
-              _ -> new CompletableFuture<>()));
+      inMemoryPeerNetwork.join(self, calls);
+      ForwardingLessor.serve(calls, member);
     }
 
     void respond(KeepAliveResult response) {

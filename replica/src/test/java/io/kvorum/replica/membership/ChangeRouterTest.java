@@ -10,7 +10,6 @@ import io.kvorum.raft.membership.ConfigChange.Step;
 import io.kvorum.raft.membership.ConfigChange.Transition;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
-import io.kvorum.replica.LocalPeerHandler;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
 import io.kvorum.replica.command.ApplyResult;
@@ -18,10 +17,8 @@ import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.peer.InMemoryPeerNetwork;
-import io.kvorum.replica.peer.ManualLocalLessor;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.peer.RecordingLeaderOperations;
-import io.kvorum.replica.peer.StubHashSource;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalLimits;
@@ -33,7 +30,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,15 +67,8 @@ class ChangeRouterTest {
               inMemoryPeerNetwork.transportFor(self),
               PeerRpc.Limits.DEFAULT,
               clock);
-      inMemoryPeerNetwork.join(
-          self,
-          calls,
-          new LocalPeerHandler(
-              new ManualLocalLessor(),
-              leader,
-              new StubHashSource()::hash,
-              StubHashSource.VERSION,
-              _ -> new CompletableFuture<>()));
+      inMemoryPeerNetwork.join(self, calls);
+      leader.serve(calls);
       proposalTracker =
           new ProposalTracker(
               new ProposalId.Proposer(self, 1),

@@ -2,7 +2,7 @@ package io.kvorum.replica.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.replica.peer.PeerResponse;
+import io.kvorum.replica.proto.peer.PeerVersionResponse;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import java.util.List;
 import java.util.Optional;
@@ -20,8 +20,9 @@ class ClusterVersionMonitorTest {
         .build();
   }
 
-  private static Optional<PeerResponse.Version> reports(String version, int level) {
-    return Optional.of(new PeerResponse.Version(version, level));
+  private static Optional<PeerVersionResponse> reports(String version, int level) {
+    return Optional.of(
+        PeerVersionResponse.newBuilder().setVersion(version).setFeatureLevel(level).build());
   }
 
   @Test

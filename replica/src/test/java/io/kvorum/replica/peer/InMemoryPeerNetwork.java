@@ -15,7 +15,7 @@ import java.util.TreeMap;
 
 /// An in-memory network that delivers peer messages on demand.
 public final class InMemoryPeerNetwork {
-  private final Map<MemberId, Endpoint> members = new TreeMap<>();
+  private final Map<MemberId, PeerRpc> members = new TreeMap<>();
   private final Queue<SentMessage> inFlight = new ArrayDeque<>();
   private final Set<MemberId> unreachable = new HashSet<>();
 
@@ -32,11 +32,8 @@ public final class InMemoryPeerNetwork {
     }
   }
 
-  private record Endpoint(PeerRpc rpc, PeerHandler handler) {}
-
-  /// Adds a member whose incoming peer requests go to `handler`.
-  public void join(MemberId member, PeerRpc rpc, PeerHandler handler) {
-    members.put(member, new Endpoint(rpc, handler));
+  public void join(MemberId member, PeerRpc rpc) {
+    members.put(member, rpc);
   }
 
   /// Returns the outbound transport of a member.
@@ -66,9 +63,9 @@ public final class InMemoryPeerNetwork {
   public void deliver() {
     while (!inFlight.isEmpty()) {
       SentMessage next = inFlight.remove();
-      Endpoint receiver = members.get(next.to());
+      PeerRpc receiver = members.get(next.to());
       if (receiver != null) {
-        receiver.rpc().onMessage(next.from(), next.bytes(), receiver.handler());
+        receiver.onMessage(next.from(), next.bytes());
       }
     }
   }

@@ -1,64 +1,32 @@
 package io.kvorum.replica.peer;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.Int64Value;
+import com.google.protobuf.StringValue;
 import io.kvorum.lease.LeaseId;
+import io.kvorum.replica.proto.peer.CallResponse.RejectionReason;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/// Queues peer requests until the test responds to them.
-final class ManualPeerHandler implements PeerHandler {
-  final List<PendingRequest<PeerResponse.KeepAlive>> keepAlives = new ArrayList<>();
-  final List<PendingRequest<PeerResponse.TimeToLive>> ttlRequests = new ArrayList<>();
+/// Queues the requests for a method, which takes a lease ID, until the test responds to them.
+final class ManualPeerHandler implements PeerRpc.Handler<Int64Value, StringValue> {
+  static final PeerMethod<Int64Value, StringValue> METHOD =
+      new PeerMethod<>("renew", Int64Value.parser(), StringValue.parser());
 
-  final List<ByteString> changes = new ArrayList<>();
+  final List<PendingRequest> keepAlives = new ArrayList<>();
 
-  final Map<Long, Reply<PeerResponse.Hash>> hashes = new TreeMap<>();
-
-  record PendingRequest<RespT extends PeerResponse>(
-      LeaseId lease, Executor replyExecutor, Reply<RespT> reply) {
-    void respond(RespT response) {
+  record PendingRequest(LeaseId lease, Executor replyExecutor, PeerRpc.Reply<StringValue> reply) {
+    void respond(StringValue response) {
       replyExecutor.execute(() -> reply.respond(response));
     }
 
-    void reject(CallFailure.RejectionReason reason) {
+    void reject(RejectionReason reason) {
       replyExecutor.execute(() -> reply.reject(reason));
     }
   }
 
   @Override
-  public void keepAlive(
-      LeaseId lease, Executor replyExecutor, Reply<PeerResponse.KeepAlive> reply) {
-    keepAlives.add(new PendingRequest<>(lease, replyExecutor, reply));
-  }
-
-  @Override
-  public void timeToLive(
-      LeaseId lease, Executor replyExecutor, Reply<PeerResponse.TimeToLive> reply) {
-    ttlRequests.add(new PendingRequest<>(lease, replyExecutor, reply));
-  }
-
-  @Override
-  public void proposeChange(
-      ByteString command, Executor replyExecutor, Reply<PeerResponse.Change> reply) {
-    changes.add(command);
-  }
-
-  @Override
-  public void hash(long revision, Executor replyExecutor, Reply<PeerResponse.Hash> reply) {
-    hashes.put(revision, reply);
-  }
-
-  @Override
-  public void version(Executor replyExecutor, Reply<PeerResponse.Version> reply) {
-    replyExecutor.execute(() -> reply.respond(new PeerResponse.Version("3.7.0", 2)));
-  }
-
-  @Override
-  public void admin(
-      PeerRequest.Admin request, Executor replyExecutor, Reply<PeerResponse.Admin> reply) {
-    replyExecutor.execute(() -> reply.reject(CallFailure.RejectionReason.UNSUPPORTED));
+  public void handle(Int64Value lease, Executor replyExecutor, PeerRpc.Reply<StringValue> reply) {
+    keepAlives.add(new PendingRequest(new LeaseId(lease.getValue()), replyExecutor, reply));
   }
 }

@@ -2,8 +2,7 @@ package io.kvorum.replica.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.lease.KeepAliveResult;
-import io.kvorum.lease.LeaseId;
+import com.google.protobuf.ByteString;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec;
 import io.kvorum.replica.proto.peer.CallRequest;
@@ -20,8 +19,7 @@ class PeerMessageBatcherTest {
 
   @Test
   void requestsAndResponses_drained_formOneBatchPerMember() {
-    CallResponse response =
-        CallCodec.encodeResponse(4, new PeerResponse.KeepAlive(new KeepAliveResult.NotFound()));
+    CallResponse response = response(4);
     batcher.add(MEMBER_3, request(1));
     batcher.add(MEMBER_2, request(2));
     batcher.add(MEMBER_3, response);
@@ -42,13 +40,7 @@ class PeerMessageBatcherTest {
   void batchLimitExceeded_drained_splitsIntoFullBatchesInOrder() {
     int each = 40_000;
     LongStream.range(0, each).forEach(requestId -> batcher.add(MEMBER_2, request(requestId)));
-    LongStream.range(0, each)
-        .forEach(
-            requestId ->
-                batcher.add(
-                    MEMBER_2,
-                    CallCodec.encodeResponse(
-                        requestId, new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60)))));
+    LongStream.range(0, each).forEach(requestId -> batcher.add(MEMBER_2, response(requestId)));
 
     List<PeerMessageBatcher.OutboundMessage> batches = batcher.drain();
 
@@ -71,6 +63,13 @@ class PeerMessageBatcherTest {
   }
 
   private static CallRequest request(long requestId) {
-    return CallCodec.encodeRequest(requestId, new PeerRequest.KeepAlive(new LeaseId(-7)));
+    return CallRequest.newBuilder().setRequestId(requestId).setMethod("KeepAlive").build();
+  }
+
+  private static CallResponse response(long requestId) {
+    return CallResponse.newBuilder()
+        .setRequestId(requestId)
+        .setPayload(ByteString.copyFromUtf8("renewed"))
+        .build();
   }
 }

@@ -3,8 +3,9 @@ package io.kvorum.replica.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Int64Value;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.lease.KeepAliveResult;
+import com.google.protobuf.StringValue;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.ManualClock;
@@ -12,12 +13,10 @@ import io.kvorum.replica.ManualLoop;
 import io.kvorum.replica.peer.CallFailure.NoResponse;
 import io.kvorum.replica.peer.CallFailure.NotSent;
 import io.kvorum.replica.peer.CallFailure.Rejected;
-import io.kvorum.replica.peer.CallFailure.RejectionReason;
 import io.kvorum.replica.proto.peer.CallRequest;
 import io.kvorum.replica.proto.peer.CallResponse;
-import io.kvorum.replica.proto.peer.PeerKeepAliveResponse;
+import io.kvorum.replica.proto.peer.CallResponse.RejectionReason;
 import io.kvorum.replica.proto.peer.PeerMessage;
-import io.kvorum.replica.proto.peer.PeerTimeToLiveResponse;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -31,17 +30,14 @@ class PeerRpcTest {
   private static final LeaseId LEASE_8 = new LeaseId(8);
   private static final long FIRST_REQUEST_ID = 5L << 32;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final PeerResponse.KeepAlive RENEWED =
-      new PeerResponse.KeepAlive(new KeepAliveResult.Renewed(60));
-  private static final PeerResponse.KeepAlive NOT_FOUND =
-      new PeerResponse.KeepAlive(new KeepAliveResult.NotFound());
+  private static final StringValue RENEWED = StringValue.of("renewed");
+  private static final StringValue NOT_FOUND = StringValue.of("not found");
 
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
   private final InMemoryPeerNetwork inMemoryPeerNetwork = new InMemoryPeerNetwork();
   private final ManualPeerHandler peerHandler = new ManualPeerHandler();
-  private final RecordingRpcCallback<PeerResponse.KeepAlive> outcomes =
-      new RecordingRpcCallback<>();
+  private final RecordingRpcCallback<StringValue> outcomes = new RecordingRpcCallback<>();
   private final PeerRpc sender = newRpc(SENDER, new ManualPeerHandler(), PeerRpc.Limits.DEFAULT);
 
   PeerRpcTest() {
@@ -71,8 +67,10 @@ class PeerRpcTest {
 
   @Test
   void requests_sameLoopIteration_areBatchedInBothDirections() {
-    sender.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
-    sender.call(PEER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, outcomes);
+    sender.call(
+        PEER, ManualPeerHandler.METHOD, Int64Value.of(LEASE_7.value()), TIMEOUT, loop, outcomes);
+    sender.call(
+        PEER, ManualPeerHandler.METHOD, Int64Value.of(LEASE_8.value()), TIMEOUT, loop, outcomes);
     loop.runAll();
     inMemoryPeerNetwork.deliver();
     var first = peerHandler.keepAlives.getFirst();
@@ -116,8 +114,14 @@ class PeerRpcTest {
   @Test
   void connectionLost_requestsSentToThatPeerFailImmediately_othersWait() {
     sendKeepAlive(LEASE_7);
-    RecordingRpcCallback<PeerResponse.KeepAlive> fromOtherMember = new RecordingRpcCallback<>();
-    sender.call(OTHER_MEMBER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, fromOtherMember);
+    RecordingRpcCallback<StringValue> fromOtherMember = new RecordingRpcCallback<>();
+    sender.call(
+        OTHER_MEMBER,
+        ManualPeerHandler.METHOD,
+        Int64Value.of(LEASE_8.value()),
+        TIMEOUT,
+        loop,
+        fromOtherMember);
     loop.runAll();
 
     sender.onConnectionLost(PEER);
@@ -130,7 +134,8 @@ class PeerRpcTest {
   /// A lost connection must not fail a request that has not been sent yet.
   @Test
   void connectionLostBeforeTheRequestIsSent_itIsSent() {
-    sender.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
+    sender.call(
+        PEER, ManualPeerHandler.METHOD, Int64Value.of(LEASE_7.value()), TIMEOUT, loop, outcomes);
     sender.onConnectionLost(PEER);
     loop.runAll();
     inMemoryPeerNetwork.deliver();
@@ -144,19 +149,19 @@ class PeerRpcTest {
   void responseFromOtherMemberOrForEarlierBoot_isIgnored() {
     sendKeepAlive(LEASE_7);
 
-    sender.onMessage(OTHER_MEMBER, renewal(FIRST_REQUEST_ID), peerHandler);
-    sender.onMessage(PEER, renewal(4L << 32), peerHandler);
+    sender.onMessage(OTHER_MEMBER, renewal(FIRST_REQUEST_ID));
+    sender.onMessage(PEER, renewal(4L << 32));
     loop.runAll();
     assertThat(outcomes.all).isEmpty();
-    sender.onMessage(PEER, renewal(FIRST_REQUEST_ID), peerHandler);
-    sender.onMessage(PEER, renewal(FIRST_REQUEST_ID), peerHandler);
+    sender.onMessage(PEER, renewal(FIRST_REQUEST_ID));
+    sender.onMessage(PEER, renewal(FIRST_REQUEST_ID));
     loop.runAll();
 
     assertThat(outcomes.all).containsExactly(RENEWED);
   }
 
   @Test
-  void responseOfWrongTypeOrNewerVersion_countsAsNoResponse() {
+  void malformedResponseOrNewerVersion_countsAsNoResponse() {
     sendKeepAlive(LEASE_7);
     sendKeepAlive(LEASE_8);
 
@@ -165,10 +170,8 @@ class PeerRpcTest {
         batchOf(
             CallResponse.newBuilder()
                 .setRequestId(FIRST_REQUEST_ID)
-                .setTimeToLive(PeerTimeToLiveResponse.getDefaultInstance())),
-        peerHandler);
-    sender.onMessage(
-        PEER, batchOf(CallResponse.newBuilder().setRequestId(FIRST_REQUEST_ID + 1)), peerHandler);
+                .setPayload(ByteString.fromHex("0a7f"))));
+    sender.onMessage(PEER, batchOf(CallResponse.newBuilder().setRequestId(FIRST_REQUEST_ID + 1)));
     loop.runAll();
 
     assertThat(outcomes.all).containsExactly(new NoResponse(), new NoResponse());
@@ -177,10 +180,12 @@ class PeerRpcTest {
   @Test
   void tooManyPendingCalls_nextIsNotSent() {
     PeerRpc smallLimits = newRpc(SENDER, new ManualPeerHandler(), new PeerRpc.Limits(1, 10));
-    smallLimits.call(PEER, new PeerRequest.KeepAlive(LEASE_7), TIMEOUT, loop, outcomes);
+    smallLimits.call(
+        PEER, ManualPeerHandler.METHOD, Int64Value.of(LEASE_7.value()), TIMEOUT, loop, outcomes);
 
-    RecordingRpcCallback<PeerResponse.KeepAlive> next = new RecordingRpcCallback<>();
-    smallLimits.call(PEER, new PeerRequest.KeepAlive(LEASE_8), TIMEOUT, loop, next);
+    RecordingRpcCallback<StringValue> next = new RecordingRpcCallback<>();
+    smallLimits.call(
+        PEER, ManualPeerHandler.METHOD, Int64Value.of(LEASE_8.value()), TIMEOUT, loop, next);
     loop.runAll();
 
     assertThat(next.all).containsExactly(new NotSent());
@@ -207,14 +212,13 @@ class PeerRpcTest {
       throws InvalidProtocolBufferException {
     PeerRpc peer = newRpc(PEER, peerHandler, PeerRpc.Limits.DEFAULT);
 
-    peer.onMessage(SENDER, ByteString.copyFromUtf8("\u0007\u0007"), peerHandler);
+    peer.onMessage(SENDER, ByteString.copyFromUtf8("\u0007\u0007"));
     peer.onMessage(
         SENDER,
         PeerMessage.newBuilder()
             .addRequests(CallRequest.newBuilder().setRequestId(17))
             .build()
-            .toByteString(),
-        peerHandler);
+            .toByteString());
 
     assertThat(inMemoryPeerNetwork.all).hasSize(1);
     assertThat(inMemoryPeerNetwork.all.getFirst().message().getResponsesList())
@@ -236,15 +240,17 @@ class PeerRpcTest {
     assertThat(inMemoryPeerNetwork.all).hasSize(1);
   }
 
-  private PeerRpc newRpc(MemberId member, PeerHandler handler, PeerRpc.Limits limits) {
+  private PeerRpc newRpc(MemberId member, ManualPeerHandler handler, PeerRpc.Limits limits) {
     PeerRpc calls =
         new PeerRpc(FIRST_REQUEST_ID, inMemoryPeerNetwork.transportFor(member), limits, clock);
-    inMemoryPeerNetwork.join(member, calls, handler);
+    calls.register(ManualPeerHandler.METHOD, handler);
+    inMemoryPeerNetwork.join(member, calls);
     return calls;
   }
 
   private void sendKeepAlive(LeaseId lease) {
-    sender.call(PEER, new PeerRequest.KeepAlive(lease), TIMEOUT, loop, outcomes);
+    sender.call(
+        PEER, ManualPeerHandler.METHOD, Int64Value.of(lease.value()), TIMEOUT, loop, outcomes);
     loop.runAll();
   }
 
@@ -255,9 +261,7 @@ class PeerRpcTest {
 
   private static ByteString renewal(long requestId) {
     return batchOf(
-        CallResponse.newBuilder()
-            .setRequestId(requestId)
-            .setKeepAlive(PeerKeepAliveResponse.newBuilder().setTtlSeconds(60)));
+        CallResponse.newBuilder().setRequestId(requestId).setPayload(RENEWED.toByteString()));
   }
 
   private static ByteString batchOf(CallResponse.Builder response) {

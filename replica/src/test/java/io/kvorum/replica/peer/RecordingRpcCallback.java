@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Records the responses and failures of peer requests.
-final class RecordingRpcCallback<RespT extends PeerResponse> implements PeerRpc.Callback<RespT> {
+final class RecordingRpcCallback<RespT> implements PeerRpc.Callback<RespT> {
   final List<Object> all = new ArrayList<>();
 
   @Override

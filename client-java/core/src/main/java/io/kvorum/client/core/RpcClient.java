@@ -395,6 +395,13 @@ public final class RpcClient implements AutoCloseable {
       return this;
     }
 
+    /// Returns why the first endpoint is not serving, if it is a Kvorum member that says so. Blocks
+    /// for a few seconds at most.
+    public Optional<String> probeState() {
+      ClientTls tls = tls();
+      return StateProbe.ask(parseEndpoints(tls).get(0), tls);
+    }
+
     private ClientTls tls() {
       return new ClientTls(
           new ReloadingTlsContext.Options(

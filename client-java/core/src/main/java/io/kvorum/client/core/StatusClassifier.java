@@ -10,6 +10,7 @@ import java.util.List;
 /// fail over. Relies on etcd's error messages; an unrecognized message leaves the outcome unknown.
 final class StatusClassifier {
   private static final String NO_LEADER = "etcdserver: no leader";
+  private static final String NOT_SERVING = "there is no connection available";
   private static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
   private static final String LEARNER = "etcdserver: rpc not supported for learner";
   private static final List<String> STALE_TOKEN_MESSAGES =
@@ -55,7 +56,7 @@ final class StatusClassifier {
   }
 
   private static Outcome unavailableOutcome(String description) {
-    if (description.equals(NO_LEADER)) {
+    if (description.equals(NO_LEADER) || description.equals(NOT_SERVING)) {
       return Outcome.NOT_APPLIED;
     }
     return description.startsWith("kvorum: the request took effect")
@@ -94,6 +95,7 @@ final class StatusClassifier {
             || status.getCode() == Status.Code.DEADLINE_EXCEEDED)
         && !description(status).startsWith("etcdserver: ")
         && !description(status).startsWith("kvorum: ")
+        && !description(status).equals(NOT_SERVING)
         && !description(status).equals("context deadline exceeded");
   }
 

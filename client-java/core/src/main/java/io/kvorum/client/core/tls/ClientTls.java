@@ -12,6 +12,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +64,13 @@ public final class ClientTls {
   public void secure(NettyChannelBuilder channel) {
     channel.sslContext(context());
     options.serverName().ifPresent(channel::overrideAuthority);
+  }
+
+  public void secure(HttpsURLConnection connection) {
+    connection.setSSLSocketFactory(((JdkSslContext) context()).context().getSocketFactory());
+    if (options.insecureSkipVerify()) {
+      connection.setHostnameVerifier((host, session) -> true);
+    }
   }
 
   /// See [ReloadingTlsContext#reload].

@@ -1,0 +1,19 @@
+package io.kvorum.replica.proposal;
+
+/// Fails the future of [ProposalTracker#propose].
+public final class ProposalException extends Exception {
+  private final transient ProposalFailure failure;
+
+  ProposalException(ProposalFailure failure) {
+    super(
+        failure.description(),
+        null,
+        /* enableSuppression= */ false,
+        /* writableStackTrace= */ false);
+    this.failure = failure;
+  }
+
+  public ProposalFailure failure() {
+    return failure;
+  }
+}
