@@ -8,7 +8,7 @@ import io.kvorum.common.Threads;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.clients.LoadRecorder;
+import io.kvorum.server.admin.clients.LoadRecorder;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.gateway.Gateway;
 import io.kvorum.server.http.HttpEndpoints;

@@ -30,10 +30,10 @@ import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
-import io.kvorum.server.clients.ClientInspector;
+import io.kvorum.server.admin.clients.ClientInspector;
+import io.kvorum.server.admin.doctor.Doctor;
+import io.kvorum.server.admin.inspect.StoreInspector;
 import io.kvorum.server.cluster.ClusterService;
-import io.kvorum.server.doctor.Doctor;
-import io.kvorum.server.inspect.StoreInspector;
 
 /// The `kvorum.v1.Admin` service. Its methods run on the call's event loop.
 public final class AdminService extends AdminGrpc.AdminImplBase {

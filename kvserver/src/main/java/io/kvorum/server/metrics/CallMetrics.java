@@ -3,8 +3,8 @@ package io.kvorum.server.metrics;
 import static io.kvorum.server.config.Settings.METRICS;
 import static io.kvorum.server.config.Settings.WARNING_UNARY_REQUEST_DURATION;
 
+import io.kvorum.server.admin.doctor.HealthRecorder;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.doctor.HealthRecorder;
 import io.kvorum.server.rpc.CallRecorder;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;

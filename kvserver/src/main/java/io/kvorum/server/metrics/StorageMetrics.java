@@ -1,7 +1,7 @@
 package io.kvorum.server.metrics;
 
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.server.doctor.HealthRecorder;
+import io.kvorum.server.admin.doctor.HealthRecorder;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

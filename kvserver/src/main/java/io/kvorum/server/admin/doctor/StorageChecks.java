@@ -1,0 +1,149 @@
+package io.kvorum.server.admin.doctor;
+
+import static io.kvorum.server.admin.doctor.ClusterReport.name;
+import static io.kvorum.server.admin.doctor.Phrases.duration;
+import static io.kvorum.server.admin.doctor.Phrases.list;
+import static io.kvorum.server.admin.doctor.Phrases.size;
+
+import io.kvorum.proto.admin.Finding.Severity;
+import io.kvorum.proto.admin.MemberHealth;
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proto.peer.HealthReport;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Checks the alarms, the storage quota, and that the history is being compacted.
+final class StorageChecks {
+  private static final int QUOTA_WARNING_PERCENT = 80;
+  private static final int QUOTA_CRITICAL_PERCENT = 95;
+
+  /// History that nothing compacts becomes a warning at this share of the quota.
+  private static final int HISTORY_WARNING_PERCENT = 25;
+
+  /// A client that compacts is expected to do so at least this often. It allows for a daily job.
+  private static final Duration MAX_COMPACTION_INTERVAL = Duration.ofDays(2);
+
+  private StorageChecks() {}
+
+  static Findings alarms(ClusterReport cluster) {
+    Findings findings = new Findings("alarms");
+    List<String> corrupt = membersWithAlarm(cluster, AlarmType.CORRUPT);
+    if (!corrupt.isEmpty()) {
+      findings.add(
+          Severity.CRITICAL,
+          "The CORRUPT alarm is active for %s: the members' data has diverged, and writes are rejected."
+              .formatted(list(corrupt)),
+          "Start any members that are down, so that a majority can repair the one that differs."
+              + " Otherwise, identify it with `kvorum ctl endpoint hashkv --cluster` and replace it."
+              + " Then run `kvorum ctl alarm disarm`.");
+    }
+    List<String> full = membersWithAlarm(cluster, AlarmType.NOSPACE);
+    if (!full.isEmpty()) {
+      findings.add(
+          Severity.CRITICAL,
+          "The NOSPACE alarm is active for %s: the quota was exceeded, and puts are rejected."
+              .formatted(list(full)),
+          "Delete the keys that you do not need and then discard all history with `kvorum ctl"
+              + " compaction 0s`, or raise --quota-backend-bytes. By default, a member clears its alarm"
+              + " after a minute below 90% of its quota. If the alarm stays, run `kvorum ctl alarm"
+              + " disarm`.");
+    }
+    findings.addOkIfEmpty("No alarm is active.");
+    return findings;
+  }
+
+  /// The member ID is 0 if a corruption check cannot tell which member differs.
+  private static List<String> membersWithAlarm(ClusterReport cluster, AlarmType type) {
+    return cluster.mostRecent().stream()
+        .flatMap(report -> report.getAlarmsList().stream())
+        .filter(alarm -> alarm.getAlarm() == type)
+        .map(alarm -> alarm.getMemberID() == 0 ? "the cluster" : cluster.name(alarm.getMemberID()))
+        .toList();
+  }
+
+  /// All members store the same data, so only the one that is closest to its quota matters.
+  static Findings quota(ClusterReport cluster) {
+    Findings findings = new Findings("quota");
+    Optional<HealthReport> fullest = fullest(cluster);
+    if (fullest.isEmpty()) {
+      long bytes = cluster.max(report -> report.getHealth().getSizeBytes());
+      findings.addOkIfEmpty("The store uses " + size(bytes) + " and has no quota.");
+      return findings;
+    }
+    MemberHealth health = fullest.get().getHealth();
+    long percent = (long) percentUsed(fullest.get());
+    String usage =
+        "The store uses %s, which is %s%% of the %s quota of %s."
+            .formatted(
+                size(health.getSizeBytes()),
+                percent,
+                size(health.getQuotaBytes()),
+                name(fullest.get()));
+    if (percent >= QUOTA_WARNING_PERCENT) {
+      findings.add(
+          percent >= QUOTA_CRITICAL_PERCENT ? Severity.CRITICAL : Severity.WARNING,
+          usage + " History accounts for " + size(fullest.get().getHistory().getSizeBytes()) + ".",
+          "Find what takes the space with `kvorum ctl du`. Delete keys, discard history with `kvorum"
+              + " ctl compaction REVISION`, or raise --quota-backend-bytes.");
+    }
+    findings.addOkIfEmpty(usage);
+    return findings;
+  }
+
+  private static Optional<HealthReport> fullest(ClusterReport cluster) {
+    return cluster.reports().stream()
+        .filter(report -> report.getHealth().getQuotaBytes() > 0)
+        .max(Comparator.comparingDouble(StorageChecks::percentUsed));
+  }
+
+  private static double percentUsed(HealthReport report) {
+    return 100.0 * report.getHealth().getSizeBytes() / report.getHealth().getQuotaBytes();
+  }
+
+  /// Goes by the compactions that have happened, since a client such as Kubernetes can request
+  /// them.
+  static Findings compaction(ClusterReport cluster) {
+    Findings findings = new Findings("compaction");
+    long revision = cluster.max(report -> report.getHistory().getCompactRevision());
+    // Each member's figure is a lower bound, because a restart resets it.
+    long idleMillis =
+        cluster.max(
+            report ->
+                report.getHistory().getCompactRevision() == revision
+                    ? report.getHistory().getUncompactedMillis()
+                    : 0);
+    List<String> manual =
+        cluster.voters().reports().stream()
+            .filter(report -> !report.getHistory().getAutoCompaction())
+            .map(ClusterReport::name)
+            .toList();
+    if (manual.isEmpty()) {
+      if (!cluster.voters().reports().isEmpty()) {
+        findings.addOkIfEmpty("The history is compacted automatically.");
+      }
+    } else if (revision > 0 && idleMillis < MAX_COMPACTION_INTERVAL.toMillis()) {
+      findings.addOkIfEmpty("The history has been compacted up to revision " + revision + ".");
+    } else {
+      long bytes = cluster.mostRecent().orElseThrow().getHistory().getSizeBytes();
+      long quotaBytes =
+          fullest(cluster)
+              .map(report -> report.getHealth().getQuotaBytes())
+              .orElse(StorageQuota.DEFAULT_BYTES);
+      findings.add(
+          100.0 * bytes / quotaBytes >= HISTORY_WARNING_PERCENT ? Severity.WARNING : Severity.INFO,
+          "The history has %s, and takes %s. Automatic compaction is off on %s."
+              .formatted(
+                  revision == 0
+                      ? "never been compacted"
+                      : "not been compacted for at least " + duration(idleMillis),
+                  size(bytes),
+                  list(manual)),
+          "Unless a client such as Kubernetes compacts it, start every member with"
+              + " --auto-compaction-retention=8h, or with as much history as you want to keep.");
+    }
+    return findings;
+  }
+}

@@ -1,0 +1,63 @@
+package io.kvorum.server.admin.inspect;
+
+import io.kvorum.proto.admin.RevisionTime;
+import io.kvorum.proto.admin.RollbackAction;
+import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.RollbackSummary;
+import io.kvorum.proto.etcd.ResponseHeader;
+import java.util.Optional;
+
+/// The totals of a rollback, and the actions that have yet to be sent.
+final class RollbackReport {
+  private final long limit;
+  private final RollbackResponse.Builder response = RollbackResponse.newBuilder();
+  private final RollbackSummary.Builder summary = RollbackSummary.newBuilder();
+
+  /// @param limit the number of actions to report for each result, or 0 for all
+  RollbackReport(long limit) {
+    this.limit = limit == 0 ? Long.MAX_VALUE : limit;
+  }
+
+  void setRevisions(RevisionTime target, long baseRevision) {
+    response.setTo(target).setBaseRevision(baseRevision);
+  }
+
+  void add(RollbackAction action) {
+    if (count(action) <= limit) {
+      response.addActions(action);
+    }
+  }
+
+  /// Counts an action, and returns the number of actions with its result.
+  private long count(RollbackAction action) {
+    return switch (action.getResult()) {
+      case APPLIED -> {
+        switch (action.getKind()) {
+          case REVERT -> summary.setReverted(summary.getReverted() + 1);
+          case RESTORE -> summary.setRestored(summary.getRestored() + 1);
+          case DELETE -> summary.setDeleted(summary.getDeleted() + 1);
+          case UNRECOGNIZED -> throw new IllegalArgumentException("unknown kind");
+        }
+        yield summary.getReverted() + summary.getRestored() + summary.getDeleted();
+      }
+      case SKIPPED_LEASED ->
+          summary.setSkippedLeased(summary.getSkippedLeased() + 1).getSkippedLeased();
+      case SKIPPED_DENIED ->
+          summary.setSkippedDenied(summary.getSkippedDenied() + 1).getSkippedDenied();
+      case CONFLICT -> summary.setConflicts(summary.getConflicts() + 1).getConflicts();
+      case UNRECOGNIZED -> throw new IllegalArgumentException("unknown result");
+    };
+  }
+
+  void markAtomic() {
+    summary.setAtomic(true);
+  }
+
+  /// Returns a step that sends the totals and the new actions. Any state but `RUNNING` ends the
+  /// call.
+  Scan.Step<RollbackResponse> send(RollbackSummary.State state, ResponseHeader header) {
+    RollbackResponse built = response.setHeader(header).setSummary(summary.setState(state)).build();
+    response.clearActions();
+    return new Scan.Step<>(Optional.of(built), state != RollbackSummary.State.RUNNING);
+  }
+}

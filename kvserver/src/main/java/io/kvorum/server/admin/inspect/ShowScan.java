@@ -1,0 +1,44 @@
+package io.kvorum.server.admin.inspect;
+
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.proto.admin.ShowRequest;
+import io.kvorum.proto.admin.ShowResponse;
+import java.util.Optional;
+
+/// Reads one key, in a single step (spec/admin.md §3.2).
+final class ShowScan implements Scan<ShowResponse> {
+  private final ShowRequest request;
+  private final ValueFormatter formatter;
+
+  /// @throws io.grpc.StatusRuntimeException if the request is invalid
+  ShowScan(ShowRequest request) {
+    if (request.getKey().isEmpty()) {
+      throw Scan.invalid("the key is not provided");
+    }
+    this.request = request;
+    this.formatter = new ValueFormatter(request.getValues());
+  }
+
+  @Override
+  public KeyRange range() {
+    return KeyRange.single(request.getKey());
+  }
+
+  @Override
+  public long maxResponseBytes() {
+    return formatter.maxContentBytes();
+  }
+
+  @Override
+  public Step<ShowResponse> next(View view) {
+    long revision = view.timeline().resolve(request.getAt());
+    ShowResponse.Builder response =
+        ShowResponse.newBuilder().setHeader(view.header()).setRevision(revision);
+    for (KeyValue kv : view.txn().range(RangeQuery.all(range()), revision).kvs()) {
+      response.setVersion(formatter.format(kv)).setModified(view.timeline().info(kv.modRevision()));
+    }
+    return new Step<>(Optional.of(response.build()), true);
+  }
+}
