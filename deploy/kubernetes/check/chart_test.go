@@ -211,7 +211,7 @@ func TestGrowingRestartsNobody(t *testing.T) {
 	same(t, "pod", five.set.Spec.Template, three.set.Spec.Template)
 }
 
-func TestRefusals(t *testing.T) {
+func TestRejectedValues(t *testing.T) {
 	seven := mustRender(t, values{"replicas": 7}).set
 	withoutBackups := mustRender(t, values{"backups": values{"size": ""}}).set
 	for _, example := range []struct {

@@ -68,7 +68,7 @@ class AutoReplaceIT {
   }
 
   @AfterEach
-  void deleteSetAsideFiles() throws IOException {
+  void deleteQuarantinedFiles() throws IOException {
     FileOperations.deleteTree(member().resolve("stale-1"));
     FileOperations.deleteTree(wal().resolve("stale-1"));
   }
@@ -102,25 +102,25 @@ class AutoReplaceIT {
   }
 
   @Test
-  void directoryOneStartBehind_started_isSetAside() throws Exception {
+  void directoryOneStartBehind_started_isQuarantined() throws Exception {
     byte[] epoch = Files.readAllBytes(wal().resolve("epoch"));
     run(builder(a()));
     Files.write(wal().resolve("epoch"), epoch);
 
     run(builder(a()));
 
-    assertSetAside();
+    assertQuarantined();
     assertThat(wal().resolve("stale-1/epoch")).hasBinaryContent(epoch);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a/member/identity", "a/member/known-peers", "a-wal/epoch"})
-  void corruptFile_startedWithoutInitialCluster_isSetAside(String file) throws Exception {
+  void corruptFile_startedWithoutInitialCluster_isQuarantined(String file) throws Exception {
     Files.write(directory.resolve(file), new byte[] {-1, -2, -3});
 
     run(builder(a()).set("initial-cluster", ""));
 
-    assertSetAside();
+    assertQuarantined();
   }
 
   @Test
@@ -168,7 +168,7 @@ class AutoReplaceIT {
         .hasMessageContaining("no peers to recover from");
   }
 
-  private void assertSetAside() throws Exception {
+  private void assertQuarantined() throws Exception {
     assertThat(currentId()).isNotEqualTo(oldId);
     assertThat(StoreIdentity.read(member().resolve("identity")).orElseThrow().memberId().value())
         .isEqualTo(currentId());

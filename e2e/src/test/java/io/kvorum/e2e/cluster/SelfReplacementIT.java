@@ -139,7 +139,7 @@ class SelfReplacementIT {
     assertThat(
             member
                 .process()
-                .metric("kvorum_automatic_actions_total{action=\"directory_set_aside\"}"))
+                .metric("kvorum_automatic_actions_total{action=\"directory_quarantine\"}"))
         .isEqualTo(1);
   }
 
@@ -175,7 +175,7 @@ class SelfReplacementIT {
     Files.writeString(file(member, "known-peers"), "garbage");
 
     for (String step :
-        List.of("directory is stale", "has replaced this member", "directory_set_aside")) {
+        List.of("directory is stale", "has replaced this member", "directory_quarantine")) {
       startAndAwait(List.of(member), step);
       member.kill();
     }

@@ -64,10 +64,10 @@ public final class RepairSource {
         .register(
             METHOD,
             (request, executor, reply) ->
-                reply.respond(RepairResponse.newBuilder().setRefusal(serve(request)).build()));
+                reply.respond(RepairResponse.newBuilder().setRejection(serve(request)).build()));
   }
 
-  /// Returns the refusal, which is empty if there is none.
+  /// Returns the reason for rejecting it, which is empty if there is none.
   private synchronized String serve(RepairRequest request) {
     Configuration configuration = configuration();
     transfers.keySet().retainAll(configuration.members());

@@ -166,13 +166,13 @@ final class SnapshotFetcher implements AutoCloseable {
   private void onResponse(MemberId source, Optional<RepairResponse> response, long nowNanos) {
     if (response.isEmpty()) {
       statusByPeer.put(source, rejections.getOrDefault(source, "it is down or damaged"));
-      selector.onSilence(nowNanos);
-    } else if (response.get().getRefusal().isEmpty()) {
+      selector.onNoResponse(nowNanos);
+    } else if (response.get().getRejection().isEmpty()) {
       statusByPeer.put(source, "it is sending a snapshot");
       selector.onProgress(nowNanos);
     } else {
-      statusByPeer.put(source, response.get().getRefusal());
-      selector.onRefusal(nowNanos);
+      statusByPeer.put(source, response.get().getRejection());
+      selector.onRejection(nowNanos);
     }
   }
 

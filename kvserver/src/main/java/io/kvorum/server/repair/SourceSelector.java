@@ -46,20 +46,20 @@ final class SourceSelector {
     long startNanos = attempt.map(Attempt::startNanos).orElse(nowNanos);
     attempt = Optional.of(new Attempt(startNanos, nowNanos));
     if (nowNanos - startNanos >= ATTEMPT_TIMEOUT.toNanos()) {
-      onRefusal(nowNanos);
+      onRejection(nowNanos);
     }
   }
 
   /// The source has not responded.
-  void onSilence(long nowNanos) {
+  void onNoResponse(long nowNanos) {
     if (attempt.isEmpty()
         || nowNanos - attempt.get().lastResponseNanos() >= SILENCE_TIMEOUT.toNanos()) {
-      onRefusal(nowNanos);
+      onRejection(nowNanos);
     }
   }
 
   /// The source will not send a snapshot.
-  void onRefusal(long nowNanos) {
+  void onRejection(long nowNanos) {
     if (attempt.isPresent()) {
       notBeforeNanos = nowNanos + backoffNanos;
       backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 /// Gets a member that runs with `--auto-replace` a data directory that it may use (decision 58).
 ///
 /// ```
-/// usable --(peers reject it)--> stale --(the cluster replaces the member)--> set aside
+/// usable --(peers reject it)--> stale --(the cluster replaces the member)--> quarantined
 ///    ^                                                                          |
 ///    +------(takes over the new learner)------ empty <--------------------------+
 /// ```
@@ -138,8 +138,8 @@ public final class AutoReplace {
     }
     if (!directory.isMarkedRolledBack()) {
       StartupLoop.Result result = askAbout(directory, identity.get());
-      if (result.outcome() instanceof StartupDecision.SetAside) {
-        setAside(directory);
+      if (result.outcome() instanceof StartupDecision.Quarantine) {
+        quarantine(directory);
       } else if (result.outcome() instanceof StartupDecision.MarkRolledBack) {
         directory.markRolledBack();
       }
@@ -184,8 +184,8 @@ public final class AutoReplace {
     PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
     StartupDecision outcome = poll(local, seeds, report).outcome();
     Invariant.check(
-        outcome instanceof StartupDecision.SetAside, "%s with a stale directory", outcome);
-    setAside(directory);
+        outcome instanceof StartupDecision.Quarantine, "%s with a stale directory", outcome);
+    quarantine(directory);
   }
 
   private static void logStale(Throwable reason) {
@@ -206,10 +206,10 @@ public final class AutoReplace {
     }
   }
 
-  private void setAside(LockedDirectory directory) throws IOException {
-    String name = directory.setAside();
+  private void quarantine(LockedDirectory directory) throws IOException {
+    String name = directory.quarantine();
     actions.record(
-        AutomaticActions.Kind.DIRECTORY_SET_ASIDE,
+        AutomaticActions.Kind.DIRECTORY_QUARANTINE,
         "moved its stale files to %s in its member and log directories".formatted(name));
   }
 

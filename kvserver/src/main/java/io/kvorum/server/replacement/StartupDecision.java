@@ -15,7 +15,7 @@ sealed interface StartupDecision {
   record MarkRolledBack() implements Outcome {}
 
   /// Sets the directory aside, because the cluster no longer depends on it.
-  record SetAside() implements Outcome {}
+  record Quarantine() implements Outcome {}
 
   /// Initializes the empty directory as an initial member of a new cluster.
   record CreateCluster() implements Outcome {}

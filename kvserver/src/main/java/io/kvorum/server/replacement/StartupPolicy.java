@@ -16,8 +16,8 @@ import io.kvorum.server.replacement.StartupDecision.Fail;
 import io.kvorum.server.replacement.StartupDecision.Join;
 import io.kvorum.server.replacement.StartupDecision.MarkRolledBack;
 import io.kvorum.server.replacement.StartupDecision.Open;
+import io.kvorum.server.replacement.StartupDecision.Quarantine;
 import io.kvorum.server.replacement.StartupDecision.Replace;
-import io.kvorum.server.replacement.StartupDecision.SetAside;
 import io.kvorum.server.replacement.StartupDecision.TakeOver;
 import io.kvorum.server.replacement.StartupDecision.Wait;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /// 58). It is a pure function, and keeps three promises:
 ///
 /// * An empty directory gets an ID only if nobody can have relied on that ID before (raft-M12).
-/// * A directory is set aside only after the cluster has replaced its member.
+/// * A directory is quarantined only after the cluster has replaced its member.
 /// * A running member stops only if the cluster has a quorum without it.
 ///
 /// Whether a member may be replaced is up to the leader (raft-M16).
@@ -186,7 +186,7 @@ final class StartupPolicy {
       return hasLeader ? new Replace(id) : noLeader;
     }
     if (!(local.directory() instanceof Empty)) {
-      return hasLeader || ownId().filter(this::isRemoved).isPresent() ? new SetAside() : noLeader;
+      return hasLeader || ownId().filter(this::isRemoved).isPresent() ? new Quarantine() : noLeader;
     }
     if (former.getLearner()) {
       return hasLeader ? new TakeOver(id) : noLeader;
@@ -194,7 +194,8 @@ final class StartupPolicy {
     // A voter may have voted or stored entries with a quorum of which just one member knows.
     List<List<String>> unconfirmed =
         members().stream()
-            .filter(member -> !member.getLearner() && !member.equals(former) && !hasMemory(member))
+            .filter(
+                member -> !member.getLearner() && !member.equals(former) && !hasPeerHistory(member))
             .map(StartupPolicy::sortedUrls)
             .toList();
     if (unconfirmed.isEmpty()) {
@@ -219,7 +220,7 @@ final class StartupPolicy {
   }
 
   /// Returns whether `member` has responded, and would remember every peer that it has met.
-  private boolean hasMemory(Member member) {
+  private boolean hasPeerHistory(Member member) {
     return view.reportFrom(member.getPeerUrlsList())
         .filter(
             report ->

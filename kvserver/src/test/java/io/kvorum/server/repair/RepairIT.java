@@ -226,7 +226,7 @@ class RepairIT {
   }
 
   @Test
-  void twoDamagedMembers_waiting_sayWhyUntilTheOperatorVouchesForOne() throws Exception {
+  void twoDamagedMembers_waiting_sayWhyUntilTheOperatorConfirmsOne() throws Exception {
     b.stop();
     Files.createDirectory(b.file("damaged"));
     reportDamage(a);

@@ -20,10 +20,10 @@ class SourceSelectorTest {
 
   @Test
   void peers_refuseOrAreDown_areAskedInTurnWithoutDelay() {
-    selector.onRefusal(0);
+    selector.onRejection(0);
     assertThat(selector.source(0)).hasValue(SECOND);
 
-    selector.onSilence(0);
+    selector.onNoResponse(0);
     assertThat(selector.source(0)).hasValue(FIRST);
   }
 
@@ -31,9 +31,9 @@ class SourceSelectorTest {
   void workingSource_fallsSilent_isKeptUntilTheTimeout() {
     selector.onProgress(second(5));
 
-    selector.onSilence(second(14));
+    selector.onNoResponse(second(14));
     assertThat(selector.source(second(14))).hasValue(FIRST);
-    selector.onSilence(second(15));
+    selector.onNoResponse(second(15));
     assertThat(selector.source(second(16))).hasValue(SECOND);
   }
 
@@ -51,7 +51,7 @@ class SourceSelectorTest {
     long now = 0;
     for (long backoff : List.of(1, 2, 4, 8, 16, 32, 60, 60)) {
       selector.onProgress(second(now));
-      selector.onRefusal(second(now));
+      selector.onRejection(second(now));
 
       now += backoff;
       assertThat(selector.source(second(now) - 1)).isEmpty();

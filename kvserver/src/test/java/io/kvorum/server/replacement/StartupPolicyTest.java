@@ -19,8 +19,8 @@ import io.kvorum.server.replacement.StartupDecision.Fail;
 import io.kvorum.server.replacement.StartupDecision.Join;
 import io.kvorum.server.replacement.StartupDecision.MarkRolledBack;
 import io.kvorum.server.replacement.StartupDecision.Open;
+import io.kvorum.server.replacement.StartupDecision.Quarantine;
 import io.kvorum.server.replacement.StartupDecision.Replace;
-import io.kvorum.server.replacement.StartupDecision.SetAside;
 import io.kvorum.server.replacement.StartupDecision.TakeOver;
 import io.kvorum.server.replacement.StartupDecision.Wait;
 import java.time.Duration;
@@ -172,14 +172,14 @@ class StartupPolicyTest {
   }
 
   @Test
-  void replacementCommitted_onePeerLags_setsAsideAndTakesOver() {
+  void replacementCommitted_onePeerLags_quarantinesAndTakesOver() {
     running("b", B, B).setAppliedIndex(8);
     membership = cluster(unstarted(SUCCESSOR, "a").setLearner(true)).addRemoved(A).build();
     running("c", C, B).setAppliedIndex(9);
 
     assertThat(shouldStop()).isTrue();
-    assertThat(decide(USABLE)).isEqualTo(new SetAside());
-    assertThat(decide(new Stale(Optional.empty()))).isEqualTo(new SetAside());
+    assertThat(decide(USABLE)).isEqualTo(new Quarantine());
+    assertThat(decide(new Stale(Optional.empty()))).isEqualTo(new Quarantine());
     assertThat(decide(EMPTY)).isEqualTo(new TakeOver(new MemberId(SUCCESSOR)));
   }
 

@@ -62,7 +62,7 @@ public final class SnapshotSender implements AutoCloseable {
     void snapshotSent(MemberId peer, long index, Delivery delivery);
   }
 
-  /// Vouches for the checkpoint with which another member will be repaired.
+  /// Verifies the checkpoint with which another member will be repaired.
   @FunctionalInterface
   public interface Verifier {
     /// Blocks until the checkpoint at `index` is known to be correct (raft-S11).

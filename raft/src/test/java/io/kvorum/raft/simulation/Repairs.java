@@ -61,7 +61,7 @@ final class Repairs {
 
   /// Polls the peers, and holds a vote on each of the process's hashes at or after `minIndex`. It
   /// is outvoted if it loses any, and otherwise the latest result counts. A member that knows of
-  /// its own damage disagrees with everyone, and vouches for no one.
+  /// its own damage disagrees with everyone, and confirms no one.
   Verdict judge(MemberProcess process, long minIndex) {
     NavigableMap<Long, Long> own = process.hashes.report(process.state());
     Map<MemberId, NavigableMap<Long, Long>> reports = new HashMap<>();

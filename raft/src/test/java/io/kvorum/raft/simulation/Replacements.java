@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
 /// process models both. Requests are lost, delayed and duplicated.
 final class Replacements {
   private static final int DOWN_TIMEOUTS = 2;
-  private static final int PROBATION_CHECKS = 3;
+  private static final int STABILIZATION_CHECKS = 3;
 
   /// A process whose name is in use by a running member gives up once in this many attempts.
   private static final int GIVE_UP_ONE_IN = 8;
@@ -182,7 +182,7 @@ final class Replacements {
           || progress.matchIndex() < awaitedIndex
           || !isConnected(process, learner)) {
         leadership.healthyChecks.remove(learner);
-      } else if (leadership.healthyChecks.merge(learner, 1, Integer::sum) >= PROBATION_CHECKS) {
+      } else if (leadership.healthyChecks.merge(learner, 1, Integer::sum) >= STABILIZATION_CHECKS) {
         ConfigChange promotion =
             new ConfigChange.Alter(
                 List.of(new ConfigChange.Step.AddVoter(learner)),

@@ -90,7 +90,7 @@ public final class DamageMarker {
 
   /// Moves `database` into the marker. If an interrupted repair has already put the damaged one
   /// there, this one is a snapshot, and is deleted instead.
-  void setAside(Path database) throws IOException {
+  void quarantine(Path database) throws IOException {
     Path target = marker.resolve(DATABASE);
     if (Files.exists(target)) {
       FileOperations.deleteTree(database);

@@ -34,7 +34,7 @@ public final class DamagedStorage implements AutoCloseable {
         KnownPeers.open(
             directory.files(directory.knownPeersDirectory()), directory.identity().storeUuid());
     this.snapshots = SnapshotFiles.open(directory);
-    snapshotDirectory().deleteReceivedUpTo(Long.MAX_VALUE); // no source has vouched for them
+    snapshotDirectory().deleteReceivedUpTo(Long.MAX_VALUE); // no source has verified them
     this.log =
         OfflineLog.open(
             directory.files(directory.wal()), directory.identity().toLogIdentity(), logOptions);
@@ -112,7 +112,7 @@ public final class DamagedStorage implements AutoCloseable {
     for (Path obsolete : databases.subList(0, databases.size() - 1)) {
       FileOperations.deleteTree(obsolete);
     }
-    marker.setAside(databases.getLast());
+    marker.quarantine(databases.getLast());
     snapshots.moveIntoPlace(snapshot.id());
     return Optional.of(marker.markRepaired(now));
   }

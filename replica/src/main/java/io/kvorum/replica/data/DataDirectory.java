@@ -431,6 +431,6 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static boolean isIgnored(Path entry) {
-    return entry.endsWith(LOST_AND_FOUND) || StaleFiles.isSetAside(entry);
+    return entry.endsWith(LOST_AND_FOUND) || StaleFiles.isQuarantined(entry);
   }
 }

@@ -70,7 +70,7 @@ public final class LockedDirectory implements AutoCloseable {
   }
 
   /// Durably records a rollback, because the only peer that knows of it can go down. The mark stays
-  /// until the directory is set aside or [opened][DataDirectory#open].
+  /// until the directory is quarantined or [opened][DataDirectory#open].
   public void markRolledBack() throws IOException {
     Path file = memberDirectory.resolve(ROLLED_BACK_FILE);
     PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
@@ -87,8 +87,8 @@ public final class LockedDirectory implements AutoCloseable {
   ///
   /// @return the name of the subdirectory that now holds them, in both the member directory and the
   ///   log directory
-  public String setAside() throws IOException {
-    return new StaleFiles(memberDirectory, wal).setAside();
+  public String quarantine() throws IOException {
+    return new StaleFiles(memberDirectory, wal).quarantine();
   }
 
   @Override

@@ -40,13 +40,13 @@ final class StaleFiles {
     this.wal = wal;
   }
 
-  /// Returns whether `entry` holds files that were set aside.
-  static boolean isSetAside(Path entry) {
+  /// Returns whether `entry` holds files that were quarantined.
+  static boolean isQuarantined(Path entry) {
     return NAME.matcher(String.valueOf(entry.getFileName())).matches();
   }
 
   /// Durably sets the files aside, and returns the name of the subdirectories that hold them.
-  String setAside() throws IOException {
+  String quarantine() throws IOException {
     String name =
         Stream.iterate(1, number -> number + 1)
             .map(number -> "stale-" + number)
@@ -60,11 +60,11 @@ final class StaleFiles {
     return name;
   }
 
-  /// Finishes an interrupted [#setAside], if there was one.
+  /// Finishes an interrupted [#quarantine], if there was one.
   void resume() throws IOException {
     for (Path entry : list(memberDirectory)) {
       String name = String.valueOf(entry.getFileName());
-      if (isSetAside(entry) && name.endsWith(PENDING_SUFFIX)) {
+      if (isQuarantined(entry) && name.endsWith(PENDING_SUFFIX)) {
         moveAll(name.substring(0, name.length() - PENDING_SUFFIX.length()));
       }
     }
@@ -86,7 +86,7 @@ final class StaleFiles {
     FileOperations.syncDirectory(directory);
     for (Path entry : list(directory)) {
       String name = String.valueOf(entry.getFileName());
-      if (!LEFT_IN_PLACE.contains(name) && !isSetAside(entry) && !containsLog(entry)) {
+      if (!LEFT_IN_PLACE.contains(name) && !isQuarantined(entry) && !containsLog(entry)) {
         Files.move(entry, target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       }
     }

@@ -18,7 +18,7 @@ public final class AutomaticActions {
 
   /// The kinds of action, which spec/admin.md §6 lists.
   public enum Kind {
-    DIRECTORY_SET_ASIDE,
+    DIRECTORY_QUARANTINE,
     DISK_FULL_TRANSFER,
     DISK_FULL_REJECT,
     DISK_FULL_RESUME,

@@ -34,15 +34,15 @@ class StaleFilesTest {
   }
 
   @Test
-  void files_setAsideTwice_areAllKept() throws IOException {
+  void files_quarantinedTwice_areAllKept() throws IOException {
     Files.writeString(member.resolve(MemberListFile.NAME), "[{\"id\":7}]");
     StaleFiles files = new StaleFiles(member, wal);
 
-    assertThat(files.setAside()).isEqualTo("stale-1");
+    assertThat(files.quarantine()).isEqualTo("stale-1");
     Files.writeString(member.resolve("identity"), "second");
-    assertThat(files.setAside()).isEqualTo("stale-2");
+    assertThat(files.quarantine()).isEqualTo("stale-2");
 
-    assertAllSetAside();
+    assertAllQuarantined();
     assertThat(member.resolve("stale-2/identity")).hasContent("second");
     assertThat(MemberListFile.read(data)).hasSize(1);
   }
@@ -67,13 +67,13 @@ class StaleFilesTest {
                       throw new DataDirectoryException("asked to bootstrap");
                     }))
         .hasMessage("asked to bootstrap");
-    assertAllSetAside();
+    assertAllQuarantined();
   }
 
   @Test
-  void logInUse_setAside_movesNothing() throws IOException {
+  void logInUse_quarantine_movesNothing() throws IOException {
     try (var _ = SegmentedLog.lock(DirectoryFiles.openDirectory(wal))) {
-      assertThatThrownBy(new StaleFiles(member, wal)::setAside)
+      assertThatThrownBy(new StaleFiles(member, wal)::quarantine)
           .hasMessageContaining("another process");
     }
 
@@ -81,7 +81,7 @@ class StaleFilesTest {
     FILES.forEach(file -> assertThat(member.resolve(file)).exists());
   }
 
-  private void assertAllSetAside() {
+  private void assertAllQuarantined() {
     for (String file : FILES) {
       assertThat(destination(file, "stale-1")).hasContent(file);
       assertThat(member.resolve(file)).doesNotExist();

@@ -89,7 +89,7 @@ class LearnerPromoterTest {
   }
 
   @Test
-  void promotion_notApplied_isProposedAgainAfterANewProbation() {
+  void promotion_notApplied_isProposedAgainAfterANewStabilizationPeriod() {
     assertPromotedAfterTenSeconds();
     proposed.clear();
 
@@ -97,7 +97,7 @@ class LearnerPromoterTest {
   }
 
   @Test
-  void probation_leaderReelected_startsOver() {
+  void stabilizationPeriod_leaderReelected_startsOver() {
     elapse(8);
 
     status.becomeLeaderWithLog(5, 1_000);
@@ -106,7 +106,7 @@ class LearnerPromoterTest {
   }
 
   @Test
-  void probation_learnerReconnectsBetweenTicks_startsOver() {
+  void stabilizationPeriod_learnerReconnectsBetweenTicks_startsOver() {
     elapse(8);
 
     connections.onDisconnected(LEARNER, OUTGOING);
