@@ -1,5 +1,7 @@
 package io.kvorum.e2e;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
+
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -66,7 +68,7 @@ public final class ServerProcess implements AutoCloseable {
       List<String> command, Path directory, Map<String, String> environment, String... flags)
       throws IOException {
     return start(
-        command, directory, environment, List.of("http" + LOOPBACK + Ports.allocate()), flags);
+        command, directory, environment, List.of("http" + LOOPBACK + loopbackPort()), flags);
   }
 
   /// Like [#kvorum(Path, String...)], but requires mutual TLS from clients and peers.
@@ -87,10 +89,10 @@ public final class ServerProcess implements AutoCloseable {
       List<String> extraUrls,
       String... flags)
       throws IOException {
-    List<String> urls = new ArrayList<>(List.of("https" + LOOPBACK + Ports.allocate()));
+    List<String> urls = new ArrayList<>(List.of("https" + LOOPBACK + loopbackPort()));
     urls.addAll(extraUrls);
     List<String> allFlags = new ArrayList<>(files.flags());
-    allFlags.add(METRICS_FLAG + "http" + LOOPBACK + Ports.allocate());
+    allFlags.add(METRICS_FLAG + "http" + LOOPBACK + loopbackPort());
     allFlags.addAll(List.of(flags));
     return start(
         ServerKind.KVORUM.command(), directory, environment, urls, allFlags.toArray(String[]::new));
@@ -105,7 +107,7 @@ public final class ServerProcess implements AutoCloseable {
       String... flags)
       throws IOException {
     URI client = URI.create(clientUrls.getFirst());
-    String peer = client.getScheme() + LOOPBACK + Ports.allocate();
+    String peer = client.getScheme() + LOOPBACK + loopbackPort();
     List<String> allFlags =
         new ArrayList<>(
             List.of(

@@ -1,5 +1,6 @@
 package io.kvorum.e2e;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -228,7 +229,7 @@ class LauncherIT {
           --warning-unary-request-duration=1µs --listen-peer-urls=http://127.0.0.1:%d \\
           --listen-client-urls=http://127.0.0.1:%d --advertise-client-urls=http://127.0.0.1:1
         """
-            .formatted(Ports.allocate(), Ports.allocate()));
+            .formatted(loopbackPort(), loopbackPort()));
 
     List<String> lines = new ArrayList<>();
     BufferedReader output =

@@ -3,12 +3,14 @@ package io.kvorum.server;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.common.PortReservations;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.ConfigException;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.config.Settings;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -200,7 +202,7 @@ public final class KvorumServer implements AutoCloseable {
     public KvorumServer start() throws StartupException {
       PortReservations ports = new PortReservations();
       try {
-        MemberConfig config = MemberConfig.of(settings, ports::assignPort);
+        MemberConfig config = MemberConfig.of(settings, url -> assignPort(url, ports));
         return new KvorumServer(
             config, Supervisor.start(config, ports, hooks, failureListener, removalListener));
       } catch (UncheckedIOException e) {
@@ -209,6 +211,20 @@ public final class KvorumServer implements AutoCloseable {
       } catch (Throwable e) {
         ports.close();
         throw e;
+      }
+    }
+
+    /// Returns `url` with port 0 replaced by a reserved port. Other URLs are returned unchanged.
+    private static ListenUrl assignPort(ListenUrl url, PortReservations ports) {
+      if (url.port() != 0 || url.scheme().isUnixSocket()) {
+        return url;
+      }
+      try {
+        int port = ports.reserve(url.host(), 0);
+        return new ListenUrl(
+            url.scheme(), url.host(), port, url.value().replaceFirst(":0+$", ":" + port));
+      } catch (IOException e) {
+        throw new UncheckedIOException("cannot listen on " + url, e);
       }
     }
   }

@@ -1,4 +1,5 @@
 package io.kvorum.server;
+import io.kvorum.common.PortReservations;
 
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;

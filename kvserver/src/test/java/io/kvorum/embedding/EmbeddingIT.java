@@ -1,5 +1,6 @@
 package io.kvorum.embedding;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -14,7 +15,6 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.Ports;
 import io.kvorum.server.StartupException;
 import java.io.IOException;
 import java.net.URI;
@@ -56,7 +56,7 @@ class EmbeddingIT {
   /// A member's name and ports.
   private record Address(String name, int clientPort, int peerPort) {
     static Address named(String name) throws IOException {
-      return new Address(name, Ports.free(), Ports.free());
+      return new Address(name, loopbackPort(), loopbackPort());
     }
 
     String peerUrl() {
@@ -143,7 +143,7 @@ class EmbeddingIT {
   void portAndDirectoryInUse_started_failsWithoutAffectingOthers() throws Exception {
     Address one = Address.named("one");
     Address sameDirectory = Address.named("one");
-    Address samePort = new Address("two", one.clientPort, Ports.free());
+    Address samePort = new Address("two", one.clientPort, loopbackPort());
 
     try (KvorumServer _ = start(one, one)) {
       assertThatThrownBy(() -> start(sameDirectory, sameDirectory))

@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.proto.auth.Permission.Type.READWRITE;
 import static io.kvorum.proto.auth.Permission.Type.WRITE;
@@ -244,7 +245,7 @@ class AuthorizationMatrixIT {
     ca = new TestCa(directory.resolve("certificates"));
     TlsConfig.KeyPair own = ca.issue("server", "127.0.0.1");
     embedded = EmbeddedMember.in(directory, "alone");
-    tlsPort = Ports.free();
+    tlsPort = loopbackPort();
     member =
         embedded
             .builder(List.of(embedded))

@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -96,7 +97,7 @@ class AutoReplaceIT {
                         "b",
                         List.of(URI.create(cluster.get(1).peerUrl())),
                         "gone",
-                        List.of(URI.create("http://127.0.0.1:" + Ports.free()))))));
+                        List.of(URI.create("http://127.0.0.1:" + loopbackPort()))))));
 
     assertThat(currentId()).isNotEqualTo(oldId);
   }

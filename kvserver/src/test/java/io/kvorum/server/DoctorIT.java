@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static io.kvorum.proto.admin.Finding.Severity.CRITICAL;
 import static io.kvorum.proto.admin.Finding.Severity.INFO;
 import static io.kvorum.proto.admin.Finding.Severity.OK;
@@ -270,7 +271,7 @@ class DoctorIT {
         start(
             member
                 .builder(List.of(member))
-                .set("listen-client-urls", exposed + ",https://127.0.0.1:" + Ports.free())
+                .set("listen-client-urls", exposed + ",https://127.0.0.1:" + loopbackPort())
                 .set("advertise-client-urls", "http://127.0.0.1:" + member.clientPort())
                 .setAll(expiringIn(ca, "client", Duration.ofHours(84)).forClients())
                 .setAll(expiringIn(ca, "peer", Duration.ofHours(-60)).forPeers())

@@ -1,5 +1,7 @@
 package io.kvorum.server;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
+
 import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.net.URI;
@@ -18,7 +20,11 @@ public record EmbeddedMember(
     String name, Path data, int clientPort, int peerPort, List<Integer> exitCodes) {
   public static EmbeddedMember in(Path directory, String name) throws IOException {
     return new EmbeddedMember(
-        name, directory.resolve(name), Ports.free(), Ports.free(), new CopyOnWriteArrayList<>());
+        name,
+        directory.resolve(name),
+        loopbackPort(),
+        loopbackPort(),
+        new CopyOnWriteArrayList<>());
   }
 
   /// Formats the value of `--initial-cluster`.

@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,9 +62,9 @@ class ForceNewClusterRecoveryIT {
 
   @BeforeEach
   void choosePorts() throws IOException {
-    oldPeerPort = Ports.free();
-    clientUrl = "http://127.0.0.1:" + Ports.free();
-    peerUrl = "http://127.0.0.1:" + Ports.free();
+    oldPeerPort = loopbackPort();
+    clientUrl = "http://127.0.0.1:" + loopbackPort();
+    peerUrl = "http://127.0.0.1:" + loopbackPort();
   }
 
   private KvorumServer.Builder builder() {

@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
@@ -83,7 +84,7 @@ class PeerUrlsIT {
   }
 
   private static String unreachableUrl() throws IOException {
-    return "http://127.0.0.1:" + Ports.free();
+    return "http://127.0.0.1:" + loopbackPort();
   }
 
   private static Map.Entry<String, List<URI>> entry(EmbeddedMember member, String url) {
@@ -220,7 +221,7 @@ class PeerUrlsIT {
     startTogether(Map.of(first, first.builder(both), second, second.builder(both)));
     TlsFlags certificates = certificates();
     Map<EmbeddedMember, String> encrypted =
-        Map.of(first, httpsUrl(Ports.free()), second, httpsUrl(Ports.free()));
+        Map.of(first, httpsUrl(loopbackPort()), second, httpsUrl(loopbackPort()));
 
     for (Map.Entry<EmbeddedMember, String> one : encrypted.entrySet()) {
       EmbeddedMember member = one.getKey();

@@ -3,11 +3,10 @@ package io.kvorum.cli.server;
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.snapshot.SnapshotCommand;
+import io.kvorum.common.PortReservations;
 import io.kvorum.server.KvorumServer;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +31,7 @@ public final class StartupTraining {
     Thread.currentThread().setUncaughtExceptionHandler(FatalErrorHandler.forProcess());
     Path directory = Path.of(args[0]);
     MemberSpec first = MemberSpec.create(directory, "first");
-    String httpsUrl = "https://127.0.0.1:" + findFreePort();
+    String httpsUrl = "https://127.0.0.1:" + PortReservations.loopbackPort();
     List<String> flags = new ArrayList<>(first.flags("new", first.initialClusterEntry()));
     flags.add("--listen-client-urls=" + first.url() + "," + httpsUrl);
     flags.add("--auto-tls");
@@ -73,8 +72,8 @@ public final class StartupTraining {
       return new MemberSpec(
           name,
           directory.resolve(name),
-          "http://127.0.0.1:" + findFreePort(),
-          "http://127.0.0.1:" + findFreePort());
+          "http://127.0.0.1:" + PortReservations.loopbackPort(),
+          "http://127.0.0.1:" + PortReservations.loopbackPort());
     }
 
     String initialClusterEntry() {
@@ -92,12 +91,6 @@ public final class StartupTraining {
           "--initial-cluster=" + initialCluster,
           "--initial-cluster-state=" + state,
           "--snapshot-catchup-entries=" + CATCH_UP_ENTRIES);
-    }
-  }
-
-  private static int findFreePort() throws IOException {
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return probe.getLocalPort();
     }
   }
 

@@ -1,10 +1,10 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static io.kvorum.e2e.Polling.await;
 import static java.util.stream.Collectors.joining;
 
 import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.cluster.ClusterBuilder.Transport;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberAddRequest;
@@ -107,7 +107,7 @@ public final class Cluster implements AutoCloseable {
   private void createProxiedMembers() throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (int i = 0; i < config.size; i++) {
-      addresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.allocate()));
+      addresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), loopbackPort()));
     }
     network =
         new PeerNetwork(addresses, () -> members.stream().map(ClusterMember::livePid).toList());
@@ -125,7 +125,7 @@ public final class Cluster implements AutoCloseable {
         name,
         config.transport == Transport.UNIX_SOCKETS
             ? "unix://" + config.directory.resolve(name).resolve("peer.sock")
-            : config.url(Ports.allocate()));
+            : config.url(loopbackPort()));
   }
 
   private ClusterMember newMember(String name, String peerUrl) throws IOException {

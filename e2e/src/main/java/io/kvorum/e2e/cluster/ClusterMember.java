@@ -1,5 +1,7 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
+
 import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -7,7 +9,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.Tmpfs;
 import io.kvorum.proto.etcd.ClusterGrpc;
@@ -42,8 +43,8 @@ public final class ClusterMember implements AutoCloseable {
   private final String name;
   private final Path directory;
   private final String peerUrl;
-  private final int clientPort = Ports.allocate();
-  private final int tlsPort = Ports.allocate();
+  private final int clientPort = loopbackPort();
+  private final int tlsPort = loopbackPort();
   private final String clientUrl;
   private final ManagedChannel channel;
   private final Optional<Tmpfs> disk;
@@ -88,7 +89,7 @@ public final class ClusterMember implements AutoCloseable {
         "--listen-peer-urls=" + peerUrl,
         "--initial-advertise-peer-urls=" + peerUrl);
     if (config.usesTls) {
-      addFlags("--listen-metrics-urls=http://127.0.0.1:" + Ports.allocate());
+      addFlags("--listen-metrics-urls=http://127.0.0.1:" + loopbackPort());
     }
     if (config.ca.isPresent()) {
       Path certificates = directory.resolve("certificates");

@@ -1,6 +1,7 @@
 package io.kvorum.e2e.cluster;
 
-import io.kvorum.e2e.Ports;
+import static io.kvorum.common.PortReservations.loopbackPort;
+
 import io.kvorum.e2e.proxy.Link;
 import io.kvorum.e2e.proxy.Relay;
 import java.io.IOException;
@@ -49,7 +50,7 @@ public final class PeerNetwork implements AutoCloseable {
       int member = i;
       listeners.add(
           new PeerListener(
-              Ports.allocate(), () -> isRunning(member), socket -> connect(socket, member)));
+              loopbackPort(), () -> isRunning(member), socket -> connect(socket, member)));
     }
   }
 

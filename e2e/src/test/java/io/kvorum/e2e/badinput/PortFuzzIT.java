@@ -1,7 +1,8 @@
 package io.kvorum.e2e.badinput;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
+
 import io.kvorum.e2e.CertificateFiles;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
@@ -29,8 +30,8 @@ class PortFuzzIT {
   void malformedInput_sentToAllPorts_doesNotAffectOtherClients() throws Exception {
     TestCertificateAuthority ca = new TestCertificateAuthority("authority");
     X509Bundle user = ca.issue("user", "127.0.0.1");
-    int peerPort = Ports.allocate();
-    int tlsPeerPort = Ports.allocate();
+    int peerPort = loopbackPort();
+    int tlsPeerPort = loopbackPort();
     try (FuzzedMember plain = startPlaintextMember(peerPort);
         FuzzedMember encrypted = startTlsMember(tlsPeerPort, ca, user)) {
       List<PortFuzzer> ports = new ArrayList<>();

@@ -1,12 +1,12 @@
 package io.kvorum.e2e.badinput;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static io.kvorum.e2e.Polling.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.LogAssertions;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
@@ -66,7 +66,7 @@ class RejectedConnectionsIT {
     Listener(String endpoint) {
       this.endpoint = endpoint;
       try {
-        port = Ports.allocate();
+        port = loopbackPort();
       } catch (IOException e) {
         throw new IllegalStateException(e);
       }
@@ -94,7 +94,7 @@ class RejectedConnectionsIT {
             "--listen-metrics-urls="
                 + Listener.METRICS.url("https")
                 + ",http://127.0.0.1:"
-                + Ports.allocate());
+                + loopbackPort());
   }
 
   @AfterAll
@@ -249,7 +249,7 @@ class RejectedConnectionsIT {
   private static Response sendRequest(Listener listener, Optional<SSLContext> client, String host)
       throws IOException {
     // The port identifies the connection in the log, and the kernel could reuse an ephemeral one.
-    int clientPort = Ports.allocate();
+    int clientPort = loopbackPort();
     InetAddress loopback = InetAddress.getLoopbackAddress();
     try (Socket connection = new Socket(loopback, listener.port, loopback, clientPort)) {
       connection.setSoTimeout((int) TIMEOUT.toMillis());

@@ -1,9 +1,9 @@
 package io.kvorum.e2e.badinput;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.e2e.LogAssertions;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.nio.file.Files;
@@ -43,8 +43,8 @@ class StartupFailureIT {
             List.of(
                 "--name=default",
                 "--data-dir=" + directory.resolve("data"),
-                "--listen-peer-urls=http://127.0.0.1:" + Ports.allocate(),
-                "--listen-client-urls=http://127.0.0.1:" + Ports.allocate(),
+                "--listen-peer-urls=http://127.0.0.1:" + loopbackPort(),
+                "--listen-client-urls=http://127.0.0.1:" + loopbackPort(),
                 "--advertise-client-urls=http://127.0.0.1:1"));
     all.addAll(List.of(flags));
     try (ServerProcess failing =

@@ -1,9 +1,9 @@
 package io.kvorum.e2e.badinput;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.nio.file.Files;
@@ -28,9 +28,9 @@ class TerminationIT {
 
   @Test
   void memberWaitingForQuorum_terminated_exitsWithZero() throws Exception {
-    int clientPort = Ports.allocate();
+    int clientPort = loopbackPort();
     String client = "http://127.0.0.1:" + clientPort;
-    String peer = "http://127.0.0.1:" + Ports.allocate();
+    String peer = "http://127.0.0.1:" + loopbackPort();
     Path data = directory.resolve("data");
     List<String> flags =
         List.of(
@@ -40,7 +40,7 @@ class TerminationIT {
             "--advertise-client-urls=" + client,
             "--listen-peer-urls=" + peer,
             "--initial-advertise-peer-urls=" + peer,
-            "--initial-cluster=n1=" + peer + ",n2=http://127.0.0.1:" + Ports.allocate());
+            "--initial-cluster=n1=" + peer + ",n2=http://127.0.0.1:" + loopbackPort());
 
     try (ServerProcess server =
         ServerProcess.spawn(ServerKind.KVORUM, directory, Map.of(), clientPort, flags)) {

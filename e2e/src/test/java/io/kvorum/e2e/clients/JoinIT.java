@@ -1,11 +1,11 @@
 package io.kvorum.e2e.clients;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.proto.etcd.Member;
@@ -43,9 +43,9 @@ class JoinIT {
   private ServerProcess start(String name, Map<String, String> variables, String... flags)
       throws IOException {
     Path home = Files.createDirectories(directory.resolve(name));
-    int port = Ports.allocate();
+    int port = loopbackPort();
     String client = "http://127.0.0.1:" + port;
-    String peer = "http://127.0.0.1:" + Ports.allocate();
+    String peer = "http://127.0.0.1:" + loopbackPort();
     List<String> all =
         new ArrayList<>(
             List.of(
@@ -140,7 +140,7 @@ class JoinIT {
   void learnerWithLostData_restarted_rejoinsAsNewMember() throws Exception {
     ServerProcess first = start("n0");
     first.awaitHealthy();
-    String peerUrl = "http://127.0.0.1:" + Ports.allocate();
+    String peerUrl = "http://127.0.0.1:" + loopbackPort();
     String[] peerFlags = {
       "--listen-peer-urls=" + peerUrl, "--initial-advertise-peer-urls=" + peerUrl
     };

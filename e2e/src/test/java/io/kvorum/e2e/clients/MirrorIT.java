@@ -1,5 +1,6 @@
 package io.kvorum.e2e.clients;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.Get;
@@ -10,7 +11,6 @@ import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.OptionalProgram;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
@@ -239,7 +239,7 @@ class MirrorIT {
     CertificateFiles files =
         new TestCertificateAuthority("source")
             .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
-    String plain = "http://127.0.0.1:" + Ports.allocate();
+    String plain = "http://127.0.0.1:" + loopbackPort();
     Path own = Files.createDirectory(directory.resolve("secured"));
     try (ServerProcess secured =
             ServerProcess.withTls(own, files, List.of(plain), "--bcrypt-cost=4");

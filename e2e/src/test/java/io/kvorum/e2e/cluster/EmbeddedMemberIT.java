@@ -1,12 +1,12 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.CertificateFiles;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
@@ -30,7 +30,7 @@ class EmbeddedMemberIT {
     return Kvorum.builder()
         .name("embedded")
         .dataDirectory(directory.resolve("embedded"))
-        .peerUrl(URI.create(scheme + "://127.0.0.1:" + Ports.allocate()));
+        .peerUrl(URI.create(scheme + "://127.0.0.1:" + loopbackPort()));
   }
 
   private static void awaitKey(RpcClient client, String key) {
@@ -88,8 +88,8 @@ class EmbeddedMemberIT {
 
   @Test
   void embeddedMember_joinedByStandaloneMember_replicatesToIt() throws IOException {
-    int port = Ports.allocate();
-    String peerUrl = "http://127.0.0.1:" + Ports.allocate();
+    int port = loopbackPort();
+    String peerUrl = "http://127.0.0.1:" + loopbackPort();
     try (Kvorum kvorum = embedded("http").start();
         RpcClient client = RpcClient.of(kvorum.endpoints().getFirst().toString())) {
       client.kv().put("key", "value").join();

@@ -1,10 +1,10 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.CertificateFiles;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
 import java.io.IOException;
@@ -41,7 +41,7 @@ class TlsMigrationIT {
       flags.add("--listen-client-urls=" + String.join(",", clientUrls));
       flags.add("--advertise-client-urls=" + String.join(",", clientUrls));
       flags.add("--listen-peer-urls=" + String.join(",", peerUrls));
-      flags.add("--listen-metrics-urls=http://127.0.0.1:" + Ports.allocate());
+      flags.add("--listen-metrics-urls=http://127.0.0.1:" + loopbackPort());
       member.restart(flags.toArray(String[]::new));
     }
   }
@@ -58,8 +58,8 @@ class TlsMigrationIT {
             new TlsMember(
                 member,
                 ca.issueTo(files, member.name(), "127.0.0.1"),
-                Ports.allocate(),
-                Ports.allocate()));
+                loopbackPort(),
+                loopbackPort()));
       }
       try (SteadyLoad load = SteadyLoad.with(clients(members, user))) {
         for (TlsMember each : members) {

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.differential;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +8,6 @@ import io.kvorum.client.core.tls.CertificateVerifier;
 import io.kvorum.client.core.tls.HostnameTrustManager;
 import io.kvorum.client.core.tls.Pem;
 import io.kvorum.e2e.OptionalProgram;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
@@ -161,8 +161,8 @@ class CertificatesDifferentialIT {
     X509Bundle own = Objects.requireNonNull(matrix.cases().get("valid"));
     Path certificate = Files.writeString(home.resolve("tls.crt"), own.getCertificatePEM());
     Path key = Files.writeString(home.resolve("tls.key"), own.getPrivateKeyPEM());
-    int clientPort = Ports.allocate();
-    int peerPort = Ports.allocate();
+    int clientPort = loopbackPort();
+    int peerPort = loopbackPort();
     String clientUrl = "https://" + HOST + ":" + clientPort;
     String peerUrl = "https://" + HOST + ":" + peerPort;
     List<String> flags =
@@ -174,7 +174,7 @@ class CertificatesDifferentialIT {
                 "--listen-peer-urls=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=default=" + peerUrl,
-                "--listen-metrics-urls=http://" + HOST + ":" + Ports.allocate()));
+                "--listen-metrics-urls=http://" + HOST + ":" + loopbackPort()));
     for (String prefix : List.of("--", "--peer-")) {
       flags.add(prefix + "cert-file=" + certificate);
       flags.add(prefix + "key-file=" + key);

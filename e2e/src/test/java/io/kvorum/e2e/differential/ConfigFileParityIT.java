@@ -1,8 +1,8 @@
 package io.kvorum.e2e.differential;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.nio.file.Files;
@@ -88,7 +88,7 @@ class ConfigFileParityIT {
 
   private Observed observe(ServerKind kind, String settings) throws Exception {
     Path home = Files.createDirectory(directory.resolve(kind.name()));
-    int clientPort = Ports.allocate();
+    int clientPort = loopbackPort();
     String member =
         """
         name: n1
@@ -97,7 +97,7 @@ class ConfigFileParityIT {
         listen-peer-urls: &peer http://127.0.0.1:%3$d
         initial-advertise-peer-urls: *peer
         """
-            .formatted(home.resolve("data"), clientPort, Ports.allocate());
+            .formatted(home.resolve("data"), clientPort, loopbackPort());
     Path file = Files.writeString(home.resolve("member.yaml"), member + settings);
     try (ServerProcess server =
         ServerProcess.spawn(kind, home, Map.of(), clientPort, List.of("--config-file=" + file))) {

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.files;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,7 +12,6 @@ import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.Txn;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.Values;
@@ -142,8 +142,8 @@ abstract class CorruptFileScenarios {
   @Test
   void corruptFile_sentToNewMember_isNotInstalledAndStopsSender() throws Exception {
     Path home = Files.createDirectory(directory.resolve("new"));
-    String peer = "http://127.0.0.1:" + Ports.allocate();
-    int port = Ports.allocate();
+    String peer = "http://127.0.0.1:" + loopbackPort();
+    int port = loopbackPort();
     MemberAddResponse added =
         ClusterGrpc.newBlockingStub(channel)
             .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peer).setIsLearner(true).build());

@@ -1,8 +1,8 @@
 package io.kvorum.e2e.files;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
@@ -49,7 +49,7 @@ class FileModesIT {
   private Path serve(List<String> program, Path created) throws Exception {
     Path socket = directory.resolve("socket");
     Path backups = created.resolve("backups/new");
-    String plain = "http://127.0.0.1:" + Ports.allocate();
+    String plain = "http://127.0.0.1:" + loopbackPort();
     try (ServerProcess server =
         ServerProcess.spawn(
             program,
@@ -62,10 +62,10 @@ class FileModesIT {
                 "--snapshot-dir=" + backups,
                 "--log-outputs=stderr," + created.resolve("logs/member.log"),
                 "--auto-tls",
-                "--listen-peer-urls=http://127.0.0.1:" + Ports.allocate(),
+                "--listen-peer-urls=http://127.0.0.1:" + loopbackPort(),
                 "--advertise-client-urls=" + plain,
                 "--listen-client-urls=%s,https://127.0.0.1:%d,unix://%s"
-                    .formatted(plain, Ports.allocate(), socket)))) {
+                    .formatted(plain, loopbackPort(), socket)))) {
       server.awaitHealthy();
       while (!Files.readString(server.logFile()).contains("saved backup")) {
         assertThat(server.isAlive()).isTrue();

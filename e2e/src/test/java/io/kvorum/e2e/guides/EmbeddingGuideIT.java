@@ -1,9 +1,9 @@
 package io.kvorum.e2e.guides;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.KvorumClient;
-import io.kvorum.e2e.Ports;
 import io.kvorum.embedded.Kvorum;
 import java.io.IOException;
 import java.net.URI;
@@ -68,6 +68,6 @@ class EmbeddingGuideIT {
   }
 
   private static URI freeUrl() throws IOException {
-    return URI.create("http://127.0.0.1:" + Ports.allocate());
+    return URI.create("http://127.0.0.1:" + loopbackPort());
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.restore;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -10,7 +11,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.OptionalProgram;
-import io.kvorum.e2e.Ports;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
@@ -122,13 +122,13 @@ class RestoreFromEtcdIT {
       if (hasExited || Files.exists(data.resolve("member"))) {
         Directories.delete(data);
       } else if (Files.exists(data.resolve("restoring"))) {
-        int port = Ports.allocate();
+        int port = loopbackPort();
         List<String> flags =
             List.of(
                 "--data-dir=" + data,
                 "--listen-client-urls=http://127.0.0.1:" + port,
                 "--advertise-client-urls=http://127.0.0.1:" + port,
-                "--listen-peer-urls=http://127.0.0.1:" + Ports.allocate());
+                "--listen-peer-urls=http://127.0.0.1:" + loopbackPort());
         try (ServerProcess server =
             ServerProcess.spawn(ServerKind.KVORUM, output, Map.of(), port, flags)) {
           assertThat(server.awaitExit(Duration.ofMinutes(1))).isEqualTo(1);

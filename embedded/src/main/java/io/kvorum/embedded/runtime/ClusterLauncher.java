@@ -3,6 +3,7 @@ package io.kvorum.embedded.runtime;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
+import io.kvorum.common.PortReservations;
 import io.kvorum.common.Threads;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.KvorumException;
@@ -41,7 +42,7 @@ final class ClusterLauncher {
 
   private final ClusterBuilder settings;
   private final ClusterResources resources = new ClusterResources();
-  private final ReservedPorts ports = resources.add(new ReservedPorts());
+  private final PortReservations ports = resources.add(new PortReservations());
 
   ClusterLauncher(ClusterBuilder settings) {
     this.settings = settings;
@@ -145,7 +146,17 @@ final class ClusterLauncher {
 
   private MemberSpec newSpec(String name, Path directory, URI peerUrl) throws IOException {
     URI clientUrl = settings.clientUrl.orElse(URI.create(settings.scheme() + "://127.0.0.1:0"));
-    return new MemberSpec(name, directory, ports.reserve(clientUrl), ports.reserve(peerUrl));
+    return new MemberSpec(name, directory, reserve(clientUrl), reserve(peerUrl));
+  }
+
+  /// Keeps the port while the member is stopped, and returns `url` with port 0 replaced.
+  private URI reserve(URI url) throws IOException {
+    try {
+      int port = ports.reserve(url.getHost(), url.getPort());
+      return URI.create(url.getScheme() + "://" + url.getHost() + ":" + port);
+    } catch (IOException e) {
+      throw new IOException("cannot listen on " + url, e);
+    }
   }
 
   private MemberSupervisor newMember(
@@ -164,9 +175,9 @@ final class ClusterLauncher {
             cause -> listenerThread.execute(() -> listener.accept(cause))));
   }
 
-  private ClusterAdmin start(List<MemberSupervisor> members) throws IOException {
+  private ClusterAdmin start(List<MemberSupervisor> members) {
     ClusterAdmin admin = new ClusterAdmin(members);
-    ports.prepareForListeners();
+
     members.forEach(MemberSupervisor::start);
     admin.awaitServing(members, Deadline.never("the members to start"));
     return admin;

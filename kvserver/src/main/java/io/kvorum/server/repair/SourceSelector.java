@@ -12,7 +12,7 @@ final class SourceSelector {
   static final Duration CONNECT_TIME = Duration.ofMillis(500);
 
   /// A busy source can miss a few requests, and changing sources restarts the transfer.
-  static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(10);
+  static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
   /// Bounds the wait for a source that responds, but whose disk hangs.
   static final Duration ATTEMPT_TIMEOUT = Duration.ofHours(1);
@@ -53,7 +53,7 @@ final class SourceSelector {
   /// The source has not responded.
   void onNoResponse(long nowNanos) {
     if (attempt.isEmpty()
-        || nowNanos - attempt.get().lastResponseNanos() >= SILENCE_TIMEOUT.toNanos()) {
+        || nowNanos - attempt.get().lastResponseNanos() >= RESPONSE_TIMEOUT.toNanos()) {
       onRejection(nowNanos);
     }
   }

@@ -167,7 +167,7 @@ public final class AutoReplace {
     return new StartupLoop(config, local, seeds, lifecycle, nanoClock).run(peers, report);
   }
 
-  /// Has the member replaced, and sets its directory aside.
+  /// Has the member replaced, and quarantines its directory.
   private void discard(LockedDirectory directory, Throwable reason)
       throws IOException, DataDirectoryException, InterruptedException {
     Identity identity =

@@ -14,7 +14,7 @@ sealed interface StartupDecision {
   /// Records that the directory is stale, because a peer has seen a later start of its member.
   record MarkRolledBack() implements Outcome {}
 
-  /// Sets the directory aside, because the cluster no longer depends on it.
+  /// Quarantines the directory, because the cluster no longer depends on it.
   record Quarantine() implements Outcome {}
 
   /// Initializes the empty directory as an initial member of a new cluster.

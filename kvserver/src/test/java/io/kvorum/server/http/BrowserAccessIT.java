@@ -1,12 +1,12 @@
 package io.kvorum.server.http;
 
+import static io.kvorum.common.PortReservations.loopbackPort;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.Ports;
 import io.kvorum.server.TlsFlags;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.tls.TestCa;
@@ -50,7 +50,7 @@ class BrowserAccessIT {
     TlsConfig.KeyPair keys = ca.issue("member", "127.0.0.1");
     EmbeddedMember member = EmbeddedMember.in(directory, "n1");
     port = member.clientPort();
-    metricsPort = Ports.free();
+    metricsPort = loopbackPort();
     server =
         member
             .builder(List.of(member))

@@ -13,6 +13,7 @@ import static io.kvorum.raft.peer.PeerFixture.numberedMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.common.PortReservations;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.peer.WireCodec.Decoded;
@@ -463,9 +464,7 @@ class PeerDeliveryIT {
   }
 
   private static InetSocketAddress unreachableAddress() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return new InetSocketAddress(socket.getInetAddress(), socket.getLocalPort());
-    }
+    return new InetSocketAddress("127.0.0.1", PortReservations.loopbackPort());
   }
 
   private static PeerLimits withQueue(int messages, long bytes) {

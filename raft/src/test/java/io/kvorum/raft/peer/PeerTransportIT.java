@@ -7,6 +7,7 @@ import static io.kvorum.raft.peer.PeerFixture.SECOND;
 import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.common.PortReservations;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.node.RaftNodeOptions;
@@ -130,7 +131,7 @@ class PeerTransportIT {
   void peerReconnects_isDialedBackImmediately() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, withRetryDelay(NEVER), firstEvents);
     InetSocketAddress ofFirst = listen(first, FIRST_IDENTITY, 0);
-    int port = freePort();
+    int port = PortReservations.loopbackPort();
     first
         .links()
         .update(
@@ -172,7 +173,8 @@ class PeerTransportIT {
                 SECOND,
                 List.of(
                     PeerAddress.plaintext(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), freePort())))));
+                        new InetSocketAddress(
+                            InetAddress.getLoopbackAddress(), PortReservations.loopbackPort())))));
 
     for (int attempt = 0; attempt < 5; attempt++) {
       firstEvents.await("failed to connect 2");
@@ -220,12 +222,6 @@ class PeerTransportIT {
 
     assertThat(PeerLimits.defaults(0).queueBytes()).isGreaterThan(windowBytes);
     assertThat(RaftNodeOptions.defaults(FIRST).inboxBytes()).isGreaterThan(windowBytes);
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   private static PeerLimits withRetryDelay(Duration retryDelay) {

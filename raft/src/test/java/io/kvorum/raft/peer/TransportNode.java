@@ -1,5 +1,6 @@
 package io.kvorum.raft.peer;
 
+import io.kvorum.common.PortReservations;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.log.DirectoryFiles;
@@ -10,7 +11,6 @@ import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,9 +92,8 @@ final class TransportNode implements AutoCloseable {
 
   /// An address that refuses connections.
   static PeerAddress unreachableAddress(Security security) throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return new PeerAddress(socket.getLocalSocketAddress(), security);
-    }
+    return new PeerAddress(
+        new InetSocketAddress("127.0.0.1", PortReservations.loopbackPort()), security);
   }
 
   @Override

@@ -28,7 +28,7 @@ public final class LockedDirectory implements AutoCloseable {
     this.lockFile = lockFile;
   }
 
-  /// Locks the data directory, and finishes setting it aside if that was interrupted.
+  /// Locks the data directory, and finishes quarantining it if that was interrupted.
   ///
   /// @return empty if no member has ever used it
   /// @throws DataDirectoryException if it is in use

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Sets a member's files aside, which leaves its data directory empty (decision 58).
+/// Quarantines a member's files, which leaves its data directory empty (decision 58).
 ///
 /// The member directory and the log directory can be mount points, on different file systems, so
 /// each one's contents move to a subdirectory of its own, `stale-N`. That takes many renames. The
@@ -45,7 +45,7 @@ final class StaleFiles {
     return NAME.matcher(String.valueOf(entry.getFileName())).matches();
   }
 
-  /// Durably sets the files aside, and returns the name of the subdirectories that hold them.
+  /// Durably quarantines the files, and returns the name of the subdirectories that hold them.
   String quarantine() throws IOException {
     String name =
         Stream.iterate(1, number -> number + 1)
