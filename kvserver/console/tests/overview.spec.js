@@ -120,3 +120,21 @@ test("without a quorum, the overview loads, explains the outage, and recovers", 
   await expect(region(page, "Verdict")).toContainText("It can tolerate the failure of 1");
   await expect(page.getByRole("alert")).toBeHidden();
 });
+
+test("a member that restarts without a quorum shows its state and its Raft index", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const [member] = cluster.members;
+  ui.expectOutage();
+  await Promise.all(cluster.members.map((each) => each.kill()));
+  await member.start("waiting for a quorum");
+
+  await ui.open("overview");
+
+  await expect(page.getByRole("alert")).toContainText("This member has no quorum.");
+  await expect(card(page, member)).toContainText("It is waiting for a quorum: it has no leader");
+  await expect(card(page, member)).toContainText(/Raft index[1-9]/);
+  await expectAccessible(page);
+});

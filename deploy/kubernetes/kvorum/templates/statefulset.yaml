@@ -97,7 +97,7 @@ spec:
             # Health and metrics. Always plaintext, because probes have no client certificate.
             - name: metrics
               containerPort: 2381
-          # A member responds once it has replayed its log and found a leader.
+          # A member responds as soon as its JVM has started, even without a quorum.
           startupProbe:
             httpGet:
               path: /livez

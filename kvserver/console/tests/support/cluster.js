@@ -54,8 +54,12 @@ export class Member {
     return this.#process !== undefined;
   }
 
-  /** Starts the member unless it is running, and waits until it is part of a quorum. */
-  async start() {
+  /**
+   * Starts the member unless it is running, and waits until it is part of a quorum.
+   *
+   * @param {string} [state] waits until `/readyz` mentions this text instead
+   */
+  async start(state) {
     if (!this.#process) {
       mkdirSync(LOGS, { recursive: true });
       const log = openSync(join(LOGS, `${this.name}.log`), "a");
@@ -64,7 +68,7 @@ export class Member {
     }
     const isReady = () =>
       fetch(`${this.url}/readyz`).then(
-        ({ ok }) => ok,
+        async (response) => (state ? (await response.text()).includes(state) : response.ok),
         () => false,
       );
     await expect

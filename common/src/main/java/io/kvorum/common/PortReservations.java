@@ -1,6 +1,7 @@
 package io.kvorum.common;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -16,7 +17,7 @@ import java.util.List;
 /// bind, so there the port is released immediately, and another process could take it.
 ///
 /// Thread-safe.
-public final class PortReservations implements AutoCloseable {
+public final class PortReservations implements Closeable {
   private static final boolean SUPPORTS_RESERVATION = "Linux".equals(System.getProperty("os.name"));
   private static final PortReservations UNTIL_EXIT = new PortReservations();
 

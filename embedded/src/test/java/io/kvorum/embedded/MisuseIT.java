@@ -147,6 +147,9 @@ class MisuseIT {
             () -> builder.clientUrl(URI.create("http://localhost")),
             () -> builder.peerUrl(URI.create("http://localhost:2380/path")),
             () -> builder.join(),
+            () -> builder.set("no-such-flag", "1"),
+            () -> builder.set("max-txn-ops", "many"),
+            () -> builder.set("log-level", "debug"),
             () -> builder.historyRetention(Duration.ZERO));
 
     calls.forEach(call -> assertThatIllegalArgumentException().isThrownBy(call));

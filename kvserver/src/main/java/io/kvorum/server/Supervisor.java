@@ -1,5 +1,4 @@
 package io.kvorum.server;
-import io.kvorum.common.PortReservations;
 
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
@@ -7,6 +6,7 @@ import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.common.PortReservations;
 import io.kvorum.common.Threads;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.server.config.MemberConfig;

@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.ServerHooks;
+import io.kvorum.server.config.SettingValues;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -36,7 +37,12 @@ class PublicApiTest {
                 .filter(member -> member.getModifiers().contains(PUBLIC))
                 .flatMap(member -> member.getAllInvolvedRawTypes().stream()))
         .isNotEmpty()
-        .allMatch(type -> type.isPrimitive() || type.getName().startsWith("java.") || isApi(type));
+        .allMatch(
+            type ->
+                type.isPrimitive()
+                    || type.getName().startsWith("java.")
+                    || isApi(type)
+                    || type.isEquivalentTo(SettingValues.class));
   }
 
   @Test

@@ -31,7 +31,7 @@ class ArchitectureTest {
 
   @Test
   void packages_compiled_formNoCycle() {
-    slices().matching("io.kvorum.server.(*)..").should().beFreeOfCycles().check(CLASSES);
+    slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
   @Test
@@ -89,22 +89,15 @@ class ArchitectureTest {
   }
 
   /// Code that reads keys for a client must declare them and be authorized. [MaintenanceService]
-  /// only hashes the store, and its methods require the `root` role.
+  /// only hashes the store, and its methods require the `root` role. `MemberProbes` returns nothing
+  /// that it reads.
   @Test
   void keys_readByServices_onlyThroughAccessControl() {
     noClasses()
         .that()
-        .resideInAnyPackage(
-            "..server.rpc",
-            "..server.kv",
-            "..server.watch",
-            "..server.lease",
-            "..server.lock",
-            "..server.auth",
-            "..server.cluster",
-            "..server.maintenance")
-        .and()
         .doNotHaveFullyQualifiedName(AccessControl.class.getName())
+        .and()
+        .haveNameNotMatching(".*[.]MemberProbes")
         .and()
         .doNotHaveFullyQualifiedName(MaintenanceService.class.getName())
         .should()

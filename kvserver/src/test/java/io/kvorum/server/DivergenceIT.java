@@ -1,13 +1,10 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.RunningMember.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import com.google.protobuf.ByteString;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.StoreCorruptor;
@@ -17,33 +14,22 @@ import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DefragmentRequest;
-import io.kvorum.proto.etcd.KVGrpc;
-import io.kvorum.proto.etcd.KVGrpc.KVBlockingStub;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
-import io.kvorum.proto.etcd.StatusRequest;
-import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.etcd.TxnRequest;
-import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -57,21 +43,19 @@ class DivergenceIT {
 
   @TempDir private Path directory;
 
-  private final List<Node> nodes = new ArrayList<>();
+  private final List<RunningMember> members = new ArrayList<>();
   private final List<Throwable> failures = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-  private final HttpClient http = HttpClient.newHttpClient();
 
   @AfterEach
   void stop() {
     threads.shutdownNow();
-    http.shutdownNow();
-    nodes.forEach(Node::stop);
+    members.forEach(RunningMember::close);
   }
 
   @Test
   void idleCluster_lastEntryAppliedDifferently_namesTheMemberWithinAMinute() throws Exception {
-    Node wrong = startWithAlteredValue(3, UnaryOperator.identity());
+    RunningMember wrong = startWithAlteredValue(3, UnaryOperator.identity());
 
     applyDifferently();
 
@@ -80,7 +64,7 @@ class DivergenceIT {
 
   @Test
   void busyCluster_oneEntryAppliedDifferently_namesTheMemberWithinAMinute() throws Exception {
-    Node wrong = startWithAlteredValue(3, UnaryOperator.identity());
+    RunningMember wrong = startWithAlteredValue(3, UnaryOperator.identity());
     for (int writer = 0; writer < 8; writer++) {
       String key = "load/" + writer;
       var _ = threads.submit(() -> putUntilRejected(key));
@@ -103,7 +87,7 @@ class DivergenceIT {
 
   @Test
   void alteredValue_neverRead_isFoundByTheScrub() throws Exception {
-    Node wrong = startWithAlteredValue(3, DivergenceIT::frequent);
+    RunningMember wrong = startWithAlteredValue(3, DivergenceIT::frequent);
 
     assertThat(awaitAlarms()).containsExactly(corrupt(wrong.id()));
   }
@@ -112,7 +96,7 @@ class DivergenceIT {
   void onlyMembersLogDamaged_scrubbed_reportsItAndKeepsServing() throws Exception {
     start(1, DivergenceIT::frequent);
     Path segment;
-    try (Stream<Path> files = Files.list(nodes.getFirst().files().resolve("wal"))) {
+    try (Stream<Path> files = Files.list(members.getFirst().file("wal"))) {
       segment = files.filter(file -> file.toFile().length() > 0).sorted().findFirst().orElseThrow();
     }
 
@@ -121,7 +105,7 @@ class DivergenceIT {
       file.writeInt(-1);
     }
 
-    await().atMost(MINUTE).until(() -> nodes.getFirst().metric("kvorum_store_damaged") == 1);
+    await().atMost(MINUTE).until(() -> members.getFirst().metric("kvorum_store_damaged") == 1);
     put("key", "value");
     assertThat(failures).isEmpty();
   }
@@ -132,35 +116,37 @@ class DivergenceIT {
         3,
         builder ->
             frequent(builder).set("snapshot-count", "10").set("snapshot-catchup-entries", "1"));
-    Node first = nodes.getFirst();
-    Node lagging = nodes.getLast();
+    RunningMember first = members.getFirst();
+    RunningMember lagging = members.getLast();
     lagging.stop();
     for (int i = 1; i <= 100; i++) {
       var _ =
-          LeaseGrpc.newBlockingStub(first.channel)
+          LeaseGrpc.newBlockingStub(first.channel())
               .leaseGrant(LeaseGrantRequest.newBuilder().setID(i).setTTL(i).build());
       put("key/" + i % 7, "v".repeat(50 * i));
     }
     var _ = first.kv().compact(CompactionRequest.newBuilder().setRevision(60).build());
     var _ =
-        MaintenanceGrpc.newBlockingStub(first.channel)
+        MaintenanceGrpc.newBlockingStub(first.channel())
             .defragment(DefragmentRequest.getDefaultInstance());
 
-    lagging.start(DivergenceIT::frequent);
+    lagging.launch();
+    lagging.server();
 
     long index = first.status().getRaftAppliedIndex();
     double nowSeconds = System.currentTimeMillis() / 1e3;
-    for (Node node : nodes) {
-      await().atMost(MINUTE).until(() -> node.metric("kvorum_state_confirmed_index") >= index);
+    for (RunningMember member : members) {
+      await().atMost(MINUTE).until(() -> member.metric("kvorum_state_confirmed_index") >= index);
       await()
           .atMost(MINUTE)
-          .until(() -> node.metric("kvorum_scrub_last_success_timestamp_seconds") > nowSeconds);
+          .until(() -> member.metric("kvorum_scrub_last_success_timestamp_seconds") > nowSeconds);
     }
     assertThat(alarms()).isEmpty();
     assertThat(failures).isEmpty();
 
     lagging.stop();
-    lagging.start(UnaryOperator.identity());
+    lagging.launch(builder -> builder.set("scrub-interval", "24h"));
+    lagging.server();
     assertThat(lagging.metric("kvorum_scrub_last_success_timestamp_seconds"))
         .as("the schedule survives a restart")
         .isGreaterThan(nowSeconds - 1);
@@ -171,33 +157,37 @@ class DivergenceIT {
   }
 
   private void start(int size, UnaryOperator<KvorumServer.Builder> settings) throws Exception {
-    for (int i = 0; i < size; i++) {
-      nodes.add(new Node(EmbeddedMember.in(directory, "n" + i)));
-    }
-    List<Callable<Node>> starts =
-        nodes.stream().<Callable<Node>>map(node -> () -> node.start(settings)).toList();
-    for (Future<Node> started : threads.invokeAll(starts)) {
-      started.get();
-    }
+    members.addAll(
+        RunningMember.cluster(
+            directory,
+            size,
+            builder ->
+                settings.apply(
+                    builder
+                        .set("election-timeout", "1000")
+                        .set("auto-repair", "false")
+                        .onFailure(failures::add))));
   }
 
   /// Starts a cluster, and returns the member on which the value of `key` has been altered.
   @CanIgnoreReturnValue
-  private Node startWithAlteredValue(int size, UnaryOperator<KvorumServer.Builder> settings)
-      throws Exception {
+  private RunningMember startWithAlteredValue(
+      int size, UnaryOperator<KvorumServer.Builder> settings) throws Exception {
     start(size, settings);
     put("key", "right");
-    Node node = nodes.getLast();
-    var _ = node.kv().range(RangeRequest.newBuilder().setKey(bytes("key")).build());
-    node.stop();
-    assertThat(StoreCorruptor.replace(node.files().resolve("db"), "right", "wrong")).isPositive();
-    return node.start(settings);
+    RunningMember member = members.getLast();
+    var _ = member.kv().range(RangeRequest.newBuilder().setKey(bytes("key")).build());
+    member.stop();
+    assertThat(StoreCorruptor.replace(member.file("db"), "right", "wrong")).isPositive();
+    member.launch();
+    member.server();
+    return member;
   }
 
   /// Runs a transaction whose outcome depends on the altered value.
   private void applyDifferently() {
     var _ =
-        nodes
+        members
             .getFirst()
             .kv()
             .txn(
@@ -222,7 +212,7 @@ class DivergenceIT {
   private void put(String key, String value) {
     while (true) {
       try {
-        var _ = nodes.getFirst().kv().put(putRequest(key, value));
+        var _ = members.getFirst().kv().put(putRequest(key, value));
         return;
       } catch (StatusRuntimeException e) {
         if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
@@ -233,7 +223,7 @@ class DivergenceIT {
   }
 
   private List<AlarmMember> alarms() {
-    return MaintenanceGrpc.newBlockingStub(nodes.getFirst().channel)
+    return MaintenanceGrpc.newBlockingStub(members.getFirst().channel())
         .alarm(AlarmRequest.getDefaultInstance())
         .getAlarmsList();
   }
@@ -242,7 +232,7 @@ class DivergenceIT {
   private List<AlarmMember> awaitAlarms() {
     await()
         .atMost(MINUTE)
-        .until(() -> nodes.getFirst().status().getErrorsList().toString().contains("CORRUPT"));
+        .until(() -> members.getFirst().status().getErrorsList().toString().contains("CORRUPT"));
     return alarms();
   }
 
@@ -252,69 +242,5 @@ class DivergenceIT {
 
   private static PutRequest putRequest(String key, String value) {
     return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
-  }
-
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
-  /// A member that can be restarted, and a connection to it.
-  @SuppressWarnings("NullAway.Init") // initialized by start
-  private final class Node {
-    private final EmbeddedMember member;
-    private KvorumServer server;
-    private ManagedChannel channel;
-
-    Node(EmbeddedMember member) {
-      this.member = member;
-    }
-
-    @CanIgnoreReturnValue
-    Node start(UnaryOperator<KvorumServer.Builder> settings) throws StartupException {
-      KvorumServer.Builder builder =
-          member
-              .builder(nodes.stream().map(node -> node.member).toList())
-              .set("election-timeout", "1000")
-              .set("auto-repair", "false")
-              .onFailure(failures::add);
-      server = settings.apply(builder).start();
-      channel =
-          Grpc.newChannelBuilderForAddress(
-                  "127.0.0.1", member.clientPort(), InsecureChannelCredentials.create())
-              .build();
-      return this;
-    }
-
-    void stop() {
-      if (server != null) {
-        channel.shutdownNow();
-        server.close();
-      }
-    }
-
-    Path files() {
-      return member.data().resolve("member");
-    }
-
-    KVBlockingStub kv() {
-      return KVGrpc.newBlockingStub(channel);
-    }
-
-    StatusResponse status() {
-      return MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
-    }
-
-    long id() {
-      return status().getHeader().getMemberId();
-    }
-
-    double metric(String name) throws IOException, InterruptedException {
-      URI uri = URI.create("http://127.0.0.1:" + member.clientPort() + "/metrics");
-      return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofLines())
-          .body()
-          .filter(line -> line.startsWith(name + " "))
-          .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
-          .sum();
-    }
   }
 }

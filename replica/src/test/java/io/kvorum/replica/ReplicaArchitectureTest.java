@@ -25,7 +25,7 @@ class ReplicaArchitectureTest {
 
   @Test
   void packages_formNoCycle() {
-    slices().matching("io.kvorum.replica.(*)..").should().beFreeOfCycles().check(CLASSES);
+    slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
   @Test

@@ -7,8 +7,6 @@ import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -44,13 +42,12 @@ final class RevisionPoller {
   static void await(ClusterMember member, long revision, Duration timeout)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
-    while (!isListening(member)) { // a gRPC channel would back off after each failed attempt
-      awaitNextPoll(member, deadline);
-    }
+
     ManagedChannel channel = FixedRateWriters.newChannel(member.endpoint());
     try {
       while (!hasReached(channel, revision)) {
         awaitNextPoll(member, deadline);
+        channel.resetConnectBackoff();
       }
     } finally {
       channel.shutdownNow();
@@ -62,14 +59,6 @@ final class RevisionPoller {
       return revision(channel) >= revision;
     } catch (StatusRuntimeException _) {
       return false; // not serving yet
-    }
-  }
-
-  private static boolean isListening(ClusterMember member) {
-    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), member.clientPort())) {
-      return true;
-    } catch (IOException _) {
-      return false;
     }
   }
 

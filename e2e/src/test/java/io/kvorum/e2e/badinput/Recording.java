@@ -22,7 +22,6 @@ import io.kvorum.raft.proto.SnapshotBegin;
 import io.kvorum.raft.proto.SnapshotFrame;
 import io.kvorum.raft.proto.SnapshotOffer;
 import io.kvorum.replica.proto.peer.CallRequest;
-import io.kvorum.replica.proto.peer.PeerHashRequest;
 import io.kvorum.replica.proto.peer.PeerKeepAliveRequest;
 import io.kvorum.replica.proto.peer.PeerMessage;
 import java.io.ByteArrayOutputStream;
@@ -197,14 +196,13 @@ record Recording(ByteString preamble, ByteString rest) {
   private static ByteString messages(long receiver) {
     ByteString serverMessage =
         PeerMessage.newBuilder()
-            .addRequests(
-                CallRequest.newBuilder()
-                    .setRequestId(1)
-                    .setHash(PeerHashRequest.newBuilder().setRevision(1)))
+            .addRequests(CallRequest.newBuilder().setRequestId(1).setMethod("StateHashes"))
             .addRequests(
                 CallRequest.newBuilder()
                     .setRequestId(2)
-                    .setKeepAlive(PeerKeepAliveRequest.newBuilder().setLeaseId(7)))
+                    .setMethod("KeepAlive")
+                    .setPayload(
+                        PeerKeepAliveRequest.newBuilder().setLeaseId(7).build().toByteString()))
             .build()
             .toByteString();
     Envelope.Builder envelope = Envelope.newBuilder().setFrom(UNKNOWN_MEMBER_ID).setTo(receiver);

@@ -1,31 +1,36 @@
 package io.kvorum.e2e.clients;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
+import io.kvorum.e2e.cluster.Route;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// Restarts a member that cannot reach a quorum (spec/operations.md §2.3).
 class NoQuorumIT {
-  private static final String WAITING = "waiting for a quorum: it has no leader, 1 of 3 voting members";
+  private static final String WAITING =
+      "waiting for a quorum: it has no leader, 1 of 3 voting members";
   private static final String ROOT = "--user=root:secret";
 
   @TempDir private Path directory;
 
   /// Returns the status code, a space, and the body.
-  private static String http(ClusterMember member, String path, String... postedBody) throws Exception {
+  private static String http(ClusterMember member, String path, String... postedBody)
+      throws Exception {
     HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(member.clientUrl() + path));
     Stream.of(postedBody).map(HttpRequest.BodyPublishers::ofString).forEach(request::POST);
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      HttpResponse<String> response = client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      HttpResponse<String> response =
+          client.send(request.build(), HttpResponse.BodyHandlers.ofString());
       return response.statusCode() + " " + response.body();
     }
   }
@@ -66,12 +71,19 @@ class NoQuorumIT {
       assertThat(http(member, "/health?serializable=true")).startsWith("200");
       assertThat(http(member, "/readyz")).startsWith("503");
       assertThat(http(member, "/health")).startsWith("503").contains("RAFT NO LEADER");
-      assertThat(http(member, "/metrics")).contains("etcd_server_has_leader 0", "kvorum_server_state{state=\"waiting_for_quorum\"} 1");
+      assertThat(http(member, "/metrics"))
+          .contains(
+              "etcd_server_has_leader 0", "kvorum_server_state{state=\"waiting_for_quorum\"} 1");
       assertThat(http(member, "/ui/")).startsWith("200");
-      assertThat(http(member, "/kvorum/v1/doctor", "{\"name\":\"root\",\"password\":\"secret\"}")).contains(WAITING, "applied_index");
-      assertThat(unwrapped(ctl(member).run(ROOT, "doctor"))).contains(WAITING, "cannot reach a quorum", "INDEX");
-      assertThat(unwrapped(ctl(member).run("doctor"))).contains("user name is empty").doesNotContain("INDEX");
-      assertThat(http(member, "/v3/kv/range", "{\"key\":\"a2V5\",\"serializable\":true}")).doesNotStartWith("200");
+      assertThat(http(member, "/kvorum/v1/doctor", "{\"name\":\"root\",\"password\":\"secret\"}"))
+          .contains(WAITING, "applied_index");
+      assertThat(unwrapped(ctl(member).run(ROOT, "doctor")))
+          .contains(WAITING, "cannot reach a quorum", "INDEX");
+      assertThat(unwrapped(ctl(member).run("doctor")))
+          .contains("user name is empty")
+          .doesNotContain("INDEX");
+      assertThat(http(member, "/v3/kv/range", "{\"key\":\"a2V5\",\"serializable\":true}"))
+          .doesNotStartWith("200");
 
       cluster.member((cluster.members().indexOf(member) + 1) % 3).start();
       member.awaitHealthy();
@@ -91,8 +103,10 @@ class NoQuorumIT {
 
       assertThat(http(member, "/kvorum/v1/doctor", "{}")).doesNotStartWith("200");
       assertThat(http(member, "/v3/cluster/member/list", "{}")).doesNotStartWith("200");
-      assertThat(http(member, "/v3/kv/range", "{\"key\":\"a2V5\",\"serializable\":true}")).doesNotStartWith("200");
-      assertThat(unwrapped(ctl(member).run(ROOT, "--command-timeout=1s", "doctor"))).contains(WAITING, "Raft index");
+      assertThat(http(member, "/v3/kv/range", "{\"key\":\"a2V5\",\"serializable\":true}"))
+          .doesNotStartWith("200");
+      assertThat(unwrapped(ctl(member).run(ROOT, "--command-timeout=1s", "doctor")))
+          .contains(WAITING, "Raft index");
     }
   }
 
@@ -107,7 +121,9 @@ class NoQuorumIT {
 
       assertThat(ctl(member).runChecked("get", "key", "--consistency=s")).isEqualTo("key\nvalue\n");
       assertThat(member.status().getLeader()).isZero();
-      assertThat(http(member, "/v3/kv/range", "{\"key\":\"a2V5\"}")).startsWith("503").contains("no leader");
+      assertThat(http(member, "/v3/kv/range", "{\"key\":\"a2V5\"}"))
+          .startsWith("503")
+          .contains("no leader");
     }
   }
 
@@ -120,9 +136,13 @@ class NoQuorumIT {
 
       awaitReadyz(member, "forming or joining a cluster: it is waiting for");
       assertThat(http(member, "/livez")).startsWith("200");
-      assertThat(http(member, "/metrics")).contains("kvorum_server_state{state=\"bootstrapping\"} 1");
-      assertThat(http(member, "/kvorum/v1/doctor", "{}")).startsWith("503").contains("forming or joining");
-      assertThat(unwrapped(ctl(member).run("--command-timeout=1s", "doctor"))).contains("forming or joining");
+      assertThat(http(member, "/metrics"))
+          .contains("kvorum_server_state{state=\"bootstrapping\"} 1");
+      assertThat(http(member, "/kvorum/v1/doctor", "{}"))
+          .startsWith("503")
+          .contains("forming or joining");
+      assertThat(unwrapped(ctl(member).run("--command-timeout=1s", "doctor")))
+          .contains("forming or joining");
     }
   }
 
@@ -133,7 +153,12 @@ class NoQuorumIT {
     try (Cluster cluster = Cluster.builder(directory).proxied().start()) {
       ClusterMember member = cluster.followers().getFirst();
       member.kill();
-      cluster.network().isolate(member);
+      int index = cluster.members().indexOf(member);
+      for (int offset : new int[] {1, 2}) {
+        Route route = new Route(index, (index + offset) % 3);
+        cluster.network().block(route);
+        cluster.network().block(route.reverse());
+      }
       member.start();
       awaitReadyz(member, WAITING);
       String endpoints = "--endpoints=" + member.endpoint() + "," + cluster.leader().endpoint();

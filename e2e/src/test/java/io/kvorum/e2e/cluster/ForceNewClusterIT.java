@@ -13,9 +13,6 @@ import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.mvcc.Event;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -193,15 +190,7 @@ class ForceNewClusterIT {
     survivor.start();
     TimeUnit.MILLISECONDS.sleep(NO_QUORUM_WAIT_MILLIS);
     assertThat(survivor.isRunning()).isTrue();
-    assertThat(canConnect(survivor.clientPort())).isFalse();
-  }
-
-  private static boolean canConnect(int port) throws IOException {
-    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      return true;
-    } catch (ConnectException _) {
-      return false;
-    }
+    assertThat(survivor.process().isHealthy()).isFalse();
   }
 
   /// Adds two members one at a time, and returns all members once they agree on the membership.

@@ -140,7 +140,7 @@ public final class RpcTable {
 
     var health = new Service("grpc.health.v1.Health", "");
     health.add("Check", "", PUBLIC, IF_DENIED, CRITICAL, IN_ANY_STATE);
-    health.add("List", "", PUBLIC, IF_DENIED, CRITICAL, IN_ANY_STATE);
+
     health.add("Watch", "", PUBLIC, IF_DENIED, CRITICAL, LONG_LIVED, IN_ANY_STATE);
 
     var reflection = new Service("grpc.reflection.v1.ServerReflection", "");

@@ -17,7 +17,6 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberIds;
-import io.kvorum.replica.membership.RemoteClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;

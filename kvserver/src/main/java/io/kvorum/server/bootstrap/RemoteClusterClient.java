@@ -5,7 +5,6 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.membership.MemberListJson;
-import io.kvorum.replica.membership.RemoteClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.net.PeerHttpResponse;

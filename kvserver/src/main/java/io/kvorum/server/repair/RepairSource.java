@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /// Thread-safe.
 public final class RepairSource {
   static final PeerMethod<RepairRequest, RepairResponse> METHOD =
-      new PeerMethod<>("repair", RepairRequest.parser(), RepairResponse.parser());
+      new PeerMethod<>("Repair", RepairRequest.parser(), RepairResponse.parser());
 
   private final Supplier<RaftStatus> raft;
   private final Supplier<ClusterState> cluster;

@@ -11,7 +11,6 @@ import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.AuthState.LeasedKeys;
-import io.kvorum.replica.auth.AuthenticatedUser;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.AuthError;

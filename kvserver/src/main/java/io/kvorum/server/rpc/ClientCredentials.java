@@ -6,7 +6,6 @@ import io.grpc.Contexts;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.kvorum.replica.auth.AuthenticatedUser;
 import io.kvorum.server.net.ClientPort;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,6 @@ package io.kvorum.server.rpc;
 
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.auth.AuthenticatedUser;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Principal;

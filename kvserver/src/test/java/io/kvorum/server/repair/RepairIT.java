@@ -1,7 +1,7 @@
 package io.kvorum.server.repair;
 
-import static io.kvorum.server.repair.RepairCluster.bytes;
-import static io.kvorum.server.repair.RepairCluster.eventually;
+import static io.kvorum.server.RunningMember.bytes;
+import static io.kvorum.server.RunningMember.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,9 +21,9 @@ import io.kvorum.proto.etcd.MemberRemoveRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.server.RunningMember;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.ServerHooks;
-import io.kvorum.server.repair.RepairCluster.Node;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -46,25 +46,39 @@ class RepairIT {
 
   private static final String FORGERY = CANARY.replace('Q', 'P');
 
-  private RepairCluster cluster;
-  private Node a;
-  private Node b;
-  private Node c;
+  private ClusterLoad load;
+  private RunningMember a;
+  private RunningMember b;
+  private RunningMember c;
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    cluster = new RepairCluster(directory);
-    a = cluster.nodes.get(0);
-    b = cluster.nodes.get(1);
-    c = cluster.nodes.get(2);
+    List<RunningMember> members =
+        RunningMember.cluster(
+            directory, 3, builder -> builder.set("divergence-check-interval", "200ms"));
+    a = members.get(0);
+    b = members.get(1);
+    c = members.get(2);
+    load = new ClusterLoad(members);
     b.becomeLeader();
     eventually(() -> b.put("canary", CANARY));
-    cluster.assertConsistent();
+    load.assertConsistent();
   }
 
   @AfterEach
   void stop() {
-    cluster.close();
+    load.close();
+    List.of(a, b, c).forEach(RunningMember::close);
+  }
+
+  /// Waits until the member serves again after exactly `count` repairs in this run.
+  private static void awaitRepairs(RunningMember member, int count) {
+    eventually(
+        () ->
+            assertThat(member.get("/metrics"))
+                .contains(
+                    "kvorum_automatic_actions_total{action=\"store_repair\"} " + count,
+                    "kvorum_server_state{state=\"serving\"} 1"));
   }
 
   private static List<Path> files(Path directory, String pattern) throws IOException {
@@ -73,19 +87,19 @@ class RepairIT {
     }
   }
 
-  private static void flipBit(Node node) throws IOException {
-    for (Path table : files(node.database(), ".*\\.sst")) {
+  private static void flipBit(RunningMember member) throws IOException {
+    for (Path table : files(member.database(), ".*\\.sst")) {
       Files.writeString(
           table, Files.readString(table, ISO_8859_1).replace(CANARY, FORGERY), ISO_8859_1);
     }
   }
 
   /// Restarts the member with a wrong value and valid checksums.
-  private static void forgeValue(Node node) throws Exception {
-    node.stop();
-    assertThat(StoreCorruptor.replace(node.database(), CANARY, FORGERY)).isPositive();
-    node.launch();
-    node.server();
+  private static void forgeValue(RunningMember member) throws Exception {
+    member.stop();
+    assertThat(StoreCorruptor.replace(member.database(), CANARY, FORGERY)).isPositive();
+    member.launch();
+    member.server();
   }
 
   /// Commits a transaction that has no effect on a member with the forged value.
@@ -103,8 +117,8 @@ class RepairIT {
     eventually(() -> assertThat(c.kv().txn(txn).getSucceeded()).isTrue());
   }
 
-  private static void reportDamage(Node node) throws Exception {
-    node.server().admin().store().fail(StorageException.corruption("bad block"));
+  private static void reportDamage(RunningMember member) throws Exception {
+    member.server().admin().store().fail(StorageException.corruption("bad block"));
   }
 
   @Test
@@ -116,8 +130,8 @@ class RepairIT {
 
     eventually(() -> a.readAll(0));
 
-    a.awaitRepairs(1);
-    cluster.assertConsistent();
+    awaitRepairs(a, 1);
+    load.assertConsistent();
     admin.readBarrier().get();
     Path record = files(a.file(""), "repaired-.*").getFirst();
     assertThat(record.resolve("reason")).content().contains("checksum mismatch");
@@ -133,36 +147,36 @@ class RepairIT {
     a.launch(builder -> builder.set("auto-repair", "false"));
     assertThatThrownBy(a::server).hasMessageContaining("cannot open");
     a.launch();
-    a.awaitRepairs(1);
+    awaitRepairs(a, 1);
 
     a.stop();
     FileOperations.deleteTree(a.database());
     a.launch();
 
-    a.awaitRepairs(1);
-    cluster.assertConsistent();
+    awaitRepairs(a, 1);
+    load.assertConsistent();
   }
 
   @Test
   void divergedFollowerAndThenLeader_outvoted_areRepaired() throws Exception {
     forgeValue(a);
     applyDifferently();
-    a.awaitRepairs(1);
+    awaitRepairs(a, 1);
 
     forgeValue(b);
     b.becomeLeader();
     applyDifferently();
 
-    b.awaitRepairs(1);
-    cluster.assertConsistent();
-    c.awaitRepairs(0);
+    awaitRepairs(b, 1);
+    load.assertConsistent();
+    awaitRepairs(c, 0);
   }
 
   @Test
   void repeatedDamage_fourthTime_staysOutOfServiceUntilItIsRemoved() throws Exception {
     for (int repairs = 1; repairs <= RepairPolicy.MAX_REPAIRS; repairs++) {
       reportDamage(a);
-      a.awaitRepairs(repairs);
+      awaitRepairs(a, repairs);
     }
     long id = a.id();
 
@@ -171,14 +185,16 @@ class RepairIT {
     eventually(() -> assertThat(a.metric("kvorum_repair_limit_reached")).isEqualTo(1));
     a.stop();
     a.launch();
-    eventually(() -> assertThat(a.get("/readyz")).startsWith("503").contains("repaired 3 times"));
-    assertThat(a.get("/livez")).startsWith("200");
+    eventually(
+        () ->
+            assertThat(a.getWithStatus("/readyz")).startsWith("503").contains("repaired 3 times"));
+    assertThat(a.getWithStatus("/livez")).startsWith("200");
     assertThatThrownBy(() -> a.readAll(0)).hasMessageStartingWith("UNAVAILABLE");
-    cluster.awaitWrites();
+    load.awaitWrites();
     eventually(
         () -> {
           DoctorResponse diagnosis =
-              AdminGrpc.newBlockingStub(b.channel).doctor(DoctorRequest.getDefaultInstance());
+              AdminGrpc.newBlockingStub(b.channel()).doctor(DoctorRequest.getDefaultInstance());
           assertThat(diagnosis.getFailureTolerance()).isZero();
           assertThat(diagnosis.getFindingsList())
               .map(Finding::getMessage)
@@ -188,12 +204,12 @@ class RepairIT {
         () -> {
           try {
             var _ =
-                ClusterGrpc.newBlockingStub(b.channel)
+                ClusterGrpc.newBlockingStub(b.channel())
                     .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
           } catch (StatusRuntimeException _) {
             // The others have not been connected for long enough, or it has been removed.
           }
-          assertThat(a.member.exitCodes()).containsExactly(0);
+          assertThat(a.embedded().exitCodes()).containsExactly(0);
         });
   }
 
@@ -213,16 +229,16 @@ class RepairIT {
     a.launch(builder -> builder.set("auto-replace", "true").hooks(partition));
     long id = a.id();
     JoinRequest request =
-        JoinRequest.newBuilder().setReplacedId(id).addPeerUrls(a.member.peerUrl()).build();
+        JoinRequest.newBuilder().setReplacedId(id).addPeerUrls(a.embedded().peerUrl()).build();
     isIsolated.set(true);
     reportDamage(a);
-    eventually(() -> AdminGrpc.newBlockingStub(b.channel).join(request));
+    eventually(() -> AdminGrpc.newBlockingStub(b.channel()).join(request));
 
     isIsolated.set(false);
 
     eventually(() -> assertThat(a.id()).isNotEqualTo(id));
     assertThat(a.file("stale-1").resolve("damaged")).isDirectory();
-    assertThat(a.member.exitCodes()).isEmpty();
+    assertThat(a.embedded().exitCodes()).isEmpty();
   }
 
   @Test
@@ -232,23 +248,25 @@ class RepairIT {
     reportDamage(a);
     b.launch();
 
-    for (Node node : List.of(a, b)) {
+    for (RunningMember member : List.of(a, b)) {
       eventually(
-          () -> assertThat(node.get("/readyz")).contains("too many voters are down or damaged"));
+          () ->
+              assertThat(member.getWithStatus("/readyz"))
+                  .contains("too many voters are down or damaged"));
     }
     b.stop();
     FileOperations.deleteTree(b.file("damaged"));
     b.launch();
 
-    a.awaitRepairs(1);
-    cluster.assertConsistent();
+    awaitRepairs(a, 1);
+    load.assertConsistent();
   }
 
   @Test
   void sourceWithAFlippedBit_asked_keepsTheQuorumAndIsRepairedNext() throws Exception {
     // A damaged member asks its peers in the order of their IDs.
     boolean isBFirst = Long.compareUnsigned(b.id(), c.id()) < 0;
-    Node source = isBFirst ? b : c;
+    RunningMember source = isBFirst ? b : c;
     source.stop();
     flipBit(source);
     source.launch();
@@ -256,16 +274,16 @@ class RepairIT {
 
     reportDamage(a);
 
-    a.awaitRepairs(1);
-    source.awaitRepairs(1);
-    cluster.assertConsistent();
+    awaitRepairs(a, 1);
+    awaitRepairs(source, 1);
+    load.assertConsistent();
   }
 
   @Test
   void blobDamagedWhileAPeerIsDown_scrubbed_keepsTheQuorumUntilThePeerReturns() throws Exception {
     // Unlike an SST file, a blob file is not read by the compactions that follow the scrubs.
     b.put("large", new BigInteger(20_000, new Random(1)).toString());
-    cluster.assertConsistent();
+    load.assertConsistent();
     a.stop();
     Path blob = files(a.database(), ".*\\.blob").getFirst();
     a.launch(builder -> builder.set("scrub-interval", "500ms"));
@@ -279,12 +297,12 @@ class RepairIT {
 
     eventually(() -> assertThat(a.metric("kvorum_store_damaged")).isEqualTo(1));
     // The confirmation takes several ticks, on each of which the member could have stopped.
-    cluster.awaitWrites();
+    load.awaitWrites();
     double index = (double) a.server().admin().status().appliedIndex();
     eventually(() -> assertThat(a.metric("kvorum_state_confirmed_index")).isGreaterThan(index));
     c.launch();
-    a.awaitRepairs(1);
-    cluster.assertConsistent();
+    awaitRepairs(a, 1);
+    load.assertConsistent();
   }
 
   @Test
@@ -294,7 +312,8 @@ class RepairIT {
 
     reportDamage(a);
 
-    eventually(() -> assertThat(a.get("/readyz")).matches("(?s)503.*(has been altered.*){2}"));
+    eventually(
+        () -> assertThat(a.getWithStatus("/readyz")).matches("(?s)503.*(has been altered.*){2}"));
     assertThat(files(a.file(""), "repaired-.*")).isEmpty();
   }
 }

@@ -91,7 +91,9 @@ class CertificateRotationIT {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT));
+                    channel
+                        .pipeline()
+                        .addLast(tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT));
                   }
                 })
             .bind("127.0.0.1", 0)

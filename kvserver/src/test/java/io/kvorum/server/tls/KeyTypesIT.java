@@ -162,7 +162,9 @@ class KeyTypesIT {
                   protected void initChannel(Channel channel) {
                     channel
                         .pipeline()
-                        .addLast(tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT), new EchoHandler());
+                        .addLast(
+                            tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT),
+                            new EchoHandler());
                   }
                 })
             .bind(HOST, 0)

@@ -66,7 +66,9 @@ class SessionResumptionIT {
                   protected void initChannel(Channel channel) {
                     channel
                         .pipeline()
-                        .addLast(tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT), new EchoHandler());
+                        .addLast(
+                            tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT),
+                            new EchoHandler());
                   }
                 })
             .bind("127.0.0.1", 0)

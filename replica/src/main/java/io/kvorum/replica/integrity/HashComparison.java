@@ -15,7 +15,7 @@ import java.util.TreeMap;
 ///
 /// @param index the last entry of the range that the verdict is about, or 0 if it is
 ///   [Verdict#UNCONFIRMED]
-public record HashComparison(Verdict verdict, long index) {
+record HashComparison(Verdict verdict, long index) {
   private static final Comparator<Sample> OLDEST_FIRST =
       Comparator.comparingLong(Sample::lastIndex).thenComparingLong(Sample::length);
 

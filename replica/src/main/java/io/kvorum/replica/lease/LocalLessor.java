@@ -5,7 +5,6 @@ import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.node.RaftStatus;
-import io.kvorum.replica.read.LeadershipVerifier;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import java.util.List;

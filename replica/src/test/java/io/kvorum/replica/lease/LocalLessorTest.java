@@ -179,6 +179,7 @@ class LocalLessorTest {
     assertThat(ttlResults.all)
         .containsExactly(
             LeaseFailure.TIMED_OUT,
+            LeaseFailure.NO_LEADER,
             LeaseFailure.LEADER_CHANGED,
             LeaseFailure.TOO_MANY_REQUESTS,
             LeaseFailure.STOPPED);

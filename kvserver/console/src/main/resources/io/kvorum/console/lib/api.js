@@ -10,7 +10,7 @@ import { Store } from "./store.js";
  */
 
 /**
- * `unreachable`: the member did not respond. `unavailable`: it responded, but has no leader.
+ * `unreachable`: the member did not respond. `unavailable`: it responded, but cannot serve the call.
  *
  * @typedef {"unreachable" | "unavailable" | "timeout" | "unauthenticated" | "denied"
  *   | "not-found" | "out-of-range" | "overloaded" | "failed"} ErrorKind

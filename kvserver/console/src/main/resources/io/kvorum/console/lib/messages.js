@@ -54,7 +54,7 @@
 
 /** @typedef {"INFO" | "WARNING" | "CRITICAL"} Severity */
 /** @typedef {{ check: string, severity?: Severity, message: string, remedy?: string }} Finding */
-/** @typedef {{ member: MemberRef, role?: "FOLLOWER" | "CANDIDATE" | "LEADER", learner?: boolean, client_urls?: string[], lag_entries?: Int64, disk_latency_micros?: Int64, size_bytes?: Int64, quota_bytes?: Int64, uptime_millis?: Int64, requests?: Int64, request_micros?: Int64 }} MemberHealth */
+/** @typedef {{ member: MemberRef, role?: "FOLLOWER" | "CANDIDATE" | "LEADER", learner?: boolean, client_urls?: string[], lag_entries?: Int64, disk_latency_micros?: Int64, size_bytes?: Int64, quota_bytes?: Int64, uptime_millis?: Int64, requests?: Int64, request_micros?: Int64, state?: string, state_description?: string, applied_index?: Int64 }} MemberHealth */
 /** @typedef {{ time_millis: Int64, term?: Int64, leader?: MemberRef }} LeaderChange */
 /** @typedef {{ header: Header, severity?: Severity, verdict: string, findings: Finding[], failure_tolerance?: number, members: MemberHealth[], leader_changes?: LeaderChange[], time_millis: Int64 }} DoctorResponse */
 

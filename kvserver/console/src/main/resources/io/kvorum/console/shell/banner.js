@@ -13,7 +13,9 @@ export function ConnectionBanner() {
   const { data, error } = useHealth();
   const report = data?.report;
   if (error) {
-    const problem = error.transient ? "This member is not responding." : error.message;
+    const problem = ["unreachable", "timeout"].includes(error.kind)
+      ? "This member is not responding."
+      : error.message;
     return html`
       <${Banner} tone="danger" title=${problem} report=${report}>
         What you see may be out of date. ${error.transient && "The console keeps trying to reconnect."}

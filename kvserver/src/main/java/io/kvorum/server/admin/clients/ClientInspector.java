@@ -79,16 +79,16 @@ public final class ClientInspector {
             context.pools().smallReads());
     this.top =
         broadcaster.register(
-            "top", TopRequest.parser(), TopResponse.parser(), request -> load.report());
+            "Top", TopRequest.parser(), TopResponse.parser(), request -> load.report());
     this.clients =
         broadcaster.register(
-            "clients",
+            "Clients",
             ClientsRequest.parser(),
             MemberClients.parser(),
             request -> reporter.report(CONNECTIONS.resolve(request.getLimit())));
     this.disconnect =
         broadcaster.register(
-            "disconnect",
+            "Disconnect",
             DisconnectRequest.parser(),
             BoolValue.parser(),
             request -> reporter.find(request.getId()).thenApply(ClientInspector::close));

@@ -69,7 +69,7 @@ public final class HealthReporter {
     this.progress = new ProgressSampler(recorder.startNanos(), sources.store().compactedRevision());
     this.method =
         broadcaster.register(
-            "health",
+            "Health",
             HealthReportRequest.parser(),
             HealthReport.parser(),
             request -> completedFuture(request.getBrief() ? briefReport() : report()));

@@ -52,6 +52,7 @@ function Member({ health }) {
   const name = memberName(health.member);
   const role = health.role && health.learner ? "LEARNER" : (health.role ?? "UNREACHABLE");
   const figures = {
+    "Raft index": formatCount(health.applied_index),
     Lag: formatCount(health.lag_entries),
     "Disk sync": num(health.disk_latency_micros) ? formatLatency(health.disk_latency_micros) : "–",
     Uptime: formatDuration(health.uptime_millis),
@@ -64,6 +65,7 @@ function Member({ health }) {
         <span class="hint truncate">${health.client_urls?.[0]?.replace(/^https?:\/\//, "")}</span>
         <${Badge} tone=${ROLES[role].tone}>${ROLES[role].label}<//>
       </div>
+      ${health.role && health.state !== "serving" && html`<p class="hint">It is ${health.state_description}.</p>`}
       <dl class="facts">
         ${Object.entries(figures).map(
           ([label, value]) =>

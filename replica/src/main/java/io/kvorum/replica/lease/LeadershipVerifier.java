@@ -1,8 +1,10 @@
-package io.kvorum.replica.read;
+package io.kvorum.replica.lease;
 
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.LinearizableReads.Requirement;
+import io.kvorum.replica.read.ReadFailure;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -19,18 +21,18 @@ import java.util.function.Supplier;
 /// updated before it delivers a read confirmed by the next leader.
 ///
 /// Concurrent checks and reads share one heartbeat round. Thread-safe.
-public final class LeadershipVerifier {
+final class LeadershipVerifier {
   private final Supplier<RaftStatus> status;
   private final LinearizableReads.Barrier reads;
 
   /// @param status supplies the latest status published by the Raft node
-  public LeadershipVerifier(Supplier<RaftStatus> status, LinearizableReads.Barrier reads) {
+  LeadershipVerifier(Supplier<RaftStatus> status, LinearizableReads.Barrier reads) {
     this.status = status;
     this.reads = reads;
   }
 
   /// Returns the current term if this member believes that it is the leader.
-  public OptionalLong term() {
+  OptionalLong term() {
     RaftStatus current = status.get();
     return current.role() == RoleKind.LEADER
         ? OptionalLong.of(current.term())
@@ -40,7 +42,7 @@ public final class LeadershipVerifier {
   /// Verifies that this member is still the leader of `term`, and fails `callback` with
   /// [ReadFailure#LEADER_CHANGED] if it is not. On success, every entry committed before this call
   /// has been applied or scanned for its effect on leases.
-  public void verify(long term, Executor eventLoop, LinearizableReads.Callback callback) {
+  void verify(long term, Executor eventLoop, LinearizableReads.Callback callback) {
     reads.whenReady(
         eventLoop,
         Requirement.LEASES,

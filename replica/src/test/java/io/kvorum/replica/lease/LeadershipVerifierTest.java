@@ -1,4 +1,4 @@
-package io.kvorum.replica.read;
+package io.kvorum.replica.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,8 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
 import io.kvorum.replica.ManualLoop;
 import io.kvorum.replica.ManualReadBarrier;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;

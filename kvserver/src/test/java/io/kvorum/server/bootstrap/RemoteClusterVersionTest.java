@@ -1,4 +1,4 @@
-package io.kvorum.replica.membership;
+package io.kvorum.server.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package io.kvorum.replica.membership;
+package io.kvorum.server.bootstrap;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -12,14 +12,14 @@ import java.util.Optional;
 ///
 /// @param version empty until the cluster version has been decided
 /// @param featureLevel defaults to the initial level if the member is too old to report one
-public record RemoteClusterVersion(Optional<ApiVersion> version, int featureLevel) {
+record RemoteClusterVersion(Optional<ApiVersion> version, int featureLevel) {
   private static final JsonFactory JSON = new JsonFactory();
   private static final ApiVersion MIN_VERSION = new ApiVersion(3, 0);
 
   /// Parses the response body, ignoring unknown fields.
   ///
   /// @throws IOException if the body is malformed
-  public static RemoteClusterVersion parse(String body) throws IOException {
+  static RemoteClusterVersion parse(String body) throws IOException {
     Optional<ApiVersion> version = Optional.empty();
     int level = FeatureLevel.INITIAL;
     try (JsonParser json = JSON.createParser(body)) {
@@ -40,7 +40,7 @@ public record RemoteClusterVersion(Optional<ApiVersion> version, int featureLeve
   }
 
   /// Returns whether a member whose binary supports up to this version and feature level can join.
-  public boolean isCompatibleWith(ApiVersion localVersion, int localLevel) {
+  boolean isCompatibleWith(ApiVersion localVersion, int localLevel) {
     return featureLevel <= localLevel
         && version
             .filter(

@@ -1,7 +1,8 @@
-package io.kvorum.replica.auth;
+package io.kvorum.server.rpc;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.proto.auth.User;
+import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.command.Principal;
 import java.util.Optional;
 
@@ -11,11 +12,11 @@ import java.util.Optional;
 /// @param passwordHash the user's password hash at that time, or empty if there was none
 /// @param isCurrent whether the credentials had the current auth revision at that time. A stale JWT
 ///   may have been issued before the password was set, so it is still treated as stale
-public record AuthenticatedUser(String user, Optional<ByteString> passwordHash, boolean isCurrent) {
+record AuthenticatedUser(String user, Optional<ByteString> passwordHash, boolean isCurrent) {
   /// Older than every auth revision.
   private static final long STALE_REVISION = 0;
 
-  public static AuthenticatedUser of(Principal.User user, AuthState state) {
+  static AuthenticatedUser of(Principal.User user, AuthState state) {
     return new AuthenticatedUser(
         user.name(), findPasswordHash(user.name(), state), user.authRevision() >= state.revision());
   }
@@ -25,7 +26,7 @@ public record AuthenticatedUser(String user, Optional<ByteString> passwordHash, 
   }
 
   /// Returns the user, or empty if this authentication is no longer valid.
-  public Optional<Principal> resolve(AuthState state) {
+  Optional<Principal> resolve(AuthState state) {
     return findPasswordHash(user, state).equals(passwordHash)
         ? Optional.of(new Principal.User(user, isCurrent ? state.revision() : STALE_REVISION))
         : Optional.empty();
