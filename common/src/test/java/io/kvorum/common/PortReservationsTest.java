@@ -12,16 +12,17 @@ import java.net.Socket;
 import org.junit.jupiter.api.Test;
 
 class PortReservationsTest {
-  private static final String HOST = "127.0.0.1";
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+  private static final String HOST = LOOPBACK.getHostAddress();
 
   @Test
   void reservedPort_refusesConnections_untilAListenerBindsIt() throws IOException {
     try (PortReservations ports = new PortReservations()) {
       int port = ports.reserve(HOST, 0);
 
-      assertThatThrownBy(() -> new Socket(HOST, port)).isInstanceOf(ConnectException.class);
-      try (ServerSocket listener = new ServerSocket(port, 1, InetAddress.getByName(HOST));
-          Socket client = new Socket(HOST, port)) {
+      assertThatThrownBy(() -> new Socket(LOOPBACK, port)).isInstanceOf(ConnectException.class);
+      try (ServerSocket listener = new ServerSocket(port, 1, LOOPBACK);
+          Socket client = new Socket(LOOPBACK, port)) {
         assertThat(client.getPort()).isEqualTo(listener.getLocalPort());
       }
     }
@@ -30,7 +31,7 @@ class PortReservationsTest {
   @Test
   void portWithAListener_reserved_throws() throws IOException {
     try (PortReservations ports = new PortReservations();
-        ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
+        ServerSocket listener = new ServerSocket(0, 1, LOOPBACK)) {
       assertThatThrownBy(() -> ports.reserve(HOST, listener.getLocalPort()))
           .isInstanceOf(BindException.class);
     }

@@ -194,7 +194,7 @@ public final class ServerProcess implements AutoCloseable {
     throw new IOException("server did not become healthy in time:\n" + log());
   }
 
-  private boolean isHealthy() throws InterruptedException {
+  public boolean isHealthy() throws InterruptedException {
     try {
       return get("/health", PROBE_TIMEOUT).statusCode() == 200;
     } catch (IOException _) {

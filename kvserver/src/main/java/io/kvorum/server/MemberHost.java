@@ -24,11 +24,6 @@ import io.kvorum.server.net.PortLimits;
 import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.replacement.AutoReplace;
 import io.kvorum.server.rpc.ClientServices;
-/// The parts of a server that outlive a [Member]: its state, its metrics, and its listeners with
-// their
-/// TLS. They are opened once, so health checks, metrics and the console respond in every state.
-// Each
-/// member attaches its services to the client port while it runs.
 import io.kvorum.server.rpc.TracingInterceptor;
 import io.kvorum.server.tls.Tls;
 import java.io.IOException;
@@ -43,6 +38,9 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+/// The parts of a server that outlive a [Member]: its state, its metrics, and its listeners with
+/// their TLS. They are opened once, so health checks, metrics and the console respond in every
+/// state. Each member attaches its services to the client port while it runs.
 final class MemberHost implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberHost.class);
 

@@ -347,7 +347,6 @@ final class Replica implements ServingState {
 
   /// Starts serving the peer port, and connects to the other members.
   ///
-
   /// @throws StartupException if the port cannot be opened
   void open() throws StartupException {
     try {

@@ -178,7 +178,7 @@ final class Supervisor {
   private void onFailure(Throwable cause) {
     MemberFailed event = toEvent(cause);
     if (host.lifecycle.on(event) instanceof ServerState.Failed
-        || !isRecovering(ServerState.INITIAL.next(event))) {
+        || !isRecovering(ServerState.initial().next(event))) {
       reportFatal(cause);
     }
   }

@@ -47,6 +47,8 @@ public final class RpcTable {
     NO_QUORUM_READ
   }
 
+  /// The rules for one method.
+  ///
   /// @param paths the method's paths in the JSON gateway; for etcd's methods, those in its proto
   ///   files
   public record Row(

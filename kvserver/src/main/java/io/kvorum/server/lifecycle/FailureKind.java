@@ -6,8 +6,6 @@ import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.log.UnusableLogException;
-/// Why a member has failed, or could not start. The kind decides the recovery, the exit status and
-/// the advice to the operator. [#of] is the only place where exceptions are inspected for that.
 import io.kvorum.raft.peer.UnusableKnownPeersException;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -15,6 +13,8 @@ import io.kvorum.replica.integrity.DivergedStateException;
 import java.io.IOException;
 import java.util.Optional;
 
+/// Why a member has failed, or could not start. The kind decides the recovery, the exit status and
+/// the advice to the operator. [#of] is the only place where exceptions are inspected for that.
 public enum FailureKind {
   /// A file of the store is corrupt or missing.
   DAMAGED_STORE,

@@ -3,13 +3,13 @@ package io.kvorum.server.lifecycle;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
-/// Holds a server's current [ServerState], and logs its changes. Thread-safe.
 import org.slf4j.LoggerFactory;
 
+/// Holds a server's current [ServerState], and logs its changes. Thread-safe.
 public final class Lifecycle {
   private static final Logger log = LoggerFactory.getLogger(Lifecycle.class);
 
-  private final AtomicReference<ServerState> state = new AtomicReference<>(ServerState.INITIAL);
+  private final AtomicReference<ServerState> state = new AtomicReference<>(ServerState.initial());
 
   public ServerState state() {
     return state.get();

@@ -18,8 +18,10 @@ import java.util.stream.Stream;
 /// What a server is doing, and therefore what it serves (spec/operations.md §2.3). [#next] is the
 /// only source of transitions; ARCHITECTURE.md draws them.
 public sealed interface ServerState {
-  /// The state in which a server starts, and to which it returns after a recovery.
-  ServerState INITIAL = new Checking("its data directory");
+  /// Returns the state in which a server starts, and to which it returns after a recovery.
+  static ServerState initial() {
+    return new Checking("its data directory");
+  }
 
   /// It is opening or verifying its data.
   record Checking(String detail) implements ServerState {}
@@ -55,6 +57,8 @@ public sealed interface ServerState {
   /// It has failed with no way to recover, and waits to be closed.
   record Failed(FailureKind kind) implements ServerState {}
 
+  /// It is being closed.
+  ///
   /// @param wasServing whether it goes on serving calls while it drains them
   record Stopping(boolean wasServing) implements ServerState {}
 
@@ -76,7 +80,7 @@ public sealed interface ServerState {
       case MemberFailed failure -> afterFailure(failure);
       case RepairLimitReached(var detail) ->
           this instanceof Repairing ? new Repairing(detail, true) : this;
-      case Recovered() -> this instanceof Repairing || this instanceof Replacing ? INITIAL : this;
+      case Recovered() -> this instanceof Repairing || this instanceof Replacing ? initial() : this;
       case MemberRemoved() -> new Removed();
       case StopRequested() -> new Stopping(this instanceof Serving);
     };

@@ -68,7 +68,6 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   /// Starts the transport. It does not accept connections until [#listen] or dial peers until
   /// [#updatePeers].
   ///
-
   /// @param metrics records connection, message and byte counts
   public PeerService(
       PeerIdentity self,
@@ -164,11 +163,10 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   }
 
   /// Starts serving the peer port. Call this before [#updatePeers], because peers dial back
-  // immediately.
+  /// immediately.
   ///
   /// @param knownPeers maps members to their stores; owned by the listener from now on
   /// @param cluster supplies the cluster state as of the last applied batch
-
   /// @param snapshots receives inbound snapshots
   /// @throws IOException if a URL cannot be bound
   public void listen(

@@ -67,7 +67,7 @@ class ServerStateTest {
   /// Returns the name of the state after each event.
   private static List<String> trace(LifecycleEvent... events) {
     List<String> names = new ArrayList<>();
-    ServerState state = ServerState.INITIAL;
+    ServerState state = ServerState.initial();
     for (LifecycleEvent event : events) {
       state = state.next(event);
       names.add(state.name());
@@ -76,7 +76,7 @@ class ServerStateTest {
   }
 
   private static Set<ServerState> reachableStates() {
-    Set<ServerState> states = new HashSet<>(Set.of(ServerState.INITIAL));
+    Set<ServerState> states = new HashSet<>(Set.of(ServerState.initial()));
     while (states.addAll(
         states.stream().flatMap(state -> ALL_EVENTS.stream().map(state::next)).toList())) {
       // until no event leads to a new state
@@ -100,7 +100,7 @@ class ServerStateTest {
 
   @Test
   void waitingForAQuorum_described_namesVotersAndIndex() {
-    assertThat(ServerState.INITIAL.next(leaderless(0)).next(leaderless(1_000)).description())
+    assertThat(ServerState.initial().next(leaderless(0)).next(leaderless(1_000)).description())
         .startsWith("waiting for a quorum")
         .contains("1 of 3 voting members", "Raft index 17");
   }

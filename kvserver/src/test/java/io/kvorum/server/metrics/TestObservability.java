@@ -1,10 +1,10 @@
 package io.kvorum.server.metrics;
 
 import io.kvorum.server.config.MemberConfig;
-/// Configurations for tests of metrics.
 import io.kvorum.server.config.SettingValues;
 import java.util.function.UnaryOperator;
 
+/// Configurations for tests of metrics.
 public final class TestObservability {
   public static final MemberConfig BASIC = of("basic");
   static final MemberConfig EXTENSIVE = of("extensive");

@@ -26,12 +26,10 @@ import java.util.function.Consumer;
 /// turn: a [StandbyServer], or the [PeerServer] of a running or repairing member. While none is
 /// attached, connections are closed at once. Accepts on the `peer-accept` thread. Thread-safe.
 public final class PeerPort implements AutoCloseable {
-  private static final BiConsumer<Channel, Security> DETACHED =
-      (channel, security) -> channel.unsafe().closeForcibly();
 
   private final EventLoopGroup group = PeerTransport.startEventLoop("peer-accept");
   private final List<Channel> listeners = new CopyOnWriteArrayList<>();
-  private volatile BiConsumer<Channel, Security> server = DETACHED;
+  private volatile BiConsumer<Channel, Security> server = PeerPort::reject;
 
   private PeerPort() {}
 
@@ -87,7 +85,7 @@ public final class PeerPort implements AutoCloseable {
   }
 
   void detach() {
-    server = DETACHED;
+    server = PeerPort::reject;
   }
 
   /// Returns once the addresses can be bound again. Idempotent.
@@ -98,5 +96,10 @@ public final class PeerPort implements AutoCloseable {
         .filter(Channel::isOpen)
         .forEach(listener -> listener.close().awaitUninterruptibly());
     PeerTransport.stopEventLoop(group);
+  }
+
+  /// Handles a connection while nothing is attached.
+  private static void reject(Channel channel, Security security) {
+    channel.unsafe().closeForcibly();
   }
 }

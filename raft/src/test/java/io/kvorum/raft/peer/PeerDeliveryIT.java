@@ -464,7 +464,7 @@ class PeerDeliveryIT {
   }
 
   private static InetSocketAddress unreachableAddress() throws IOException {
-    return new InetSocketAddress("127.0.0.1", PortReservations.loopbackPort());
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), PortReservations.loopbackPort());
   }
 
   private static PeerLimits withQueue(int messages, long bytes) {

@@ -93,7 +93,8 @@ final class TransportNode implements AutoCloseable {
   /// An address that refuses connections.
   static PeerAddress unreachableAddress(Security security) throws IOException {
     return new PeerAddress(
-        new InetSocketAddress("127.0.0.1", PortReservations.loopbackPort()), security);
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), PortReservations.loopbackPort()),
+        security);
   }
 
   @Override

@@ -97,6 +97,8 @@ public final class PeerRpc implements AutoCloseable {
 
   /// Serves one method. It is called on the peer event loop, and must not block.
   public interface Handler<ReqT, RespT> {
+    /// Handles a request.
+    ///
     /// @param replyExecutor runs a task inline, and then sends all the replies that it produced in
     ///   one message
     /// @param reply must be used exactly once, from any thread
