@@ -38,7 +38,7 @@ public interface Member {
 
   /// Fault: starts the member on the same ports, after stopping it if it is running. Returns once
   /// it is serving clients. If it cannot reach a quorum, this method returns immediately, and the
-  /// member refuses connections until it can.
+  /// member rejects requests until it can.
   ///
   /// @throws IllegalStateException if the member has been [wiped][#wipe] and cannot reach a quorum
   ///   of the others, which it needs in order to rejoin

@@ -4,6 +4,7 @@
 /// their types are public, and may change in any release.
 ///
 /// To read the implementation, start at `Member`, which assembles the components in order.
+/// `MemberHost` owns the listeners, and `Supervisor` starts and recovers the member behind them.
 @NullMarked
 package io.kvorum.server;
 

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Restarts a member that cannot reach a quorum (spec/operations.md §2.3).
+/// Restarts a member that cannot reach a quorum (spec/operations.md §2.5).
 class NoQuorumIT {
   private static final String WAITING =
       "waiting for a quorum: it has no leader, 1 of 3 voting members";

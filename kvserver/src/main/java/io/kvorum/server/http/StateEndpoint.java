@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Responds to health checks while the server is not serving clients. It is then never ready, but
-/// it is live unless it has failed, because a restart would not help it (spec/operations.md §2.3).
+/// it is live unless it has failed, because a restart would not help it (spec/operations.md §2.5).
 ///
 /// @param member the attached member's handler for the path, if there is one
 record StateEndpoint(ServerState state, Optional<HttpExchange.Handler> member)

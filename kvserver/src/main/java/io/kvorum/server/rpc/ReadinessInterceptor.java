@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// Rejects the calls that a member does not serve in its current [ServerState] (spec/operations.md
-/// §2.3).
+/// §2.5).
 ///
 /// After a restart, the store can lack the last entries of the log until a leader confirms them.
 /// The member must not act on older data than it did before, least of all on older permissions.
