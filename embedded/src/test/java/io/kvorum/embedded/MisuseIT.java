@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -58,6 +59,18 @@ class MisuseIT {
       assertThatExceptionOfType(KvorumException.class)
           .isThrownBy(Kvorum.builder().clientUrl(url)::start)
           .withMessageContaining("cannot listen on " + url);
+    }
+  }
+
+  @Test
+  void serverSettings_set_takeEffect() {
+    Kvorum.Builder builder =
+        Kvorum.builder().set("max-key-bytes", "4").set("auto-compaction-mode", "revision");
+    try (Kvorum kvorum = builder.start()) {
+      Calls.put(kvorum.leader(), "key", "value");
+
+      assertThatThrownBy(() -> Calls.put(kvorum.leader(), "long key", "value"))
+          .hasMessageContaining("too large");
     }
   }
 
@@ -141,6 +154,7 @@ class MisuseIT {
             () -> builder.members(0),
             () -> builder.members(8),
             () -> builder.name(" "),
+            () -> builder.name("a,b"),
             () -> builder.rootPassword(""),
             () -> builder.rootPassword("x".repeat(73)),
             () -> builder.clientUrl(URI.create("localhost:2379")),

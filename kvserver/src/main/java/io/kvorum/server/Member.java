@@ -494,7 +494,7 @@ final class Member implements AutoCloseable {
       readiness =
           new ReadinessInterceptor(
               host.lifecycle::state,
-              () -> store.appliedIndex() >= authIndex,
+              () -> store.appliedIndex() >= authIndex && hasEverCaughtUp(),
               () -> store.appliedIndex() >= lastIndex && !checks.hasInitialCheck());
       replica.start();
       services = buildClientApi(cluster, readiness);
@@ -526,6 +526,14 @@ final class Member implements AutoCloseable {
       every(TICK_MILLIS, now -> cluster.promoter().promoteSelf(now, cluster.validator()));
     }
     host.onReady();
+  }
+
+  /// Until a new member has applied its own attributes, its store says nothing about the cluster's
+  /// auth state: it is empty, or holds only the beginning of the log.
+  private boolean hasEverCaughtUp() {
+    return replica.clusterState().membership().getMembersList().stream()
+        .anyMatch(
+            member -> member.getId() == replica.self().value() && member.getClientUrlsCount() > 0);
   }
 
   private void watchForStaleness(AutoReplace replacement) {

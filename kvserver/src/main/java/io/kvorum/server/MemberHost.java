@@ -85,13 +85,16 @@ final class MemberHost implements AutoCloseable {
           new HttpEndpoints(
               HttpEndpoints.HttpAccess.of(config), lifecycle::state, metrics, httpThreads);
       this.clients = resources.add(openClientPort());
+      metrics.register(clients.budget());
+      clients.setServing(false);
+      this.autoReplace = AutoReplace.of(config, peers, lifecycle, actions, CLOCK);
     } catch (IOException e) {
       resources.close();
       throw new StartupException(e);
+    } catch (RuntimeException | Error e) {
+      resources.close();
+      throw e;
     }
-    metrics.register(clients.budget());
-    clients.setServing(false);
-    this.autoReplace = AutoReplace.of(config, peers, lifecycle, actions, CLOCK);
   }
 
   private ClientPort openClientPort() throws IOException {

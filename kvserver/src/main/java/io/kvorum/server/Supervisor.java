@@ -149,7 +149,9 @@ final class Supervisor {
         new CountDownLatch(1).await(); // like any removed member, until it is closed
       }
       host.lifecycle.on(new LifecycleEvent.Recovered());
-    } catch (IOException | DataDirectoryException | ExecutionException e) {
+    } catch (DataDirectoryException e) {
+      throw new StartupException(e);
+    } catch (IOException | ExecutionException e) {
       throw new StartupException("cannot recover the data directory", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

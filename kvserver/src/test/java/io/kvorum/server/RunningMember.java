@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -118,7 +119,11 @@ public final class RunningMember implements AutoCloseable {
 
   /// Waits until the member has started.
   public KvorumServer server() throws Exception {
-    return start.get(1, TimeUnit.MINUTES);
+    try {
+      return start.get(1, TimeUnit.MINUTES);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof Exception cause ? cause : e;
+    }
   }
 
   /// Stops the member, even if it is still starting, and checks that it leaves no thread behind.

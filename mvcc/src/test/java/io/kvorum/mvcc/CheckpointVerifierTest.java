@@ -145,8 +145,10 @@ class CheckpointVerifierTest {
   @Test
   void cachedBlockDamagedOnDisk_scrubbed_isFound() throws IOException {
     store.restart();
+    store.store().defragment(); // so that no compaction replaces the damaged file
     var cached = store.history(2);
-    try (Stream<Path> files = Files.list(directory.resolve("db"))) {
+    store.store().checkpoint(directory.resolve("links")); // to the live files only
+    try (Stream<Path> files = Files.list(directory.resolve("links"))) {
       for (Path table : files.filter(file -> file.toString().endsWith(".sst")).toList()) {
         int at = Files.readString(table, ISO_8859_1).indexOf("older");
         if (at >= 0) {

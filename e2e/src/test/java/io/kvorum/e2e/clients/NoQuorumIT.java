@@ -11,6 +11,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,6 +108,23 @@ class NoQuorumIT {
           .doesNotStartWith("200");
       assertThat(unwrapped(ctl(member).run(ROOT, "--command-timeout=1s", "doctor")))
           .contains(WAITING, "Raft index");
+    }
+  }
+
+  /// An empty store has auth disabled, whatever the cluster's setting.
+  @Test
+  void memberThatNeverCaughtUp_withoutAQuorum_showsOnlyItsState() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).build()) {
+      ClusterMember member = cluster.member(0);
+
+      member.start();
+      awaitReadyz(member, WAITING);
+
+      for (String path : List.of("/kvorum/v1/doctor", "/kvorum/v1/top", "/kvorum/v1/clients")) {
+        assertThat(http(member, path, "{}")).startsWith("503");
+      }
+      assertThat(http(member, "/v3/kv/range", "{\"key\":\"a2V5\",\"serializable\":true}"))
+          .startsWith("503");
     }
   }
 

@@ -84,6 +84,9 @@ public final class ClusterBuilder implements Kvorum.Builder {
   @Override
   public Kvorum.Builder name(String name) {
     checkArgument(!name.isBlank(), "the name must not be blank");
+    checkArgument(
+        name.equals(name.strip()) && !name.matches("(?s).*[,=].*"),
+        "the name must not contain ',' or '=', or start or end with whitespace");
     this.name = name;
     return this;
   }

@@ -68,11 +68,14 @@ final class ClusterLauncher {
     MemberSpec spec = newSpec(settings.name, directory, peerUrl);
     Map<String, String> configuration = new TreeMap<>(settings.mutualTls);
     settings.mutualTls.forEach((flag, file) -> configuration.put("peer-" + flag, file));
-    boolean isJoining = !settings.joinEndpoints.isEmpty();
-    if (isJoining) {
+    if (!settings.joinEndpoints.isEmpty()) {
       configuration.put(
           "join",
           settings.joinEndpoints.stream().map(URI::toString).collect(Collectors.joining(",")));
+    }
+    boolean isJoining =
+        configuration.containsKey("join") || settings.serverSettings.containsKey("join");
+    if (!settings.serverSettings.containsKey("join-auth-jwt-token")) { // also for auto-replace
       settings.rootPassword.ifPresent(
           password -> configuration.put("join-user", AuthState.ROOT + ":" + password));
     }
@@ -162,7 +165,9 @@ final class ClusterLauncher {
   private MemberSupervisor newMember(
       MemberSpec spec, Map<String, String> configuration, Optional<MemberFaults> faults) {
     Map<String, String> flags = new TreeMap<>(configuration);
-    flags.put("auto-compaction-retention", GoDuration.format(settings.historyRetention));
+    if (!settings.historyRetention.isZero()) {
+      flags.put("auto-compaction-retention", GoDuration.format(settings.historyRetention));
+    }
     flags.putAll(settings.serverSettings);
     Consumer<Throwable> listener = settings.failureListener;
     // Created on the application's thread, so the listener gets the application's class loader.

@@ -106,9 +106,12 @@ final class MemberSupervisor implements Closeable {
             spec,
             threads,
             configuration.andThen(
-                server ->
-                    faults.ifPresent(
-                        server.set("initial-cluster-state", isAdded ? "existing" : "new")::hooks)),
+                server -> {
+                  if (isAdded) {
+                    server.set("initial-cluster-state", "existing");
+                  }
+                  faults.ifPresent(server::hooks);
+                }),
             failureListener);
     next.start();
     runner = Optional.of(next);

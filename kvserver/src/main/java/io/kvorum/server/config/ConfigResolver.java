@@ -65,7 +65,7 @@ record ConfigResolver(SettingValues settings) {
     settings.checkPolicies();
     Map<String, Object> values = new TreeMap<>();
     for (Setting<?> setting : Settings.all()) {
-      if (setting.policy() instanceof Policy.Supported) {
+      if (setting.policy() instanceof Policy.Supported && !setting.isSecret()) {
         values.put(setting.name(), settings.get(setting));
       }
     }

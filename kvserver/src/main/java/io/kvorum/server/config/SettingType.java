@@ -3,6 +3,7 @@ package io.kvorum.server.config;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.Setting.Syntax;
 import java.math.BigInteger;
+import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -146,8 +147,12 @@ record SettingType<T>(Syntax syntax, List<String> choices, Function<Input, T> pa
 
   private static List<ListenUrl> parseUrls(Input input) {
     try {
-      return ListenUrl.parseList(input.text());
-    } catch (ListenUrl.InvalidUrlException e) {
+      List<ListenUrl> urls = ListenUrl.parseList(input.text());
+      for (ListenUrl url : urls) {
+        var unused = new URI(url.value());
+      }
+      return urls;
+    } catch (ListenUrl.InvalidUrlException | URISyntaxException e) {
       throw new ConfigException("--" + input.name() + ": " + e.getMessage());
     }
   }

@@ -89,7 +89,7 @@ public final class ClientPort implements AutoCloseable {
           port.listen(listener, isShared);
         }
       }
-    } catch (IOException failure) {
+    } catch (IOException | RuntimeException | Error failure) {
       port.servers.forEach(Server::shutdownNow);
       throw failure;
     }

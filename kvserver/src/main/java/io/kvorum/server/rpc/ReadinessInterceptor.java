@@ -20,8 +20,9 @@ import java.util.function.Supplier;
 /// After a restart, the store can lack the last entries of the log until a leader confirms them.
 /// The member must not act on older data than it did before, least of all on older permissions.
 ///
-/// @param isAuthCurrent whether the log has no auth change that is yet to be applied
-/// @param mayReadKeys whether the whole log has been applied, and no check of the data is pending
+/// @param isAuthCurrent whether the member has caught up with its cluster before, and has applied
+///   every auth change that was in its log at startup
+/// @param mayReadKeys whether all of that log has been applied, and no check of the data is pending
 public record ReadinessInterceptor(
     Supplier<ServerState> state, BooleanSupplier isAuthCurrent, BooleanSupplier mayReadKeys)
     implements ServerInterceptor {
