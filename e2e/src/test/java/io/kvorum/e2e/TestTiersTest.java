@@ -24,7 +24,7 @@ class TestTiersTest {
           "java.nio.channels.(Server)?SocketChannel",
           "io.grpc.netty.Netty(Server|Channel)Builder",
           "io.netty.bootstrap.(Server)?Bootstrap",
-          "io.kvorum..*[.](ClientPort|PeerServer|ServerProcess|Processes)");
+          "io.kvorum..*[.](ClientPort|PeerPort|PeerServer|ServerProcess|Processes)");
 
   @Test
   void unitTests_includingTheirFixtures_useNoSocketsOrProcesses() throws IOException {
