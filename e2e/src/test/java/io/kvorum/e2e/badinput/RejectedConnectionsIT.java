@@ -12,6 +12,7 @@ import io.kvorum.e2e.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -251,7 +252,10 @@ class RejectedConnectionsIT {
     // The port identifies the connection in the log, and the kernel could reuse an ephemeral one.
     int clientPort = loopbackPort();
     InetAddress loopback = InetAddress.getLoopbackAddress();
-    try (Socket connection = new Socket(loopback, listener.port, loopback, clientPort)) {
+    try (Socket connection = new Socket()) {
+      connection.setReuseAddress(true);
+      connection.bind(new InetSocketAddress(loopback, clientPort));
+      connection.connect(new InetSocketAddress(loopback, listener.port));
       connection.setSoTimeout((int) TIMEOUT.toMillis());
       try (Socket socket =
           client.isPresent() ? wrapInTls(connection, client.get(), host) : connection) {
