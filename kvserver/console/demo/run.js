@@ -13,7 +13,9 @@ import { ConsolePage } from "../tests/support/console-page.js";
 import { startDemoClients } from "./clients.js";
 import { loadDemoData } from "./data.js";
 
-const README_SCREENSHOT = fileURLToPath(new URL("../../../docs/assets/console.png", import.meta.url));
+const README_SCREENSHOT = fileURLToPath(
+  new URL("../../../docs/assets/console.png", import.meta.url),
+);
 
 // How long the plots and live views get to fill.
 const PLOT_MILLIS = 65_000;

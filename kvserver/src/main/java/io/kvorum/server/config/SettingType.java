@@ -3,6 +3,7 @@ package io.kvorum.server.config;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.Setting.Syntax;
 import java.math.BigInteger;
+import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
