@@ -145,7 +145,7 @@ class CheckpointVerifierTest {
   @Test
   void cachedBlockDamagedOnDisk_scrubbed_isFound() throws IOException {
     store.restart();
-    store.store().defragment(); // so that no compaction replaces the damaged file
+    store.defragment(); // so that no compaction replaces the damaged file
     var cached = store.history(2);
     store.store().checkpoint(directory.resolve("links")); // to the live files only
     try (Stream<Path> files = Files.list(directory.resolve("links"))) {
