@@ -66,10 +66,11 @@ class MisuseIT {
   void serverSettings_set_takeEffect() {
     Kvorum.Builder builder =
         Kvorum.builder().set("max-key-bytes", "4").set("auto-compaction-mode", "revision");
-    try (Kvorum kvorum = builder.start()) {
+    try (Kvorum kvorum = builder.start();
+        JetcdClient client = JetcdClient.of(kvorum.leader())) {
       Calls.put(kvorum.leader(), "key", "value");
 
-      assertThatThrownBy(() -> Calls.put(kvorum.leader(), "long key", "value"))
+      assertThatThrownBy(() -> client.put("long key", "value").join())
           .hasMessageContaining("too large");
     }
   }
