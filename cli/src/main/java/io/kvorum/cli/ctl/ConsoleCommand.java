@@ -33,10 +33,11 @@ final class ConsoleCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    ListenUrl url = listenUrl();
     RpcClient client =
         context.connect(
             context.clientBuilder(context.endpoints()).balanceLoad(), MAX_RESPONSE_BYTES);
-    try (ConsoleProxy proxy = ConsoleProxy.start(listenUrl(), client.forwarding())) {
+    try (ConsoleProxy proxy = ConsoleProxy.start(url, client.forwarding())) {
       await(client.admin().doctor()); // checks the endpoints and credentials, even without a quorum
       CompletableFuture<Void> stop = context.host().trapSignals().get();
       context.println(proxy.url());
