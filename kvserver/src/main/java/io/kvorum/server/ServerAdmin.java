@@ -56,7 +56,7 @@ public final class ServerAdmin {
     return replica().storage().store();
   }
 
-  /// Proposes a command with the member's own authority, and completes once this member has applied
+  /// Proposes a command on behalf of the member itself, and completes once this member has applied
   /// it. The command must be well formed: it skips the gRPC services' validation, including the
   /// quorum checks for membership changes.
   ///

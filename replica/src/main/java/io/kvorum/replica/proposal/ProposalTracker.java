@@ -126,7 +126,7 @@ public final class ProposalTracker implements AutoCloseable {
     void complete(ApplyResult result, CallbackBatch tasks);
   }
 
-  /// Proposes a command with the member's own authority, and logs a warning if that fails.
+  /// Proposes a command on behalf of the member itself, and logs a warning if that fails.
   ///
   /// @param action what the command does, for the warning, as in `raise the CORRUPT alarm`
   /// @return a future that completes once this member has applied the command, or fails with a
