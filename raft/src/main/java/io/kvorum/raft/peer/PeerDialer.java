@@ -87,6 +87,9 @@ final class PeerDialer {
     if (attempt != null && !attempt.isConnected()) {
       attempt.abort(); // it may predate the peer's listener
     }
+    if (attempt != null) {
+      attempt.predatesPeer = true; // a proxy accepts connections while the peer is down
+    }
     if (attempt == null) {
       cancelRetry();
       dial();
@@ -170,6 +173,8 @@ final class PeerDialer {
     private @Nullable Channel channel; // null until the hostname is resolved
     private @Nullable ScheduledFuture<?> deadline;
     private boolean hasReply;
+    private boolean
+        predatesPeer; // if so, its failure does not show that the address is unreachable
 
     Attempt(PeerAddress address) {
       this.address = address;
@@ -306,7 +311,11 @@ final class PeerDialer {
     void fail(String reason) {
       if (attempt == this) {
         abort();
-        onAttemptFailed(address, reason);
+        if (predatesPeer && !hasReply) {
+          dial();
+        } else {
+          onAttemptFailed(address, reason);
+        }
       }
     }
 

@@ -15,7 +15,10 @@ import io.kvorum.raft.peer.WireCodec.Decoded;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotFixture;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -146,6 +149,24 @@ class UnreachablePeerIT {
     first.events.await("round trip 2");
 
     assertThat(lines.containing("falling back to inbound connection")).isEmpty();
+  }
+
+  /// A proxy accepts a connection while its peer is down, and fails it later.
+  @Test
+  void attemptOlderThanPeer_fails_isRetriedBeforeFallingBack() throws Exception {
+    try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      proxy.setSoTimeout(15_000);
+      first.setPeer(SECOND, List.of(PeerAddress.plaintext(proxy.getLocalSocketAddress())));
+      try (Socket early = proxy.accept()) {
+        assertThat(early.getInputStream().read()).isZero(); // the handshake has begun
+        dialManually();
+        assertThat(first.nextDelivered()).isEqualTo(3);
+      }
+
+      opened.push(proxy.accept());
+
+      assertThat(lines.containing("falling back to inbound connection")).isEmpty();
+    }
   }
 
   @Test
