@@ -1,0 +1,34 @@
+package io.kvorum.raft.recovery;
+
+import java.util.HexFormat;
+
+/// One life of a cluster, from its formation, restore or forced recovery (decision 62). Cluster IDs
+/// are derived from flags, and so cannot tell these apart.
+///
+/// @param origin identifies the state that the cluster started from, or 0 for an empty store
+/// @param id random; 0 until the first quorum has committed one
+public record Incarnation(long origin, long id) {
+  /// The incarnation of a member that has no data yet.
+  public static final Incarnation NONE = new Incarnation(0, 0);
+
+  public boolean isCommitted() {
+    return id != 0;
+  }
+
+  /// Returns whether members of the two incarnations may form one cluster. Symmetric.
+  public boolean matches(Incarnation other) {
+    if (isCommitted() && other.isCommitted()) {
+      return id == other.id;
+    }
+    return origin == other.origin || equals(NONE) || other.equals(NONE);
+  }
+
+  /// Returns the ID as 16 hexadecimal digits, or a description if there is none.
+  @Override
+  public String toString() {
+    if (isCommitted()) {
+      return HexFormat.of().toHexDigits(id);
+    }
+    return origin == 0 ? "(unknown)" : "(restored from backup " + Long.toHexString(origin) + ")";
+  }
+}
