@@ -34,6 +34,11 @@ final class RemoteClusterClient {
 
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
+
+  /// A failure that takes this long counts as a timeout. The peer's own handshake timeout is
+  /// shorter than ours, and shows only as a closed connection.
+  private static final Duration MIN_TIMEOUT = Duration.ofSeconds(4);
+
   private static final int MAX_ATTEMPTS = 6;
   private static final Duration HEDGING_DELAY = Duration.ofMillis(250);
   private static final String MEMBERS_PATH = "/members";
@@ -125,7 +130,7 @@ final class RemoteClusterClient {
       long startNanos = System.nanoTime();
       Optional<PeerHttpResponse> response = PeerHttpResponse.get(url, path, LONG_TIMEOUT, tls);
       boolean hasTimedOut =
-          response.isEmpty() && System.nanoTime() - startNanos >= LONG_TIMEOUT.toNanos();
+          response.isEmpty() && System.nanoTime() - startNanos >= MIN_TIMEOUT.toNanos();
       if (!hasTimedOut || attempt == MAX_ATTEMPTS || Thread.currentThread().isInterrupted()) {
         return response;
       }
