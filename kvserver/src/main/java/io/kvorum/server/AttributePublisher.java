@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.proposal.ProposalException;
@@ -10,6 +11,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -66,6 +68,7 @@ final class AttributePublisher {
             .setMemberAttributes(
                 MemberAttributes.newBuilder()
                     .setMemberId(memberId)
+                    .setIncarnationId(Incarnation.newId(new SecureRandom()))
                     .setName(config.identity().name())
                     .addAllClientUrls(
                         MemberIds.sortedUrls(config.identity().advertisedUrls().clientUrls()))),

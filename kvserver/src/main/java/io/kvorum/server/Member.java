@@ -265,9 +265,6 @@ final class Member implements AutoCloseable {
             config.get(MAX_LEARNERS),
             cluster,
             connections);
-    var promoter =
-        new LearnerPromoter(
-            replica.raft(), cluster, connections, replica.proposals(), host.actions);
     var versions =
         new ClusterVersionMonitor(
             config.get(ETCD_VERSION), cluster, raft, broadcaster, replica.proposals());
@@ -312,11 +309,25 @@ final class Member implements AutoCloseable {
     var divergence =
         new DivergenceMonitor(
             new DivergenceMonitor.Sources(
-                self, replica.applier()::stateHashes, this::voters, broadcaster),
+                self,
+                replica.applier()::stateHashes,
+                this::voters,
+                broadcaster,
+                storage.snapshots().witness(),
+                threads.pools().background()),
             new DivergenceMonitor.Options(intervals.comparison(), config.isAutoRepairEnabled()),
             new CorruptAlarm(cluster, replica.proposals()),
             resources::fail,
             nowNanos);
+    replica.setSnapshotGate(divergence::whenSnapshotAllowed);
+    var promoter =
+        new LearnerPromoter(
+            replica.raft(),
+            cluster,
+            connections,
+            replica.proposals(),
+            host.actions,
+            divergence::isDisputed);
     var scrubber =
         new Scrubber(
             storage,
@@ -543,7 +554,7 @@ final class Member implements AutoCloseable {
                 storage.directory().identity(),
                 storage.identity().bootEpoch(),
                 () -> replica.clusterState().membership().getMembersList(),
-                replica.peers()::rejections,
+                () -> replica.peers().rejections(voters()),
                 resources::fail));
     resources.setRemovalFilter(monitor::onRemoved);
   }
@@ -564,7 +575,12 @@ final class Member implements AutoCloseable {
     host.attach(
         services,
         new MemberProbes(
-            store, replica, () -> replica.clusterState().alarms(), replica.reads(), replica.disk()),
+            store,
+            replica,
+            () -> replica.clusterState().alarms(),
+            replica.reads(),
+            replica.disk(),
+            () -> progress().rejection()),
         Map.of(
             "/version",
             () -> VersionJson.forClients(config.get(ETCD_VERSION), replica.clusterState()),
@@ -627,7 +643,8 @@ final class Member implements AutoCloseable {
         (int) connected,
         voters.size(),
         store.appliedIndex(),
-        replica.peers().rejections());
+        replica.peers().rejections(voters),
+        replica.peers().highestAppliedIndex());
   }
 
   /// Starts auto-compaction, scheduled backups and the recovery from a full store, if they are

@@ -24,6 +24,7 @@ import io.kvorum.raft.node.RaftListener;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.apply.Applier;
 import io.kvorum.replica.apply.ApplyLimits;
 import io.kvorum.replica.apply.ApplyListener;
@@ -31,6 +32,7 @@ import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.DiskMonitor;
 import io.kvorum.replica.data.FlushScheduler;
+import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.data.SnapshotCoordinator;
@@ -55,11 +57,13 @@ import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.peer.PeerService;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -111,6 +115,11 @@ final class Replica implements ServingState {
 
   @GuardedBy("membershipLock")
   private boolean isOpen;
+
+  @GuardedBy("membershipLock")
+  private Incarnation savedIncarnation = Incarnation.NONE;
+
+  private BiConsumer<MemberId, Runnable> snapshotGate = (receiver, send) -> send.run();
 
   /// Creates the components without starting them; see [#start].
   ///
@@ -305,6 +314,11 @@ final class Replica implements ServingState {
     return snapshots;
   }
 
+  /// Sets what decides whether a snapshot is sent to a member. Call it before [#start].
+  void setSnapshotGate(BiConsumer<MemberId, Runnable> gate) {
+    snapshotGate = gate;
+  }
+
   /// Starts Raft and the `apply` thread. No peers are connected yet.
   void start() {
     resources.setHaltAction(raft::halt);
@@ -329,13 +343,11 @@ final class Replica implements ServingState {
     MemberListFile.update(storage.directory(), state.membership().getMembersList());
   }
 
-  /// Waits until this member has applied every configuration known to be committed. It must not
-  /// connect to peers until then: members of an older configuration may have been forcibly removed,
-  /// and their messages would conflict with what this member has committed.
+  /// Waits until this member has applied every entry known to be committed. It must not connect to
+  /// peers until then, because its incarnation and its history decide which of them it accepts.
   void awaitCommitted() throws StartupException {
     try {
-      while (appliedIndex.get()
-          < storage.openedLog().recoveredLog().committedConfigurationIndex()) {
+      while (appliedIndex.get() < storage.openedLog().recoveredLog().hardState().commitIndex()) {
         resources.checkNotFailed();
         Thread.sleep(APPLIED_POLL_MILLIS);
       }
@@ -350,7 +362,8 @@ final class Replica implements ServingState {
   /// @throws StartupException if the port cannot be opened
   void open() throws StartupException {
     try {
-      peers.listen(config, storage.knownPeers(), this::clusterState, snapshots.receiver());
+      peers.listen(
+          config, storage.knownPeers(), this::clusterState, applier::history, snapshots.receiver());
     } catch (IOException e) {
       throw new StartupException(e);
     }
@@ -369,6 +382,7 @@ final class Replica implements ServingState {
         return;
       }
       state = clusterState();
+      saveIncarnation(state.incarnation());
       reads.setClusterSize(state.membership().getMembersCount());
       peers.updatePeers(state);
       knownPeersListener.accept(
@@ -378,6 +392,23 @@ final class Replica implements ServingState {
     }
     if (state.isRemoved(self())) {
       removalHandler.onRemovalApplied();
+    }
+  }
+
+  /// Writes only at the first start of an incarnation, before the member serves clients.
+  @GuardedBy("membershipLock")
+  private void saveIncarnation(Incarnation incarnation) {
+    if (!incarnation.equals(savedIncarnation)) {
+      try {
+        IncarnationFile.update(storage.directory(), incarnation);
+      } catch (IOException e) {
+        throw new UncheckedIOException("failed to save the incarnation", e);
+      }
+      savedIncarnation = incarnation;
+      log.atInfo()
+          .addKeyValue("incarnation", incarnation)
+          .addKeyValue("origin", Long.toHexString(incarnation.origin()))
+          .log("identified the cluster's incarnation");
     }
   }
 
@@ -467,7 +498,6 @@ final class Replica implements ServingState {
     @Override
     public void install(SnapshotMetadata snapshot) {
       storage.snapshots().install(snapshot);
-      peers.updateBackupFingerprint(storage.identity().backupFingerprint());
     }
 
     @Override
@@ -490,7 +520,7 @@ final class Replica implements ServingState {
 
     @Override
     public void onSnapshotRequested(SnapshotRequest request) {
-      snapshots.sender().requestSnapshot(request);
+      snapshotGate.accept(request.peer(), () -> snapshots.sender().requestSnapshot(request));
     }
 
     @Override

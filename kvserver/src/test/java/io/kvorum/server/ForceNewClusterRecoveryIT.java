@@ -178,7 +178,7 @@ class ForceNewClusterRecoveryIT {
           TermAndVote ownTerm = new TermAndVote(3, Optional.of(files.self()));
           assertThat(recovered.last()).isEqualTo(new EntryId(3, 4));
           assertThat(recovered.hardState()).isEqualTo(new HardState(ownTerm, 4));
-          assertThat(recovered.committedConfigurationIndex()).isEqualTo(4);
+          assertThat(recovered.hardState().commitIndex()).isEqualTo(4);
           assertThat(files.identity().clusterId()).isEqualTo(before[0].clusterId());
           assertThat(files.identity().storeUuid()).isEqualTo(before[0].storeUuid());
           assertThat(files.self()).isEqualTo(before[0].member());

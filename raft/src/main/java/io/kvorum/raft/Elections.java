@@ -25,6 +25,7 @@ final class Elections {
   private final MemberState state;
   private final RandomGenerator random;
   private Role role;
+  private EntryId appliedByPeers = EntryId.NONE;
   private @Nullable VoteTally startupConnections = new VoteTally(); // null after a role change
 
   Elections(MemberState state, RandomGenerator random) {
@@ -150,6 +151,23 @@ final class Elections {
     }
   }
 
+  void onPeerApplied(EntryId entry) {
+    if (entry.compareTo(appliedByPeers) > 0) {
+      appliedByPeers = entry;
+    }
+  }
+
+  /// Whether this log lacks an entry that a peer has applied. It could then be elected only by a
+  /// voter whose disk has lost that entry (raft-M17).
+  private boolean isBehindPeers() {
+    return state.log().last().compareTo(appliedByPeers) < 0;
+  }
+
+  private VoteResult resultOf(VoteTally tally) {
+    VoteResult result = tally.result(state.quorum());
+    return result == VoteResult.WON && isBehindPeers() ? VoteResult.LOST : result;
+  }
+
   private void requestPreVotes() {
     VoteTally tally = new VoteTally();
     tally.record(state.self(), Response.GRANTED);
@@ -237,7 +255,7 @@ final class Elections {
   }
 
   private void countPreVotes(VoteTally tally) {
-    switch (tally.result(state.quorum())) {
+    switch (resultOf(tally)) {
       case WON -> requestVotes(Cause.TIMEOUT);
       case LOST -> becomeFollower();
       case PENDING -> {}
@@ -263,7 +281,7 @@ final class Elections {
     adoptCommitIndex(reply.committed());
     if (role instanceof Candidate(var tally, var timer)) {
       tally.record(voter, reply.response());
-      switch (tally.result(state.quorum())) {
+      switch (resultOf(tally)) {
         case WON -> become(new Leader(state));
         case LOST -> becomeFollower();
         case PENDING -> {}
@@ -272,7 +290,10 @@ final class Elections {
   }
 
   private VotePolicy votePolicy() {
-    return new VotePolicy(state.termAndVote(), role.leader().isPresent(), state.log().last());
+    return new VotePolicy(
+        state.termAndVote(),
+        role.leader().isPresent(),
+        isBehindPeers() ? appliedByPeers : state.log().last());
   }
 
   /// Adopts the commit index carried by an election message, provided that this member has no live

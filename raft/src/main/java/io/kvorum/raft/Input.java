@@ -73,6 +73,9 @@ public sealed interface Input {
   /// A connection to a peer has been established.
   record PeerConnected(MemberId peer) implements Input {}
 
+  /// A peer has applied `entry`, so no log without it may win an election (raft-M17).
+  record PeerApplied(EntryId entry) implements Input {}
+
   /// A log read has completed. `entries` is empty if they were compacted in the meantime.
   record LogReadCompleted(Ready.LogRead read, List<Entry> entries) implements Input {
     public LogReadCompleted {

@@ -100,6 +100,7 @@ public final class RaftCore {
       }
       case Input.PeerDown(var peer) -> elections.onPeerDown(peer);
       case Input.PeerConnected(var peer) -> elections.onPeerConnected(peer);
+      case Input.PeerApplied(var entry) -> elections.onPeerApplied(entry);
       case Input.LogReadCompleted(var read, var entries) -> {
         if (elections.role() instanceof Leader leader && read.term() == state.term()) {
           leader.onLogRead(read, entries);

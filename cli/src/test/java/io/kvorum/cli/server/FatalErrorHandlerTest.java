@@ -44,7 +44,7 @@ class FatalErrorHandlerTest {
     handler.stop(cause);
 
     assertThat(exitCodes).containsExactly(FatalErrorHandler.EXIT_STORAGE_ERROR);
-    assertThat(FailureKind.of(cause).remedy().orElseThrow()).startsWith("remove this member");
+    assertThat(FailureKind.of(cause).remedy().orElseThrow()).contains("remove this member");
   }
 
   @Test

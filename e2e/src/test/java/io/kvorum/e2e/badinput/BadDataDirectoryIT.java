@@ -74,7 +74,7 @@ class BadDataDirectoryIT {
             newFault(
                 member.resolve("identity"),
                 BadDataDirectoryIT::newerIdentity,
-                "data directory has format 3, this version reads format 2"),
+                "data directory has format 4, this version reads format 3"),
             newFault(
                 member.resolve("wal"), Fault::replaceWithFile, "member/wal is not a directory"),
             newFault(member.resolve("wal"), Fault::leaveMissing, "data directory is incomplete"),
@@ -171,7 +171,7 @@ class BadDataDirectoryIT {
   }
 
   private static void newerIdentity(Path bad, Path good) throws IOException {
-    Files.writeString(bad, Files.readString(good).replace("format=2", "format=3"), UTF_8);
+    Files.writeString(bad, Files.readString(good).replace("format=3", "format=4"), UTF_8);
   }
 
   private static void newerSegment(Path bad, Path good) throws IOException {

@@ -268,7 +268,7 @@ class BadPeersIT {
   /// Returns an acceptable handshake: the correct cluster ID and a member that is not yet known.
   private static Handshake.Builder handshake() {
     return Handshake.newBuilder()
-        .setProtocolVersion(3)
+        .setProtocolVersion(4)
         .setClusterId(cluster.member(0).status().getHeader().getClusterId())
         .setMemberId(0xbad)
         .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))

@@ -127,7 +127,7 @@ class EtcdImportIT {
   private static String loggedFingerprint(Path directory) throws IOException {
     try (ServerProcess kvorum = ServerProcess.kvorum(directory)) {
       Matcher line =
-          Pattern.compile("backup-fingerprint\\W+(\\p{XDigit}+)")
+          Pattern.compile("\\borigin\\W+(\\p{XDigit}+)")
               .matcher(Files.readString(kvorum.logFile()));
       assertThat(line.find()).isTrue();
       return line.group(1);

@@ -182,8 +182,8 @@ public record BackupRestore(
       }
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
-      ClusterState.bootstrap(batch, bootstrapInfo.members());
-      ClusterState.putBackupFingerprint(batch, backup.fingerprint(compacted, lastRevision));
+      ClusterState.bootstrap(
+          batch, bootstrapInfo.members(), backup.fingerprint(compacted, lastRevision));
       batch.commit(RESTORED_ENTRY_ID.index(), RESTORED_ENTRY_ID.term());
       return store.currentRevision();
     }

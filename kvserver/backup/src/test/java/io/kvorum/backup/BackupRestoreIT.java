@@ -242,7 +242,7 @@ class BackupRestoreIT {
       Path targetDir = directory.resolve("to-" + revision);
       var _ = restoreTo(targetDir, revision, 100);
       try (MvccStore store = open(targetDir)) {
-        fingerprints.add(ClusterState.backupFingerprint(store::meta).orElseThrow());
+        fingerprints.add(ClusterState.load(store::meta).incarnation().origin());
       }
     }
 

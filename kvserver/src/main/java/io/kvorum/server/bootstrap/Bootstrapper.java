@@ -23,6 +23,7 @@ import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.Remedies;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +66,12 @@ public final class Bootstrapper {
             wal,
             logOptions.syncMode(),
             () -> {
+              if (config.get(FORCE_NEW_CLUSTER)) {
+                throw new DataDirectoryException(
+                    "--force-new-cluster: data directory "
+                        + identity.dataDirectory()
+                        + " is empty; set the flag only on the one member whose data is to be kept");
+              }
               lifecycle.on(new LifecycleEvent.DirectoryEmpty());
               return bootstrapper.resolve();
             }),
@@ -274,8 +281,8 @@ public final class Bootstrapper {
     return new DataDirectoryException(
         "member "
             + self
-            + " has already been bootstrapped; if its data is lost, remove it from the cluster and"
-            + " add it again");
+            + " has already been bootstrapped; check that its volume is mounted; "
+            + Remedies.REPLACE_MEMBER);
   }
 
   /// Describes how the initial cluster differs from the running one, or returns empty if their

@@ -12,6 +12,7 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ServingState;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.rpc.GrpcErrors;
 import java.util.List;
 import java.util.Optional;
@@ -19,12 +20,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Implements the health probes against the member's local state.
+///
+/// @param rejection supplies the diagnosis if the peers have come to reject the member's data
 public record MemberProbes(
     MvccStore store,
     ServingState servingState,
     Supplier<Alarms> activeAlarms,
     LinearizableReads reads,
-    DiskMonitor disk)
+    DiskMonitor disk,
+    Supplier<Optional<ServerState>> rejection)
     implements HealthProbes {
   private static final RangeQuery PROBE_QUERY =
       RangeQuery.all(KeyRange.of(ByteString.copyFromUtf8("health"), ByteString.EMPTY))
@@ -67,9 +71,11 @@ public record MemberProbes(
 
   @Override
   public void checkLinearizableRead(Consumer<Optional<String>> callback) {
-    Optional<String> stall = disk.checkReadiness();
-    if (stall.isPresent()) {
-      callback.accept(stall); // the read would block past the probe timeout
+    Optional<String> obstacle =
+        disk.checkReadiness()
+            .or(() -> rejection.get().map(state -> "the member is " + state.description()));
+    if (obstacle.isPresent()) {
+      callback.accept(obstacle); // the read would block past the probe timeout
       return;
     }
     reads.whenReady(

@@ -37,10 +37,6 @@ public enum FailureKind {
   /// A bug, or a problem with the environment that the message describes.
   OTHER;
 
-  private static final String REPLACE_MEMBER =
-      "remove this member from the cluster and add it again with empty data and log directories,"
-          + " or restore a backup if it is the only member";
-
   /// Classifies an exception by its type. One that only adds context has the kind of its cause.
   public static FailureKind of(Throwable failure) {
     return switch (failure) {
@@ -101,14 +97,14 @@ public enum FailureKind {
   /// recover.
   public Optional<String> remedy() {
     return switch (this) {
-      case DAMAGED_STORE, LOST_LOG, ROLLED_BACK_LOG -> Optional.of(REPLACE_MEMBER);
+      case DAMAGED_STORE, LOST_LOG, ROLLED_BACK_LOG -> Optional.of(Remedies.REPLACE_MEMBER);
       case DISK_FULL -> Optional.of("free up disk space and restart the member");
       case TOO_MANY_OPEN_FILES -> Optional.of("raise the open file limit and restart the member");
       case STORE_IO_ERROR, IO_ERROR ->
           Optional.of(
               "check the disk and file permissions, then restart the member; if the error"
                   + " persists, "
-                  + REPLACE_MEMBER);
+                  + Remedies.REPLACE_MEMBER);
       case DIVERGED_STORE, REJECTED_DIRECTORY, UPGRADE_REQUIRED, OTHER -> Optional.empty();
     };
   }

@@ -2,6 +2,8 @@ package io.kvorum.server.lifecycle;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// An input of [ServerState#next].
 
@@ -19,7 +21,8 @@ public sealed interface LifecycleEvent {
   /// second.
   ///
   /// @param connectedVoters includes this member, if it votes
-  /// @param rejections the peers' reasons for rejecting the data directory
+  /// @param rejections one reason for each voter that rejects the data directory
+  /// @param peerAppliedIndex the highest index that a peer had applied when it was dialed
   record RaftProgress(
       long nowNanos,
       Duration electionTimeout,
@@ -27,8 +30,31 @@ public sealed interface LifecycleEvent {
       int connectedVoters,
       int voters,
       long appliedIndex,
-      List<String> rejections)
+      List<String> rejections,
+      long peerAppliedIndex)
       implements LifecycleEvent {
+    /// Returns [ServerState.Rejected] if so many voters reject the member that the rest are no
+    /// quorum. Fewer prove nothing, because they may be the ones with the wrong data.
+    public Optional<ServerState> rejection() {
+      return hasLeader || rejections.isEmpty() || voters - rejections.size() > voters / 2
+          ? Optional.empty()
+          : Optional.of(new ServerState.Rejected(rejections));
+    }
+
+    /// Returns why voters that are running may still not form a quorum, each with a leading
+    /// separator.
+    String obstacles() {
+      String rejected =
+          rejections.stream().map(reason -> "; " + reason).collect(Collectors.joining());
+      return connectedVoters <= voters / 2 || peerAppliedIndex <= appliedIndex
+          ? rejected
+          : rejected
+              + "; a peer has applied index "
+              + peerAppliedIndex
+              + ", and only a member with that entry can be elected."
+              + " If all such members are lost, restart the others to continue without it";
+    }
+
     String summary() {
       return "it has %s leader, %d of %d voting members are connected, and it has applied Raft index %d"
           .formatted(hasLeader ? "a" : "no", connectedVoters, voters, appliedIndex);

@@ -37,7 +37,7 @@ public sealed interface ServerState {
   /// It has had no leader for an election timeout, and has not served clients since it started.
   record WaitingForQuorum(RaftProgress progress) implements ServerState {}
 
-  /// Peers reject its data directory, for these reasons.
+  /// Too many voters reject its data directory, for these reasons.
   record Rejected(List<String> reasons) implements ServerState {}
 
   /// It serves clients. It remains in this state if it loses its quorum, as etcd does.
@@ -110,8 +110,8 @@ public sealed interface ServerState {
   /// An ordinary restart finds its leader within an election timeout, and so never counts as
   /// waiting for a quorum.
   private ServerState observe(RaftProgress progress) {
-    if (!progress.rejections().isEmpty()) {
-      return new Rejected(progress.rejections());
+    if (progress.rejection().isPresent()) {
+      return progress.rejection().get();
     }
     if (!progress.hasLeader() && this instanceof WaitingForQuorum) {
       return new WaitingForQuorum(progress);
@@ -165,8 +165,10 @@ public sealed interface ServerState {
       case Bootstrapping(var detail) -> join("forming or joining a cluster", detail);
       case CatchingUp(var progress, long seenNanos) ->
           "catching up with its cluster: " + progress.summary();
-      case WaitingForQuorum(var progress) -> "waiting for a quorum: " + progress.summary();
-      case Rejected(var reasons) -> "rejected by its peers: " + String.join("; ", reasons);
+      case WaitingForQuorum(var progress) ->
+          "waiting for a quorum: " + progress.summary() + progress.obstacles();
+      case Rejected(var reasons) ->
+          "rejected by its peers: " + String.join("; ", reasons) + "; " + Remedies.CHOOSE_DATA;
       case Serving() -> "serving";
       case Repairing(var detail, var isAtLimit) -> join("repairing its damaged store", detail);
       case Replacing(var detail) ->

@@ -3,6 +3,7 @@ package io.kvorum.server.peer;
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftMessageSender;
@@ -15,6 +16,7 @@ import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.raft.peer.PeerServer;
 import io.kvorum.raft.peer.PeerTransport;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.kvorum.replica.membership.MemberListJson;
@@ -30,10 +32,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -54,6 +56,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   private final PeerRpc rpc;
   private final PeerTransport transport;
   private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
+  private final AtomicLong highestAppliedIndex = new AtomicLong();
 
   /// Notified of conditions that require this member to shut down.
   public interface ShutdownListener {
@@ -112,10 +115,15 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     return connections;
   }
 
-  /// Returns the reasons that peers gave for rejecting this member's data directory, one line per
-  /// peer, each with a suggested fix.
-  public List<String> rejections() {
+  /// Returns the highest index that a peer had applied when it was dialed.
+  public long highestAppliedIndex() {
+    return highestAppliedIndex.get();
+  }
+
+  /// Returns one line for each of `members` that rejects this member's data directory.
+  public List<String> rejections(Set<MemberId> members) {
     return rejections.entrySet().stream()
+        .filter(entry -> members.contains(entry.getKey()))
         .map(entry -> "member " + entry.getKey() + ": " + entry.getValue())
         .toList();
   }
@@ -141,6 +149,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   public void updatePeers(ClusterState state) {
     Map<MemberId, List<PeerAddress>> peers = addresses(state.membership().getMembersList());
     connections.setExpectedPeers(peers.keySet());
+    transport.links().updateIncarnation(state.incarnation());
     transport.links().update(peers);
   }
 
@@ -157,11 +166,6 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     return peers;
   }
 
-  /// Makes peers revalidate this member if installing a snapshot changed its backup fingerprint.
-  public void updateBackupFingerprint(OptionalLong fingerprint) {
-    transport.links().updateBackupFingerprint(fingerprint);
-  }
-
   /// Starts serving the peer port. Call this before [#updatePeers], because peers dial back
   /// immediately.
   ///
@@ -173,8 +177,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       MemberConfig config,
       KnownPeers knownPeers,
       Supplier<ClusterState> cluster,
+      Supplier<TermHistory> history,
       SnapshotConnectionHandler snapshots)
       throws IOException {
+    transport.links().setHistory(history);
+    transport.links().updateIncarnation(cluster.get().incarnation());
     transport.serve(
         endpoint.port(),
         new PeerServer.Context(
@@ -209,7 +216,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
   private PeerReport report(KnownPeers knownPeers, ClusterState cluster) {
     RaftStatus status = raft.status();
-    return PeerReports.newBuilder(clusterId, status.self(), knownPeers)
+    return PeerReports.newBuilder(clusterId, cluster.incarnation(), status.self(), knownPeers)
         .setState(PeerReport.State.RUNNING)
         .setLeaderId(status.leader().map(MemberId::value).orElse(0L))
         .setAppliedIndex(status.appliedIndex())
@@ -238,6 +245,12 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     @Override
     public void onRemoved(MemberId peer, Set<MemberId> voters) {
       shutdownListener.onRemoved(peer, voters);
+    }
+
+    @Override
+    public void onPeerApplied(MemberId peer, EntryId entry) {
+      highestAppliedIndex.accumulateAndGet(entry.index(), Math::max);
+      raft.reportPeerApplied(entry);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerPort;
 import io.kvorum.raft.peer.PeerServer;
 import io.kvorum.raft.peer.PeerTransport;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotMessage;
 import io.kvorum.raft.snapshot.SnapshotReceiver;
 import io.kvorum.raft.snapshot.SnapshotTarget;
@@ -111,6 +112,8 @@ final class SnapshotFetcher implements AutoCloseable {
 
   /// Starts serving the peer port, and dials the peers.
   void connect(PeerPort port) {
+    TermHistory history = storage.history();
+    transport.links().setHistory(() -> history);
     transport.serve(
         port,
         new PeerServer.Context(
@@ -125,13 +128,14 @@ final class SnapshotFetcher implements AutoCloseable {
 
   /// A starting peer learns that this member runs, and what it remembers (decision 58).
   private Optional<String> serveHttp(String path) {
-    if (!path.equals(PeerReports.PATH)) {
+    if (!path.equals(PeerReports.PATH) && !path.equals(PeerReports.MEMBER_PATH)) {
       return Optional.empty();
     }
     PeerIdentity self = storage.identity();
     return Optional.of(
         PeerReports.encode(
-            PeerReports.newBuilder(self.clusterId(), self.member(), storage.knownPeers())
+            PeerReports.newBuilder(
+                    self.clusterId(), self.incarnation(), self.member(), storage.knownPeers())
                 .setState(PeerReport.State.CHECKING)
                 .build()));
   }

@@ -7,6 +7,7 @@ import io.kvorum.common.Invariant;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.LockedDirectory;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.MemberStorage;
@@ -108,7 +109,7 @@ public final class AutoReplace {
       Consumer<Throwable> onStale) {
     var directory = new LocalMember.Usable(store, bootEpoch, /* hasOtherVoters= */ false);
     return new StalenessMonitor(
-            config, localMember(config.identity(), directory), members, rejections, onStale)
+            config, () -> localMember(config.identity(), directory), members, rejections, onStale)
         .start();
   }
 
@@ -155,11 +156,16 @@ public final class AutoReplace {
         lastMembers().stream()
             .anyMatch(member -> !member.getLearner() && member.getId() != store.memberId().value());
     var usable = new LocalMember.Usable(store, directory.bootEpoch(store), hasOtherVoters);
+    LocalMember local = localMember(config.identity(), usable);
     PeerReport report =
-        PeerReports.newBuilder(store.clusterId(), store.memberId(), directory.knownPeers(store))
+        PeerReports.newBuilder(
+                store.clusterId(),
+                local.incarnation(),
+                store.memberId(),
+                directory.knownPeers(store))
             .setState(State.CHECKING)
             .build();
-    return poll(localMember(config.identity(), usable), seeds(config.identity()), report);
+    return poll(local, seeds(config.identity()), report);
   }
 
   private StartupLoop.Result poll(LocalMember local, List<List<String>> seeds, PeerReport report)
@@ -254,7 +260,11 @@ public final class AutoReplace {
   }
 
   private static LocalMember localMember(Identity identity, LocalMember.Directory directory) {
-    return new LocalMember(identity.name(), peerUrls(identity), directory);
+    return new LocalMember(
+        identity.name(),
+        peerUrls(identity),
+        directory,
+        IncarnationFile.read(identity.dataDirectory(), identity.logDirectory()));
   }
 
   /// The cluster knows an initial member by its URLs in the initial cluster, which can be aliases

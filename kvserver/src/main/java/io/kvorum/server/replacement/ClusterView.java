@@ -1,5 +1,8 @@
 package io.kvorum.server.replacement;
 
+import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.replica.data.StoreIdentity;
+import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
 import java.util.Collections;
@@ -36,6 +39,54 @@ record ClusterView(
   /// Returns the report from any of a member's URLs.
   Optional<PeerReport> reportFrom(List<String> urls) {
     return urls.stream().flatMap(url -> Optional.ofNullable(reports.get(url)).stream()).findFirst();
+  }
+
+  /// Returns a copy with only the reports that have a say about `local` (decision 62).
+  ClusterView relevantTo(LocalMember local) {
+    if (!(local.directory() instanceof LocalMember.Empty)) {
+      return filter(report -> isPeerOf(local, report));
+    }
+    List<PeerReport> withLeader = running().filter(report -> report.getLeaderId() != 0).toList();
+    List<PeerReport> deciding = withLeader.isEmpty() ? running().toList() : withLeader;
+    if (!areOneCluster(deciding)) {
+      return this;
+    }
+    return filter(
+        report ->
+            report.getMemberId() == 0
+                || deciding.stream().allMatch(other -> matches(report, other)));
+  }
+
+  /// A directory that does not know its incarnation's ID can only be recognized by its store ID.
+  private static boolean isPeerOf(LocalMember local, PeerReport report) {
+    Optional<StoreIdentity> store = local.directory().identity();
+    if (report.getState() != State.RUNNING
+        && store.filter(own -> own.memberId().value() == report.getMemberId()).isPresent()) {
+      return false; // the waiting member has asked itself
+    }
+    Incarnation incarnation = PeerReports.incarnationOf(report);
+    if (local.incarnation().isCommitted()) {
+      return incarnation.equals(local.incarnation());
+    }
+    return incarnation.matches(local.incarnation())
+        && store.isPresent()
+        && report.getKnownPeersList().stream()
+            .anyMatch(known -> known.getStoreUuid().equals(store.get().storeUuid().toString()));
+  }
+
+  /// Returns whether the running members have one cluster ID and one incarnation.
+  boolean isOneCluster() {
+    return areOneCluster(running().toList());
+  }
+
+  private static boolean areOneCluster(List<PeerReport> members) {
+    return members.stream()
+        .allMatch(one -> members.stream().allMatch(other -> matches(one, other)));
+  }
+
+  private static boolean matches(PeerReport one, PeerReport other) {
+    return one.getClusterId() == other.getClusterId()
+        && PeerReports.incarnationOf(one).matches(PeerReports.incarnationOf(other));
   }
 
   /// Returns a copy with only the reports that match.

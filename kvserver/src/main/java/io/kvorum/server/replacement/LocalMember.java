@@ -1,5 +1,6 @@
 package io.kvorum.server.replacement;
 
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.data.StoreIdentity;
 import java.util.List;
 import java.util.Optional;
@@ -7,7 +8,9 @@ import java.util.Optional;
 /// What a starting member knows about itself.
 ///
 /// @param peerUrls sorted
-record LocalMember(String name, List<String> peerUrls, Directory directory) {
+/// @param incarnation that of the directory; [Incarnation#NONE] if it is empty, or does not say
+record LocalMember(
+    String name, List<String> peerUrls, Directory directory, Incarnation incarnation) {
   LocalMember {
     peerUrls = List.copyOf(peerUrls);
   }

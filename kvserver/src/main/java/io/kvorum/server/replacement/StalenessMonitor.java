@@ -24,7 +24,7 @@ public final class StalenessMonitor implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final MemberConfig config;
-  private final LocalMember local;
+  private final Supplier<LocalMember> local;
   private final Supplier<List<Member>> members;
   private final Supplier<List<String>> rejections;
   private final Consumer<Throwable> onStale;
@@ -33,7 +33,7 @@ public final class StalenessMonitor implements AutoCloseable {
 
   StalenessMonitor(
       MemberConfig config,
-      LocalMember local,
+      Supplier<LocalMember> local,
       Supplier<List<Member>> members,
       Supplier<List<String>> rejections,
       Consumer<Throwable> onStale) {
@@ -84,7 +84,7 @@ public final class StalenessMonitor implements AutoCloseable {
         new ReportCollector(
             config.tls().peers(), PeerReports.MEMBER_PATH, ReportCollector.LONG_TIMEOUT);
     ClusterView view = new ClusterView(seeds, collector.collect(seeds), /* isContacted= */ false);
-    return StartupPolicy.shouldStop(local, view, config.get(ELECTION_TIMEOUT));
+    return StartupPolicy.shouldStop(local.get(), view, config.get(ELECTION_TIMEOUT));
   }
 
   @Override

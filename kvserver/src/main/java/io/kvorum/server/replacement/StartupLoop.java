@@ -96,7 +96,7 @@ final class StartupLoop {
       StartupDecision decision =
           resolveDeferral(StartupPolicy.decide(local, view, config.get(ELECTION_TIMEOUT)));
       if (decision instanceof Outcome outcome) {
-        return new Result(outcome, view);
+        return new Result(outcome, view.relevantTo(local));
       }
       if (decision instanceof Fail(var message)) {
         throw new DataDirectoryException(message);
@@ -104,7 +104,7 @@ final class StartupLoop {
       if (standby == null) {
         standby = StandbyPort.open(peers, report);
       }
-      act(decision, view);
+      act(decision, view.relevantTo(local));
       Thread.sleep(INTERVAL);
     }
   }

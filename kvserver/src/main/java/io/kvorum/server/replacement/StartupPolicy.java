@@ -2,11 +2,13 @@ package io.kvorum.server.replacement;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.data.StoreIdentity;
+import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.lifecycle.Remedies;
 import io.kvorum.server.replacement.LocalMember.Empty;
 import io.kvorum.server.replacement.LocalMember.Origin;
 import io.kvorum.server.replacement.LocalMember.Usable;
@@ -34,7 +36,8 @@ import java.util.stream.Stream;
 /// 58). It is a pure function, and keeps three promises:
 ///
 /// * An empty directory gets an ID only if nobody can have relied on that ID before (raft-M12).
-/// * A directory is quarantined only after the cluster has replaced its member.
+/// * A directory is quarantined only after its own incarnation of the cluster has replaced its
+///   member.
 /// * A running member stops only if the cluster has a quorum without it.
 ///
 /// Whether a member may be replaced is up to the leader (raft-M16).
@@ -49,17 +52,14 @@ final class StartupPolicy {
   private static final int SETTLING_ELECTION_TIMEOUTS = 10;
 
   private final LocalMember local;
+  private final ClusterView unfiltered;
   private final ClusterView view;
   private final Duration settlingTime;
 
   private StartupPolicy(LocalMember local, ClusterView view, Duration electionTimeout) {
     this.local = local;
-    this.view =
-        local
-            .directory()
-            .identity()
-            .map(store -> view.filter(report -> report.getClusterId() == store.clusterId()))
-            .orElse(view);
+    this.unfiltered = view;
+    this.view = view.relevantTo(local);
     this.settlingTime = electionTimeout.multipliedBy(SETTLING_ELECTION_TIMEOUTS);
   }
 
@@ -108,7 +108,12 @@ final class StartupPolicy {
     if (recordsOf(self.value()).anyMatch(known -> known.getBootEpoch() > directory.bootEpoch())) {
       return new MarkRolledBack();
     }
-    if (directory.hasOtherVoters() && view.reports().isEmpty()) {
+    boolean isAnySilent =
+        unfiltered.seeds().stream().anyMatch(urls -> unfiltered.reportFrom(urls).isEmpty());
+    if (directory.hasOtherVoters()
+        && local.incarnation().isCommitted()
+        && view.reports().isEmpty()
+        && isAnySilent) {
       // A peer that dials but does not report is of an older version, or reachable only one way.
       Duration delay = view.isContacted() ? DIAL_TIME : MAX_CHECK_TIME;
       return new Defer("a peer to check the data directory against", delay, new Open());
@@ -120,8 +125,9 @@ final class StartupPolicy {
     if (view.latest().isEmpty()) {
       return decideWithoutCluster();
     }
-    if (view.running().map(PeerReport::getClusterId).distinct().count() > 1) {
-      return new Wait("the peers to agree on a cluster ID, because they are in different clusters");
+    if (!view.isOneCluster()) {
+      return new Wait(
+          "the peers to agree, because they are in different clusters or incarnations; stop those that have the wrong data");
     }
     Optional<Member> former = findByUrls().or(this::findByName);
     if (former.isEmpty()) {
@@ -133,8 +139,21 @@ final class StartupPolicy {
   }
 
   private StartupDecision decideWithoutCluster() {
+    Optional<PeerReport> foreign = unfiltered.latest();
+    if (foreign.isPresent()) {
+      return new Wait(
+          "a running member of incarnation %s, because its peers have %s; %s"
+              .formatted(
+                  local.incarnation(),
+                  PeerReports.incarnationOf(foreign.get()),
+                  Remedies.CHOOSE_DATA));
+    }
     if (!isEmptyAnd(Origin.NEW_CLUSTER)) {
-      return new Wait("a running member of its cluster at " + format(view.seeds()));
+      return new Wait(
+          "a running member of its cluster at "
+              + format(view.seeds())
+              + "; "
+              + Remedies.RECOVER_QUORUM);
     }
     List<List<String>> unconfirmed =
         view.seeds().stream()
@@ -181,7 +200,12 @@ final class StartupPolicy {
     MemberId id = new MemberId(former.getId());
     boolean hasLeader =
         view.running().map(PeerReport::getLeaderId).anyMatch(by -> by != 0 && by != id.value());
-    Wait noLeader = new Wait("a quorum of the other voters, to take the place of member " + id);
+    Wait noLeader =
+        new Wait(
+            "a quorum of the other voters, to take the place of member "
+                + id
+                + "; "
+                + Remedies.RECOVER_QUORUM);
     if (hasStarted(former) || !sortedUrls(former).equals(local.peerUrls())) {
       return hasLeader ? new Replace(id) : noLeader;
     }

@@ -40,7 +40,12 @@ class MemberProbesTest {
     try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
       MemberProbes probes =
           new MemberProbes(
-              store, new FixedServingState(false, false), () -> Alarms.NONE, reads, disk);
+              store,
+              new FixedServingState(false, false),
+              () -> Alarms.NONE,
+              reads,
+              disk,
+              Optional::empty);
       diskLatency = Duration.ofSeconds(3);
 
       probes.checkLinearizableRead(outcomes::add);
@@ -55,7 +60,12 @@ class MemberProbesTest {
     try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
       MemberProbes probes =
           new MemberProbes(
-              store, new FixedServingState(false, false), () -> Alarms.NONE, reads, disk);
+              store,
+              new FixedServingState(false, false),
+              () -> Alarms.NONE,
+              reads,
+              disk,
+              Optional::empty);
       probes.checkLinearizableRead(outcomes::add);
 
       clock.advance(TIMEOUT);

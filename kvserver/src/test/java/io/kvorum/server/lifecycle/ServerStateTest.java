@@ -49,7 +49,7 @@ class ServerStateTest {
 
   private static RaftProgress progress(long millis, boolean hasLeader, List<String> rejections) {
     return new RaftProgress(
-        Duration.ofMillis(millis).toNanos(), ELECTION_TIMEOUT, hasLeader, 1, 3, 17, rejections);
+        Duration.ofMillis(millis).toNanos(), ELECTION_TIMEOUT, hasLeader, 1, 3, 17, rejections, 0);
   }
 
   private static RaftProgress leaderless(long millis) {
@@ -61,7 +61,7 @@ class ServerStateTest {
   }
 
   private static RaftProgress rejected() {
-    return progress(0, false, List.of("store replaced"));
+    return progress(0, false, List.of("store replaced", "store replaced"));
   }
 
   /// Returns the name of the state after each event.
@@ -155,5 +155,17 @@ class ServerStateTest {
         }
       }
     }
+  }
+
+  @Test
+  void rejectedByAMinority_withoutLeader_waitsAndIsNotToldToMoveItsData() {
+    List<String> one = List.of("different incarnation");
+
+    ServerState state =
+        ServerState.initial().next(progress(0, false, one)).next(progress(5_000, false, one));
+
+    assertThat(state.description())
+        .contains("waiting for a quorum", "different incarnation")
+        .doesNotContain("move");
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.server.replacement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
@@ -46,6 +47,7 @@ class StartupPolicyTest {
   private static final StoreIdentity STORE =
       new StoreIdentity(CLUSTER, new MemberId(A), new UUID(1, 2), StoreIdentity.State.MEMBER);
 
+  private static final Incarnation INCARNATION = new Incarnation(0, 0x1d);
   private static final Directory EMPTY = new Empty(Origin.NEW_CLUSTER);
   private static final Directory CORRUPT = new Stale(Optional.of(STORE));
   private static final Directory USABLE = new Usable(STORE, EPOCH, true);
@@ -54,6 +56,7 @@ class StartupPolicyTest {
   private final NavigableMap<String, PeerReport.Builder> reports = new TreeMap<>();
   private Membership membership = cluster(started(A, "a")).build();
   private boolean isContacted;
+  private Incarnation ownIncarnation = INCARNATION;
 
   @Test
   void emptyDirectory_allInitialMembersEmpty_createsClusterAfterListening() {
@@ -265,7 +268,7 @@ class StartupPolicyTest {
   @Test
   void usableDirectory_peerRemembersItsLastStart_opens() {
     remembers(running("b", B, B), STORE.storeUuid(), EPOCH);
-    remembers(running("c", C, C).setClusterId(CLUSTER + 1), new UUID(3, 4), EPOCH);
+    remembers(running("c", C, C).setIncarnationId(0x2d), new UUID(3, 4), EPOCH);
 
     assertThat(decide(USABLE)).isEqualTo(new Open());
   }
@@ -295,7 +298,10 @@ class StartupPolicyTest {
     isContacted = true;
     assertDeferred(decide(USABLE), StartupPolicy.DIAL_TIME, new Open());
 
-    waiting("b", State.CHECKING).setClusterId(CLUSTER).setMemberId(B);
+    waiting("b", State.CHECKING)
+        .setClusterId(CLUSTER)
+        .setIncarnationId(INCARNATION.id())
+        .setMemberId(B);
     assertThat(decide(USABLE)).isEqualTo(new Open());
   }
 
@@ -327,6 +333,45 @@ class StartupPolicyTest {
     assertThat(shouldStop()).isFalse();
   }
 
+  @Test
+  void directoryWithData_peersOfAnotherIncarnation_haveNoSay() {
+    membership = cluster(unstarted(SUCCESSOR, "a").setLearner(true)).addRemoved(A).build();
+    remembers(running("b", B, B).setIncarnationId(0x2d), new UUID(3, 4), EPOCH + 1);
+    running("c", C, B).setIncarnationId(0x2d);
+
+    assertThat(decide(USABLE)).isEqualTo(new Open());
+    assertThat(shouldStop()).isFalse();
+    assertWaits(decide(CORRUPT), "its peers have 000000000000002d");
+  }
+
+  @Test
+  void directoryOfUnknownIncarnation_stale_isReplacedOnlyForPeersThatKnowIt() {
+    ownIncarnation = Incarnation.NONE;
+    running("b", B, B);
+    assertWaits(decide(CORRUPT), "incarnation (unknown)");
+
+    remembers(running("b", B, B), STORE.storeUuid(), EPOCH);
+    assertThat(decide(CORRUPT)).isEqualTo(REPLACE_A);
+  }
+
+  @Test
+  void emptyDirectory_twoIncarnations_joinsTheOnlyOneWithALeader() {
+    running("b", B, B);
+    running("c", C, 0).setIncarnationId(0x2d).setAppliedIndex(99).clearMembership();
+    assertThat(decide(EMPTY)).isEqualTo(REPLACE_A);
+
+    running("c", C, C).setIncarnationId(0x2d);
+    assertWaits(decide(EMPTY), "different clusters");
+  }
+
+  @Test
+  void waitingMember_getsItsOwnReport_isNotAlreadyRunning() {
+    remembers(running("b", B, B), new UUID(3, 4), EPOCH);
+    running("a", A, 0).setState(State.CHECKING);
+
+    assertThat(decide(USABLE)).isEqualTo(REPLACE_A);
+  }
+
   private StartupDecision decide(Directory directory) {
     return StartupPolicy.decide(local(directory), view(), ELECTION_TIMEOUT);
   }
@@ -336,8 +381,12 @@ class StartupPolicyTest {
         local(new Usable(STORE, EPOCH, false)), view(), ELECTION_TIMEOUT);
   }
 
-  private static LocalMember local(Directory directory) {
-    return new LocalMember("a", List.of("http://a"), directory);
+  private LocalMember local(Directory directory) {
+    return new LocalMember(
+        "a",
+        List.of("http://a"),
+        directory,
+        directory instanceof Empty ? Incarnation.NONE : ownIncarnation);
   }
 
   private ClusterView view() {
@@ -355,6 +404,7 @@ class StartupPolicyTest {
   private PeerReport.Builder running(String host, long id, long leader) {
     return waiting(host, State.RUNNING)
         .setClusterId(CLUSTER)
+        .setIncarnationId(INCARNATION.id())
         .setMemberId(id)
         .setLeaderId(leader)
         .setMembership(membership);

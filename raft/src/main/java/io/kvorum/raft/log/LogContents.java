@@ -64,13 +64,6 @@ final class LogContents {
     return count < 2 ? 0 : configurationIndexes.get(count - 2);
   }
 
-  /// The index of the last configuration entry up to `index`, or 0.
-  long lastConfigurationUpTo(long index) {
-    return configurationIndexes.stream()
-        .filter(entryIndex -> entryIndex <= index)
-        .reduce(0L, Math::max);
-  }
-
   @Nullable String apply(HardState next) {
     if (next.termAndVote().term() < hardState.termAndVote().term()) {
       return "term regressed from %d to %d"

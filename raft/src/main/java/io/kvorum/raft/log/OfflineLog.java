@@ -39,6 +39,11 @@ public final class OfflineLog implements AutoCloseable {
     return recovered.hardState().commitIndex();
   }
 
+  /// Returns the entry at [#commitIndex].
+  public EntryId lastCommitted() {
+    return entryAt(commitIndex());
+  }
+
   /// Makes the log consistent with `snapshot`, in one durable write. Unless the snapshot is
   /// rejected, the caller must then close the log and install the snapshot. From now on the old
   /// state must not be used, even after a crash.
@@ -67,9 +72,12 @@ public final class OfflineLog implements AutoCloseable {
   }
 
   private boolean contains(EntryId id) {
-    return id.index() <= recovered.lastIndex()
-        && new LogTerms(recovered.previous(), recovered.termStarts()).termAt(id.index())
-            == id.term();
+    return id.index() <= recovered.lastIndex() && entryAt(id.index()).equals(id);
+  }
+
+  private EntryId entryAt(long index) {
+    return new EntryId(
+        new LogTerms(recovered.previous(), recovered.termStarts()).termAt(index), index);
   }
 
   @Override

@@ -13,8 +13,6 @@ import java.util.Optional;
 /// @param previous the ID preceding the first readable entry
 /// @param last the last entry, or `previous` if the log is empty
 /// @param termStarts the terms of all entries after `previous`, in index order
-/// @param committedConfigurationIndex the index of the latest configuration entry known to be
-///   committed, or 0 if the log has none
 /// @param bootEpoch how many times the log has been opened, including this time; already durable
 ///   (raft-RC7)
 public record RecoveredLog(
@@ -23,7 +21,6 @@ public record RecoveredLog(
     EntryId previous,
     EntryId last,
     List<EntryId> termStarts,
-    long committedConfigurationIndex,
     long bootEpoch) {
   public RecoveredLog {
     termStarts = List.copyOf(termStarts);

@@ -131,7 +131,6 @@ public final class SegmentedLog implements LogStore {
               log.contents.previous(),
               log.contents.last(),
               log.contents.termStarts(),
-              log.contents.lastConfigurationUpTo(result.hardState().commitIndex()),
               bootEpoch);
       return new OpenedLog(log, metadata);
     } catch (Throwable failure) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.common.Invariant;
 import io.kvorum.common.Threads;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
@@ -173,6 +174,11 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   /// Reports that a connection to `peer` has been established.
   public void reportPeerConnected(MemberId peer) {
     inbox.put(new Input.PeerConnected(peer));
+  }
+
+  /// Reports the last entry that a peer has applied.
+  public void reportPeerApplied(EntryId entry) {
+    inbox.put(new Input.PeerApplied(entry));
   }
 
   /// Reports that the configuration entry at `index` was applied or rejected, resulting in

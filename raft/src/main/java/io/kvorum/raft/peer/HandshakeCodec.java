@@ -3,17 +3,20 @@ package io.kvorum.raft.peer;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
 import io.kvorum.raft.proto.Handshake;
 import io.kvorum.raft.proto.HandshakeReply;
+import io.kvorum.raft.proto.Lineage;
+import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
@@ -44,7 +47,7 @@ final class HandshakeCodec {
             .setMemberId(self.member().value())
             .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
-            .setBackupFingerprint(self.backupFingerprint().orElse(0))
+            .setLineage(toLineage(self))
             .setPurpose(
                 switch (purpose) {
                   case MESSAGES -> Handshake.Purpose.MESSAGES;
@@ -71,7 +74,7 @@ final class HandshakeCodec {
               proto.getMemberId(),
               proto.getStoreUuid(),
               proto.getBootEpoch(),
-              proto.getBackupFingerprint())
+              proto.getLineage())
           .flatMap(
               sender ->
                   purpose.map(
@@ -92,6 +95,7 @@ final class HandshakeCodec {
             .setMemberId(self.member().value())
             .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
+            .setLineage(toLineage(self))
             .setResult(toProto(result))
             .addAllVoters(
                 result == HandshakeResult.REMOVED
@@ -113,12 +117,19 @@ final class HandshakeCodec {
   /// The identity of the replying member, or empty if the reply has no valid one.
   static Optional<PeerIdentity> extractIdentity(HandshakeReply reply) {
     return toIdentity(
-        reply.getClusterId(), reply.getMemberId(), reply.getStoreUuid(), reply.getBootEpoch(), 0);
+        reply.getClusterId(),
+        reply.getMemberId(),
+        reply.getStoreUuid(),
+        reply.getBootEpoch(),
+        reply.getLineage());
   }
 
   private static Optional<PeerIdentity> toIdentity(
-      long clusterId, long member, ByteString storeUuid, long bootEpoch, long fingerprint) {
-    if (storeUuid.size() != UUID_BYTES || bootEpoch <= 0) {
+      long clusterId, long member, ByteString storeUuid, long bootEpoch, Lineage lineage) {
+    if (storeUuid.size() != UUID_BYTES
+        || bootEpoch <= 0
+        || lineage.getAppliedTerm() < 0
+        || lineage.getAppliedIndex() < 0) {
       return Optional.empty();
     }
     ByteBuffer uuid = storeUuid.asReadOnlyByteBuffer();
@@ -128,7 +139,19 @@ final class HandshakeCodec {
             new MemberId(member),
             new UUID(uuid.getLong(), uuid.getLong()),
             bootEpoch,
-            fingerprint == 0 ? OptionalLong.empty() : OptionalLong.of(fingerprint)));
+            new Incarnation(lineage.getIncarnationOrigin(), lineage.getIncarnationId()),
+            new TermHistory.Position(
+                new EntryId(lineage.getAppliedTerm(), lineage.getAppliedIndex()),
+                lineage.getTermChecksum())));
+  }
+
+  private static Lineage.Builder toLineage(PeerIdentity self) {
+    return Lineage.newBuilder()
+        .setIncarnationOrigin(self.incarnation().origin())
+        .setIncarnationId(self.incarnation().id())
+        .setAppliedTerm(self.applied().entry().term())
+        .setAppliedIndex(self.applied().entry().index())
+        .setTermChecksum(self.applied().checksum());
   }
 
   private static ByteString toBytes(UUID uuid) {
@@ -140,10 +163,15 @@ final class HandshakeCodec {
   }
 
   /// Returns a description of the error if this reply prevents sending to `peer`, otherwise empty.
-  static Optional<String> validateReply(HandshakeReply reply, PeerIdentity self, MemberId peer) {
+  static Optional<String> validateReply(
+      HandshakeReply reply, PeerIdentity self, TermHistory history, MemberId peer) {
     if (reply.getResult() == HandshakeReply.Result.WRONG_CLUSTER
         || reply.getClusterId() != self.clusterId()) {
       return Optional.of("the peer belongs to cluster " + Long.toHexString(reply.getClusterId()));
+    }
+    Optional<String> conflict = findDataConflict(reply, self, history);
+    if (conflict.isPresent()) {
+      return conflict;
     }
     if (reply.getResult() == HandshakeReply.Result.REMOVED) {
       return Optional.of("this member was removed from the cluster");
@@ -152,43 +180,46 @@ final class HandshakeCodec {
       return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " responded instead");
     }
     if (reply.getResult() != HandshakeReply.Result.ACCEPTED) {
-      return Optional.of(
-          "the peer rejected this member: "
-              + describe(reply.getResult())
-              + remediationHint(reply.getResult()).map(hint -> "; " + hint).orElse(""));
+      return Optional.of("the peer rejected this member: " + describe(reply.getResult()));
     }
     return reply.getProtocolVersion() < HandshakeValidator.MIN_VERSION
         ? Optional.of("unsupported protocol version " + reply.getProtocolVersion())
         : Optional.empty();
   }
 
-  /// Returns the cause and remedy if the result is a rejection of this member's data directory.
-  static Optional<String> remediationHint(HandshakeReply.Result result) {
-    String remedy =
-        "; remove this member from the cluster and add it again with empty data and log"
-            + " directories";
-    return switch (result) {
-      case STORE_REPLACED ->
-          Optional.of(
-              "the peer has recorded a different data directory for this member, so the directory was wiped or"
-                  + " restored while the cluster was not"
-                  + remedy);
-      case DIFFERENT_BACKUP ->
-          Optional.of(
-              "restore all members from the same file, with the same --to-revision and --bump-revision");
-      case STALE_EPOCH ->
-          Optional.of(
-              "the peer has seen a higher boot epoch for this member, so the volume was rolled back"
-                  + remedy);
-      case UNKNOWN,
-          ACCEPTED,
-          UNSUPPORTED_VERSION,
-          WRONG_CLUSTER,
-          REMOVED,
-          WRONG_CERTIFICATE,
-          UNRECOGNIZED ->
-          Optional.empty();
-    };
+  /// Returns why this member's data directory cannot be used with the replying peer, if that is so.
+  /// It gives no advice, because one peer cannot tell which of the two is right.
+  static Optional<String> findDataConflict(
+      HandshakeReply reply, PeerIdentity self, TermHistory history) {
+    Optional<PeerIdentity> peer =
+        extractIdentity(reply).filter(it -> it.clusterId() == self.clusterId());
+    if (peer.isEmpty()) {
+      return Optional.empty();
+    }
+    Incarnation incarnation = peer.get().incarnation();
+    if (!incarnation.matches(self.incarnation())) {
+      return Optional.of(
+          "different incarnation: the peer has %s and this member has %s, so they were formed, restored or forced separately"
+                  .formatted(incarnation, self.incarnation())
+              + (incarnation.isCommitted() || self.incarnation().isCommitted()
+                  ? ""
+                  : "; restore all members from the same file, with the same --to-revision and --bump-revision"));
+    }
+    if (reply.getResult() == HandshakeReply.Result.FORKED_HISTORY
+        || history.conflictsWith(peer.get().applied())) {
+      return Optional.of(
+          ("forked history: the peer has applied up to index %d and this member up to %d, but not the same entries,"
+                  + " so a volume was rolled back or cloned, and each side can have acknowledged writes that the other lacks")
+              .formatted(peer.get().applied().entry().index(), history.lastIndex()));
+    }
+    if (reply.getResult() == HandshakeReply.Result.STORE_REPLACED) {
+      return Optional.of(
+          "store replaced: the peer has recorded a different data directory for this member, so the directory was wiped or restored");
+    }
+    return reply.getResult() == HandshakeReply.Result.STALE_EPOCH
+        ? Optional.of(
+            "stale epoch: the peer has seen a higher boot epoch for this member, so the volume was rolled back")
+        : Optional.empty();
   }
 
   /// Formats a handshake result for log messages, for example `wrong cluster`.
@@ -201,7 +232,8 @@ final class HandshakeCodec {
       case UNSUPPORTED_VERSION -> HandshakeReply.Result.UNSUPPORTED_VERSION;
       case WRONG_CLUSTER -> HandshakeReply.Result.WRONG_CLUSTER;
       case REMOVED -> HandshakeReply.Result.REMOVED;
-      case DIFFERENT_BACKUP -> HandshakeReply.Result.DIFFERENT_BACKUP;
+      case DIFFERENT_INCARNATION -> HandshakeReply.Result.DIFFERENT_INCARNATION;
+      case FORKED_HISTORY -> HandshakeReply.Result.FORKED_HISTORY;
       case STORE_REPLACED -> HandshakeReply.Result.STORE_REPLACED;
       case STALE_EPOCH -> HandshakeReply.Result.STALE_EPOCH;
       case WRONG_CERTIFICATE -> HandshakeReply.Result.WRONG_CERTIFICATE;

@@ -2,11 +2,12 @@ package io.kvorum.raft.peer;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.KnownPeers.KnownPeer;
+import io.kvorum.raft.recovery.TermHistory;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// Validates the identity presented in a peer's handshake (raft-M11, raft-M12). Has no side
-/// effects.
+/// Validates the identity presented in a peer's handshake (raft-M11, raft-M12, raft-M18). Has no
+/// side effects.
 ///
 /// Checks run in [HandshakeResult] order, from most to least general: if the sender uses an
 /// unsupported protocol or belongs to another cluster, its member ID is irrelevant.
@@ -14,18 +15,19 @@ final class HandshakeValidator {
   /// The oldest supported protocol version. If the sender supports a newer version than this
   /// member, the two use the lower of their maximum versions.
   ///
-  /// Members with an older version cannot read this version's log entries. They would stop at the
-  /// first one that this member proposes, so the two must never connect.
-  static final int MIN_VERSION = 3;
+  /// Members with an older version apply entries differently, so the two must never connect.
+  static final int MIN_VERSION = 4;
 
   /// The latest supported protocol version.
-  static final int MAX_VERSION = 3;
+  static final int MAX_VERSION = 4;
 
   private final PeerIdentity self;
+  private final TermHistory history;
   private final Predicate<MemberId> isRemoved;
 
-  HandshakeValidator(PeerIdentity self, Predicate<MemberId> isRemoved) {
+  HandshakeValidator(PeerIdentity self, TermHistory history, Predicate<MemberId> isRemoved) {
     this.self = self;
+    this.history = history;
     this.isRemoved = isRemoved;
   }
 
@@ -38,13 +40,14 @@ final class HandshakeValidator {
     if (sender.clusterId() != self.clusterId()) {
       return HandshakeResult.WRONG_CLUSTER;
     }
+    if (!sender.incarnation().matches(self.incarnation())) {
+      return HandshakeResult.DIFFERENT_INCARNATION;
+    }
+    if (history.conflictsWith(sender.applied())) {
+      return HandshakeResult.FORKED_HISTORY;
+    }
     if (isRemoved.test(sender.member())) {
       return HandshakeResult.REMOVED;
-    }
-    if (self.backupFingerprint().isPresent()
-        && sender.backupFingerprint().isPresent()
-        && !self.backupFingerprint().equals(sender.backupFingerprint())) {
-      return HandshakeResult.DIFFERENT_BACKUP;
     }
     if (sender.member().equals(self.member())) {
       return HandshakeResult.STORE_REPLACED; // a clone of this member, or a self-connection
@@ -58,15 +61,29 @@ final class HandshakeValidator {
     return HandshakeResult.ACCEPTED;
   }
 
+  /// Returns whether `self` persists the identities of its peers. Until its incarnation has an ID,
+  /// they can still turn out to belong to another, and their records would lock out the real
+  /// members.
+  static boolean recordsPeers(PeerIdentity self) {
+    return self.incarnation().isCommitted();
+  }
+
+  /// Returns whether the entry that a matching `peer` has applied says anything about the log of
+  /// `self`.
+  static boolean sharesLog(PeerIdentity self, PeerIdentity peer) {
+    return self.incarnation().id() == peer.incarnation().id();
+  }
+
   /// The result of validating a handshake.
   enum HandshakeResult {
     UNSUPPORTED_VERSION,
     WRONG_CLUSTER,
+    /// The members have the same cluster ID, but their data is unrelated.
+    DIFFERENT_INCARNATION,
+    /// The members have applied different entries at the same index.
+    FORKED_HISTORY,
     /// The member was permanently removed from the cluster.
     REMOVED,
-    /// The members were restored from different backups, so identical logs do not imply identical
-    /// state.
-    DIFFERENT_BACKUP,
     /// The member ID was previously seen with a different store.
     STORE_REPLACED,
     /// The member ID was previously seen with a higher boot epoch.

@@ -55,7 +55,8 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     }
     PeerIdentity self = server.links().self();
     CompletableFuture<HandshakeResult> validation =
-        server.validate(handshakeRequest.version(), handshakeRequest.sender());
+        server.validate(
+            handshakeRequest.version(), handshakeRequest.sender(), PeerListener.Direction.INCOMING);
     channel.closeFuture().addListener(future -> validation.cancel(false));
     var unused =
         validation.whenComplete(
@@ -72,7 +73,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
       @Nullable HandshakeResult result,
       @Nullable Throwable failure) {
     if (state == State.VALIDATING && !self.equals(server.links().self())) {
-      validate(handshakeRequest); // our backup fingerprint changed during validation
+      validate(handshakeRequest); // our incarnation changed during validation
     } else if (result != null) {
       sendReply(handshakeRequest, result);
     } else if (failure != null && channel.isActive()) {
@@ -80,7 +81,6 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Sends the handshake reply. All state that the result depends on is already durable.
   private void sendReply(HandshakeRequest handshakeRequest, HandshakeResult result) {
     if (state != State.VALIDATING || !channel.isActive()) {
       return;
@@ -89,7 +89,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     var unused =
         channel.writeAndFlush(
             HandshakeCodec.encodeReply(
-                server.links().self(), result, server.voters(), channel.alloc()));
+                server.links().handshakeIdentity(), result, server.voters(), channel.alloc()));
     String peerName = "member " + handshakeRequest.sender().member();
     switch (result) {
       case ACCEPTED -> accept(handshakeRequest);
@@ -98,7 +98,8 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
       case UNSUPPORTED_VERSION,
           WRONG_CLUSTER,
           REMOVED,
-          DIFFERENT_BACKUP,
+          DIFFERENT_INCARNATION,
+          FORKED_HISTORY,
           STORE_REPLACED,
           STALE_EPOCH ->
           pendingConnection.reject(peerName + ": " + HandshakeCodec.describe(result));
@@ -113,7 +114,8 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
       case MESSAGES -> {
         decoder.setMaxFrameBytes(links.sockets().limits().frameBytes());
         MessageConnection handler =
-            new MessageConnection(links, peer, channel, decoder, Optional.empty(), true);
+            new MessageConnection(
+                links, handshakeRequest.sender(), channel, decoder, Optional.empty(), true);
         channel.pipeline().replace(this, null, handler);
         links.onAccepted(handler);
       }

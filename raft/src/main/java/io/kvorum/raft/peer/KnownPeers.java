@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Persists the store UUID and highest boot epoch of every member that has ever connected, in a
+/// Persists the store UUID and highest boot epoch of every member that this one has dialed, in a
 /// single file.
 ///
 /// ```
@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// After a failed write the on-disk state is unknown, so all further updates fail and the member
 /// stops. Used on the `peer-files` thread; only [#all] is thread-safe.
 public final class KnownPeers {
-  /// Far more than any cluster has, even counting removed members. Bounds the state that a peer can
-  /// create by forging member IDs.
+  /// Far more than any cluster has, even counting removed members.
   static final int MAX_MEMBERS = 4096;
 
   static final String FILE = "known-peers";

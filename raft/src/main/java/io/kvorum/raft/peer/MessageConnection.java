@@ -34,6 +34,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   private static final int FRAGMENT_BYTES = 128 << 10;
 
   private final PeerLinks links;
+  private final PeerIdentity identity;
   private final MemberId peer;
   private final Channel channel;
   private final Optional<PeerAddress> dialedAddress;
@@ -51,18 +52,24 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   /// @param isVerified whether the peer's identity was accepted; if not, its messages are dropped
   MessageConnection(
       PeerLinks links,
-      MemberId peer,
+      PeerIdentity identity,
       Channel channel,
       FrameDecoder decoder,
       Optional<PeerAddress> dialedAddress,
       boolean isVerified) {
     this.links = links;
-    this.peer = peer;
+    this.identity = identity;
+    this.peer = identity.member();
     this.channel = channel;
     this.decoder = decoder;
     this.dialedAddress = dialedAddress;
     this.isVerified = isVerified;
     this.reassembler = new MessageReassembler(links.sockets().limits().messageBytes());
+  }
+
+  /// What the peer presented in the handshake.
+  PeerIdentity identity() {
+    return identity;
   }
 
   MemberId peer() {

@@ -236,7 +236,8 @@ final class PeerDialer {
                   TimeUnit.MILLISECONDS);
       var unused =
           context.writeAndFlush(
-              HandshakeCodec.encodeRequest(self, HandshakeCodec.Purpose.MESSAGES, context.alloc()));
+              HandshakeCodec.encodeRequest(
+                  links.handshakeIdentity(), HandshakeCodec.Purpose.MESSAGES, context.alloc()));
     }
 
     @Override
@@ -252,18 +253,33 @@ final class PeerDialer {
     }
 
     private void onReply(HandshakeReply reply, Channel replyChannel) {
-      Optional<String> error = HandshakeCodec.validateReply(reply, links.self(), peer);
-      if (error.isEmpty()) {
-        cancelDeadline();
-        links.verifyIdentity(reply, isVerified -> onHandshakeAccepted(replyChannel, isVerified));
+      Optional<PeerIdentity> identity = HandshakeCodec.extractIdentity(reply);
+      if (identity.isEmpty()) {
+        fail("invalid handshake reply");
         return;
       }
-      if (HandshakeCodec.remediationHint(reply.getResult()).isPresent()) {
+      Optional<String> error =
+          HandshakeCodec.validateReply(reply, links.self(), links.history(), peer);
+      if (error.isEmpty()) {
+        cancelDeadline();
+        links.verifyIdentity(
+            identity.get(),
+            isVerified -> onHandshakeAccepted(replyChannel, identity.get(), isVerified));
+        return;
+      }
+      if (reply.getResult() == HandshakeReply.Result.STALE_EPOCH
+          && !links.history().conflictsWith(identity.get().applied())) {
+        links.listener().onPeerApplied(peer, identity.get().applied().entry());
+      }
+      Optional<String> conflict =
+          HandshakeCodec.findDataConflict(reply, links.self(), links.history());
+      if (conflict.isPresent()) {
         isRejected = true;
-        links.listener().onRejected(peer, error.get());
+        links.listener().onRejected(peer, conflict.get());
       }
       fail(error.get());
-      if (reply.getResult() == HandshakeReply.Result.REMOVED
+      if (conflict.isEmpty()
+          && reply.getResult() == HandshakeReply.Result.REMOVED
           && reply.getClusterId() == links.self().clusterId()) {
         Set<MemberId> voters = new TreeSet<>();
         reply.getVotersList().forEach(voter -> voters.add(new MemberId(voter)));
@@ -271,11 +287,12 @@ final class PeerDialer {
       }
     }
 
-    private void onHandshakeAccepted(Channel acceptedChannel, boolean isVerified) {
+    private void onHandshakeAccepted(
+        Channel acceptedChannel, PeerIdentity identity, boolean isVerified) {
       if (attempt != this) {
         return;
       }
-      if (!self.equals(links.self())) { // the peer accepted a stale fingerprint
+      if (!self.equals(links.self())) { // the peer accepted an outdated incarnation
         abort();
         scheduleRetry();
         return;
@@ -288,7 +305,7 @@ final class PeerDialer {
       decoder.setMaxFrameBytes(links.sockets().limits().frameBytes());
       MessageConnection connection =
           new MessageConnection(
-              links, peer, acceptedChannel, decoder, Optional.of(address), isVerified);
+              links, identity, acceptedChannel, decoder, Optional.of(address), isVerified);
       acceptedChannel.pipeline().replace(this, null, connection);
       LOG.atInfo()
           .addKeyValue("peer", peer)

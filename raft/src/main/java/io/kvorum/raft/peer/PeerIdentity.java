@@ -2,7 +2,8 @@ package io.kvorum.raft.peer;
 
 import io.kvorum.common.Invariant;
 import io.kvorum.raft.membership.MemberId;
-import java.util.OptionalLong;
+import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory;
 import java.util.UUID;
 
 /// The identity that a member presents in its handshake.
@@ -11,20 +12,25 @@ import java.util.UUID;
 ///   different UUID means that the member has lost its persisted vote (raft-M12)
 /// @param bootEpoch the number of times the member has started from this data directory, starting
 ///   at 1
-/// @param backupFingerprint identifies the backup that the member's state was restored from, if any
+/// @param applied the last entry that the member had applied at the time of the handshake
 public record PeerIdentity(
     long clusterId,
     MemberId member,
     UUID storeUuid,
     long bootEpoch,
-    OptionalLong backupFingerprint) {
-  /// Creates the identity of a member that was not restored from a backup.
+    Incarnation incarnation,
+    TermHistory.Position applied) {
+  /// Creates the identity of a member that has no data yet.
   public PeerIdentity(long clusterId, MemberId member, UUID storeUuid, long bootEpoch) {
-    this(clusterId, member, storeUuid, bootEpoch, OptionalLong.empty());
+    this(clusterId, member, storeUuid, bootEpoch, Incarnation.NONE, TermHistory.EMPTY.last());
   }
 
-  PeerIdentity withBackupFingerprint(OptionalLong fingerprint) {
-    return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, fingerprint);
+  public PeerIdentity withIncarnation(Incarnation next) {
+    return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, next, applied);
+  }
+
+  PeerIdentity withApplied(TermHistory.Position next) {
+    return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, incarnation, next);
   }
 
   public PeerIdentity {

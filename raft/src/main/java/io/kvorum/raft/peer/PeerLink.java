@@ -4,6 +4,7 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -192,6 +193,7 @@ final class PeerLink {
     LOG.atInfo()
         .addKeyValue("peer", peer)
         .log("falling back to inbound connection to send messages to peer");
+    links.onFallback(inbound);
     activate(inbound);
     return true;
   }
@@ -232,6 +234,10 @@ final class PeerLink {
     if (connection != null) {
       connection.close(reason);
     }
+  }
+
+  Optional<MessageConnection> connection() {
+    return Optional.ofNullable(connection);
   }
 
   boolean isConnected() {

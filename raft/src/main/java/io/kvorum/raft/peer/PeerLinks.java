@@ -3,16 +3,18 @@ package io.kvorum.raft.peer;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.Envelope;
+import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
-import io.kvorum.raft.proto.HandshakeReply;
+import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,8 +37,10 @@ public final class PeerLinks implements AutoCloseable {
   @GuardedBy("lock")
   private boolean isClosed;
 
-  /// Only the backup fingerprint ever changes.
+  /// Only the incarnation ever changes.
   private volatile PeerIdentity self;
+
+  private volatile Supplier<TermHistory> history = () -> TermHistory.EMPTY;
 
   /// Copy-on-write.
   private volatile Map<MemberId, PeerLink> links = Map.of();
@@ -61,6 +65,20 @@ public final class PeerLinks implements AutoCloseable {
 
   PeerIdentity self() {
     return self;
+  }
+
+  PeerIdentity handshakeIdentity() {
+    return self.withApplied(history().last());
+  }
+
+  TermHistory history() {
+    return history.get();
+  }
+
+  /// Sets the source of this member's applied history, which must not block. Call it before any
+  /// peer connects.
+  public void setHistory(Supplier<TermHistory> source) {
+    history = source;
   }
 
   PeerSockets sockets() {
@@ -139,21 +157,26 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /// Updates the backup fingerprint after a snapshot has replaced this member's state. If it
-  /// changed, all connections are reopened, since they were validated against the old state.
-  public void updateBackupFingerprint(OptionalLong fingerprint) {
+  /// Updates this member's incarnation, and disconnects the peers that no longer match it.
+  public void updateIncarnation(Incarnation incarnation) {
     synchronized (lock) {
-      if (!fingerprint.equals(self.backupFingerprint())) {
-        self = self.withBackupFingerprint(fingerprint);
-        sockets.runOnLoop(this::reconnectAll);
+      if (!incarnation.equals(self.incarnation())) {
+        self = self.withIncarnation(incarnation);
+        sockets.runOnLoop(
+            () -> {
+              List.copyOf(incoming.values()).forEach(this::revalidate);
+              links.values().forEach(link -> link.connection().ifPresent(this::revalidate));
+            });
       }
     }
   }
 
-  private void reconnectAll() {
-    String reason = "the backup fingerprint changed";
-    List.copyOf(incoming.values()).forEach(connection -> connection.close(reason));
-    links.values().forEach(link -> link.reconnect(reason));
+  private void revalidate(MessageConnection connection) {
+    if (!connection.identity().incarnation().matches(self.incarnation())) {
+      connection.close("the peer belongs to a different incarnation");
+    } else if (connection.dialedAddress().isPresent()) {
+      verifyIdentity(connection.identity(), isVerified -> {}); // it may not have been persisted yet
+    }
   }
 
   /// The peer's addresses as of the last update; empty for an unknown peer.
@@ -220,16 +243,15 @@ public final class PeerLinks implements AutoCloseable {
   /// until this succeeds.
   ///
   /// @param callback called on the event loop with true if the peer is allowed to send
-  void verifyIdentity(HandshakeReply reply, Consumer<Boolean> callback) {
-    Optional<PeerIdentity> peer = HandshakeCodec.extractIdentity(reply);
+  void verifyIdentity(PeerIdentity peer, Consumer<Boolean> callback) {
     PeerServer peerServer = server;
-    if (peerServer == null || peer.isEmpty()) {
+    if (peerServer == null) {
       callback.accept(false);
       return;
     }
     var unused =
         peerServer
-            .validate(reply.getProtocolVersion(), peer.get())
+            .validate(HandshakeValidator.MAX_VERSION, peer, Direction.OUTGOING)
             .whenComplete(
                 (result, failure) ->
                     sockets.runOnLoop(
@@ -279,7 +301,20 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
+  /// Handles the use of an inbound connection for sending, because its peer cannot be dialed.
+  void onFallback(MessageConnection connection) {
+    requireServer().rememberClaim(connection.identity());
+  }
+
+  /// Delivers a Raft message, unless it shows that the histories have forked since the handshake.
+  /// The next handshake then decides that.
   void deliver(Envelope envelope) {
+    if (envelope.message() instanceof AppendEntries append && history().conflictsWith(append)) {
+      String reason = "the peer's log conflicts with applied entries";
+      Optional.ofNullable(incoming.get(envelope.from())).ifPresent(from -> from.close(reason));
+      Optional.ofNullable(links.get(envelope.from())).ifPresent(link -> link.reconnect(reason));
+      return;
+    }
     requireServer().deliver(envelope);
   }
 

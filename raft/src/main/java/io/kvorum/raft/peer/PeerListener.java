@@ -1,5 +1,6 @@
 package io.kvorum.raft.peer;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Set;
 
@@ -19,8 +20,11 @@ public interface PeerListener {
   /// connection attempt.
   default void onRemoved(MemberId peer, Set<MemberId> voters) {}
 
-  /// `peer` rejected this member's data directory. `reason` describes the cause and remedy.
-  /// Reported on every connection attempt.
+  /// `peer` had applied `entry` when it was dialed. Reported before any message is sent to it.
+  default void onPeerApplied(MemberId peer, EntryId entry) {}
+
+  /// This member's data directory cannot be used with `peer`, for `reason`. Reported on every
+  /// connection attempt.
   default void onRejected(MemberId peer, String reason) {}
 
   /// A fatal error: peer identities can no longer be persisted, or there is a bug. The member must

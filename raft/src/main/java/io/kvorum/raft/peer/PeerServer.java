@@ -6,6 +6,8 @@ import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeCodec.Purpose;
 import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
+import io.kvorum.raft.peer.KnownPeers.KnownPeer;
+import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
@@ -17,10 +19,12 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -47,6 +51,10 @@ public final class PeerServer implements AutoCloseable {
   private final PendingConnection.Limiter pendingLimiter;
   private final ChannelGroup channels;
   private final PeerPort port;
+
+  /// What the members that cannot be dialed have said about themselves. Never persisted.
+  private final Map<MemberId, KnownPeer> claims = new ConcurrentHashMap<>();
+
   private volatile boolean ownsPort;
   private int snapshotConnections;
 
@@ -174,12 +182,18 @@ public final class PeerServer implements AutoCloseable {
         || links.sockets().tlsProvider().verifyPeer(channel, links.peerAddresses(peer));
   }
 
-  /// Validates a peer's identity and persists it if accepted. Thread-safe. The future completes on
-  /// the `peer-files` thread, and fails if the identity cannot be persisted.
-  CompletableFuture<HandshakeResult> validate(int version, PeerIdentity peer) {
+  /// Holds a member to the identity with which it has connected, until it can be dialed.
+  void rememberClaim(PeerIdentity peer) {
+    claims.put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
+  }
+
+  /// Validates a peer's identity, and persists it if it is accepted on an outgoing connection.
+  /// Thread-safe. The future completes on the `peer-files` thread, and fails if the identity cannot
+  /// be persisted.
+  CompletableFuture<HandshakeResult> validate(int version, PeerIdentity peer, Direction direction) {
     CompletableFuture<HandshakeResult> handshakeResult = new CompletableFuture<>();
     try {
-      fileExecutor.execute(() -> validateAndPersist(version, peer, handshakeResult));
+      fileExecutor.execute(() -> validateAndPersist(version, peer, direction, handshakeResult));
     } catch (RejectedExecutionException e) {
       handshakeResult.completeExceptionally(new IOException("this member is shutting down", e));
     }
@@ -187,21 +201,34 @@ public final class PeerServer implements AutoCloseable {
   }
 
   private void validateAndPersist(
-      int version, PeerIdentity peer, CompletableFuture<HandshakeResult> future) {
+      int version,
+      PeerIdentity peer,
+      Direction direction,
+      CompletableFuture<HandshakeResult> future) {
     if (future.isCancelled()) {
       return; // the connection closed while this was queued
     }
     try {
-      HandshakeValidator validator = new HandshakeValidator(links.self(), context.isRemoved());
+      PeerIdentity self = links.self();
+      Optional<KnownPeer> known =
+          Optional.ofNullable(claims.get(peer.member()))
+              .filter(claim -> direction == Direction.INCOMING)
+              .or(() -> context.knownPeers().find(peer.member()));
       HandshakeResult handshakeResult =
-          validator.validate(version, peer, context.knownPeers().find(peer.member()));
-      if (handshakeResult == HandshakeResult.ACCEPTED
-          && !context.knownPeers().hasCapacityFor(peer.member())) {
-        future.completeExceptionally(new IOException("too many members have connected"));
-        return;
-      }
-      if (handshakeResult == HandshakeResult.ACCEPTED) {
-        context.knownPeers().save(peer);
+          new HandshakeValidator(self, links.history(), context.isRemoved())
+              .validate(version, peer, known);
+      if (handshakeResult == HandshakeResult.ACCEPTED && direction == Direction.OUTGOING) {
+        claims.remove(peer.member());
+        if (!context.knownPeers().hasCapacityFor(peer.member())) {
+          future.completeExceptionally(new IOException("too many members have connected"));
+          return;
+        }
+        if (HandshakeValidator.recordsPeers(self)) {
+          context.knownPeers().save(peer);
+        }
+        if (HandshakeValidator.sharesLog(self, peer)) {
+          links.listener().onPeerApplied(peer.member(), peer.applied().entry());
+        }
       }
       future.complete(handshakeResult);
     } catch (IOException | RuntimeException e) {
@@ -236,7 +263,7 @@ public final class PeerServer implements AutoCloseable {
           HandshakeCodec.extractIdentity(dialResult.reply())
               .orElseThrow(() -> new IOException("handshake reply has no peer identity"));
       HandshakeResult handshakeResult =
-          validate(dialResult.reply().getProtocolVersion(), identity).join();
+          validate(dialResult.reply().getProtocolVersion(), identity, Direction.OUTGOING).join();
       if (handshakeResult == HandshakeResult.ACCEPTED) {
         return dialResult.channel();
       }

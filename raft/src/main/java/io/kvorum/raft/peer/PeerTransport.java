@@ -41,7 +41,8 @@ public final class PeerTransport implements AutoCloseable {
     this.links = links;
     this.snapshots =
         new SnapshotDialer(
-            links::self,
+            links::handshakeIdentity,
+            links::history,
             links.sockets(),
             links::peerAddresses,
             links::requestSnapshotConnection,

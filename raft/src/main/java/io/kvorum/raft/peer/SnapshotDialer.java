@@ -3,6 +3,7 @@ package io.kvorum.raft.peer;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeCodec.Purpose;
 import io.kvorum.raft.proto.HandshakeReply;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.netty.channel.Channel;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
 /// reverse connection and waits for it.
 final class SnapshotDialer implements SnapshotConnector {
   private final Supplier<PeerIdentity> self;
+  private final Supplier<TermHistory> history;
   private final PeerSockets sockets;
   private final Function<MemberId, List<PeerAddress>> addresses;
   private final Predicate<MemberId> dialBackRequester;
@@ -39,11 +41,13 @@ final class SnapshotDialer implements SnapshotConnector {
   /// @param listener notified of bytes sent and received
   SnapshotDialer(
       Supplier<PeerIdentity> self,
+      Supplier<TermHistory> history,
       PeerSockets sockets,
       Function<MemberId, List<PeerAddress>> addresses,
       Predicate<MemberId> dialBackRequester,
       PeerListener listener) {
     this.self = self;
+    this.history = history;
     this.sockets = sockets;
     this.addresses = addresses;
     this.dialBackRequester = dialBackRequester;
@@ -138,7 +142,7 @@ final class SnapshotDialer implements SnapshotConnector {
       Optional<String> error =
           reply.isEmpty()
               ? Optional.of("invalid handshake reply")
-              : HandshakeCodec.validateReply(reply.get(), self.get(), peer);
+              : HandshakeCodec.validateReply(reply.get(), self.get(), history.get(), peer);
       if (error.isPresent()) {
         throw new IOException(address + ": " + error.get());
       }

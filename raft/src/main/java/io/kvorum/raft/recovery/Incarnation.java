@@ -1,6 +1,7 @@
 package io.kvorum.raft.recovery;
 
 import java.util.HexFormat;
+import java.util.random.RandomGenerator;
 
 /// One life of a cluster, from its formation, restore or forced recovery (decision 62). Cluster IDs
 /// are derived from flags, and so cannot tell these apart.
@@ -10,6 +11,16 @@ import java.util.HexFormat;
 public record Incarnation(long origin, long id) {
   /// The incarnation of a member that has no data yet.
   public static final Incarnation NONE = new Incarnation(0, 0);
+
+  /// Returns an ID for a new incarnation, which is never 0.
+  public static long newId(RandomGenerator random) {
+    return random.nextLong() | 1;
+  }
+
+  /// Returns the incarnation that a forced recovery starts. No other has its origin.
+  public static Incarnation forced(long id) {
+    return new Incarnation(id, id);
+  }
 
   public boolean isCommitted() {
     return id != 0;

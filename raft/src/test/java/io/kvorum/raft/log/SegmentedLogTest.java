@@ -50,7 +50,7 @@ class SegmentedLogTest {
       append(log, write(List.of(configuration(6))));
     }
 
-    assertThat(open(files).recoveredLog().committedConfigurationIndex()).isEqualTo(5);
+    assertThat(open(files).recoveredLog().hardState().commitIndex()).isEqualTo(5);
   }
 
   private static Entry configuration(long index) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
 import io.kvorum.raft.peer.KnownPeers.KnownPeer;
+import io.kvorum.raft.recovery.TermHistory;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,26 +17,27 @@ class HandshakeValidatorTest {
   private final HandshakeValidator validator =
       new HandshakeValidator(
           new PeerIdentity(100, new MemberId(1), new UUID(0, 10), 3),
+          TermHistory.EMPTY,
           member -> member.equals(new MemberId(9)));
 
   @ParameterizedTest
   @CsvSource({
     // version, cluster, member, store, boot epoch, result
-    "3, 100, 2, 20, 5, ACCEPTED",
-    "3, 100, 2, 20, 6, ACCEPTED",
+    "4, 100, 2, 20, 5, ACCEPTED",
+    "4, 100, 2, 20, 6, ACCEPTED",
     "7, 100, 2, 20, 5, ACCEPTED",
-    "3, 100, 3, 30, 1, ACCEPTED",
-    "2, 100, 2, 20, 5, UNSUPPORTED_VERSION",
+    "4, 100, 3, 30, 1, ACCEPTED",
+    "3, 100, 2, 20, 5, UNSUPPORTED_VERSION",
     "0, 101, 2, 20, 5, UNSUPPORTED_VERSION",
-    "3, 101, 2, 20, 5, WRONG_CLUSTER",
-    "3, 101, 9, 90, 5, WRONG_CLUSTER",
-    "3, 100, 9, 90, 5, REMOVED",
-    "3, 100, 2, 21, 5, STORE_REPLACED",
-    "3, 100, 2, 21, 4, STORE_REPLACED",
-    "3, 100, 2, 21, 6, STORE_REPLACED",
-    "3, 100, 2, 20, 4, STALE_EPOCH",
-    "3, 100, 1, 10, 3, STORE_REPLACED",
-    "3, 100, 1, 11, 9, STORE_REPLACED",
+    "4, 101, 2, 20, 5, WRONG_CLUSTER",
+    "4, 101, 9, 90, 5, WRONG_CLUSTER",
+    "4, 100, 9, 90, 5, REMOVED",
+    "4, 100, 2, 21, 5, STORE_REPLACED",
+    "4, 100, 2, 21, 4, STORE_REPLACED",
+    "4, 100, 2, 21, 6, STORE_REPLACED",
+    "4, 100, 2, 20, 4, STALE_EPOCH",
+    "4, 100, 1, 10, 3, STORE_REPLACED",
+    "4, 100, 1, 11, 9, STORE_REPLACED",
   })
   void handshake_validated_hasExpectedResult(
       int version,

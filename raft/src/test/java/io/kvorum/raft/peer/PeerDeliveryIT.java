@@ -433,6 +433,8 @@ class PeerDeliveryIT {
             .setProtocolVersion(HandshakeValidator.MAX_VERSION)
             .setClusterId(FIRST_IDENTITY.clusterId())
             .setMemberId(FIRST.value())
+            .setStoreUuid(ByteString.copyFrom(new byte[16]))
+            .setBootEpoch(1)
             .setResult(HandshakeReply.Result.ACCEPTED)
             .build()
             .toByteArray();

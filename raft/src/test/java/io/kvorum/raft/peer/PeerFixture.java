@@ -8,6 +8,7 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerTransport.ChannelHook;
+import io.kvorum.raft.recovery.Incarnation;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -75,7 +76,8 @@ final class PeerFixture {
   private final List<AutoCloseable> opened = new ArrayList<>();
 
   static PeerIdentity identity(MemberId member, long bootEpoch) {
-    return new PeerIdentity(0xc1, member, new UUID(member.value(), 77), bootEpoch);
+    return new PeerIdentity(0xc1, member, new UUID(member.value(), 77), bootEpoch)
+        .withIncarnation(new Incarnation(0, 0x1d));
   }
 
   PeerServer server(Path directory) throws IOException {
@@ -117,7 +119,8 @@ final class PeerFixture {
 
   static SnapshotDialer snapshots(PeerLinks links) {
     return new SnapshotDialer(
-        links::self,
+        links::handshakeIdentity,
+        links::history,
         links.sockets(),
         links::peerAddresses,
         links::requestSnapshotConnection,

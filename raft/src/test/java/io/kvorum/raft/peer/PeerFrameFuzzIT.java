@@ -8,6 +8,7 @@ import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.fuzz.FuzzTarget;
 import io.kvorum.raft.peer.WireCodec.Decoded;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotMessage;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -96,7 +97,8 @@ class PeerFrameFuzzIT implements FuzzTarget {
     HandshakeCodec.decodeReply(frame)
         .ifPresent(
             reply -> {
-              var _ = HandshakeCodec.validateReply(reply, FIRST_IDENTITY, SECOND);
+              var _ =
+                  HandshakeCodec.validateReply(reply, FIRST_IDENTITY, TermHistory.EMPTY, SECOND);
               var _ = HandshakeCodec.extractIdentity(reply);
             });
     try {

@@ -16,6 +16,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.raft.log.FaultyFiles;
 import io.kvorum.raft.log.FaultyFiles.Operation;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.HandshakeValidator.HandshakeResult;
 import io.kvorum.raft.proto.Envelope;
 import io.kvorum.raft.proto.Fragment;
 import io.kvorum.raft.proto.HandshakeReply.Result;
@@ -24,12 +25,12 @@ import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -191,6 +192,7 @@ class PeerRejectionIT {
   void messageBeforeHandshakeResponse_isRejected() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     PeerServer slow = slowServer(release);
+    var _ = dial(slow, THIRD_IDENTITY); // blocks the validation of handshakes
     RawPeer raw = fixture.raw(slow).sendHandshake(SECOND_IDENTITY);
 
     raw.writeFrame(WireCodec.encode(numberedMessage(SECOND, 3)).toByteArray());
@@ -220,7 +222,7 @@ class PeerRejectionIT {
 
   @Test
   void storeIdMismatch_forKnownMember_isRejectedEvenAfterRestart() throws Exception {
-    connectAs(SECOND_IDENTITY);
+    dial(server, SECOND_IDENTITY).join();
     PeerIdentity wiped = new PeerIdentity(0xc1, SECOND, new UUID(9, 9), 9);
     RawPeer raw = fixture.raw(server).sendHandshake(wiped);
 
@@ -235,7 +237,7 @@ class PeerRejectionIT {
 
   @Test
   void lowerBootEpoch_forKnownMember_isRejected() throws Exception {
-    connectAs(SECOND_IDENTITY);
+    dial(server, SECOND_IDENTITY).join();
     RawPeer raw = fixture.raw(server).sendHandshake(identity(SECOND, 4));
 
     assertThat(raw.readReply().getResult()).isEqualTo(Result.STALE_EPOCH);
@@ -329,22 +331,40 @@ class PeerRejectionIT {
   }
 
   @Test
-  void handshake_notYetDurable_getsNoResponse() throws Exception {
+  void dialedPeer_notYetDurable_isNotAccepted() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
-    PeerServer slow = slowServer(release);
-    RawPeer raw = fixture.raw(slow).sendHandshake(SECOND_IDENTITY);
-    raw.setReadTimeout(100);
+    var result = dial(slowServer(release), SECOND_IDENTITY);
 
-    assertThatThrownBy(raw::readReply).isInstanceOf(SocketTimeoutException.class);
     assertThirdIsServed();
+    assertThat(result).isNotDone();
     release.countDown();
-    raw.setReadTimeout(15_000);
 
-    assertThat(raw.readReply().getResult()).isEqualTo(Result.ACCEPTED);
+    assertThat(result.join()).isEqualTo(HandshakeResult.ACCEPTED);
   }
 
   @Test
-  void handshake_cannotBeMadeDurable_isRejectedAndReported() throws Exception {
+  void forgedHandshakes_accepted_doNotLockOutTheMember() throws Exception {
+    connectAs(new PeerIdentity(0xc1, SECOND, new UUID(9, 9), 9));
+    connectAs(identity(SECOND, 1_000_000));
+
+    connectAs(SECOND_IDENTITY);
+
+    assertThat(directory.resolve(KnownPeers.FILE)).doesNotExist();
+  }
+
+  @Test
+  void claimOfUnreachablePeer_contradicted_holdsUntilThePeerIsDialed() throws Exception {
+    server.rememberClaim(identity(SECOND, 1_000_000));
+    assertThat(fixture.raw(server).sendHandshake(SECOND_IDENTITY).readReply().getResult())
+        .isEqualTo(Result.STALE_EPOCH);
+
+    dial(server, SECOND_IDENTITY).join();
+
+    connectAs(SECOND_IDENTITY);
+  }
+
+  @Test
+  void dialedPeer_cannotBeMadeDurable_isRejectedAndReported() throws Exception {
     FaultyFiles disk = new FaultyFiles();
     disk.setHook(
         (operation, _) -> {
@@ -354,13 +374,16 @@ class PeerRejectionIT {
         });
     PeerServer failing = fixture.server(disk, 0, LIMITS);
 
-    assertRejected(
-        fixture.raw(failing).sendHandshake(SECOND_IDENTITY),
-        "failed to persist the peer's identity");
-    assertRejected(
-        fixture.raw(failing).sendHandshake(SECOND_IDENTITY),
-        "failed to persist the peer's identity");
+    assertThatThrownBy(dial(failing, SECOND_IDENTITY)::join)
+        .hasMessageContaining("failed to persist the peer's identity");
+    assertThatThrownBy(dial(failing, SECOND_IDENTITY)::join)
+        .hasMessageContaining("failed to persist the peer's identity");
     assertThat(fixture.serverEvents.count("failed")).isEqualTo(2);
+  }
+
+  /// Validates `peer` as if it had responded at its address.
+  private static CompletableFuture<HandshakeResult> dial(PeerServer from, PeerIdentity peer) {
+    return from.validate(HandshakeValidator.MAX_VERSION, peer, PeerListener.Direction.OUTGOING);
   }
 
   private PeerServer slowServer(CountDownLatch release) throws Exception {

@@ -2,6 +2,7 @@ package io.kvorum.raft.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import java.util.List;
 import java.util.Set;
@@ -56,6 +57,13 @@ final class RecordingPeerListener implements PeerListener {
   @Override
   public void onRemoved(MemberId by, Set<MemberId> voters) {
     add("removed by " + by + " of " + voters);
+  }
+
+  @Override
+  public void onPeerApplied(MemberId peer, EntryId entry) {
+    if (entry.index() > 0) {
+      add(peer + " applied " + entry);
+    }
   }
 
   @Override

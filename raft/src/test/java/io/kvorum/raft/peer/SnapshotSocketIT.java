@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotFixture;
 import io.kvorum.raft.snapshot.SnapshotMessage;
@@ -83,6 +84,7 @@ class SnapshotSocketIT {
   private SnapshotDialer dialer(PeerIdentity self, InetSocketAddress receiver) {
     return new SnapshotDialer(
         () -> self,
+        () -> TermHistory.EMPTY,
         fixture.sockets(PeerFixture.LIMITS),
         _ -> List.of(PeerAddress.plaintext(receiver)),
         _ -> false,

@@ -75,7 +75,7 @@ class UnreachablePeerIT {
     RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
     opened.push(raw);
     raw.sendHandshake(SECOND_IDENTITY);
-    assertThat(raw.readReply().getProtocolVersion()).isEqualTo(3);
+    assertThat(raw.readReply().getProtocolVersion()).isEqualTo(4);
     return raw.writeFrame(WireCodec.encode(PeerFixture.numberedMessage(SECOND, 3)).toByteArray());
   }
 

@@ -68,6 +68,6 @@ class HashVoteTest {
         hashes.put(member, 1_000L * members.charAt(i)); // beyond the cache of boxed values
       }
     }
-    return HashVote.decide(new MemberId(1), voterIds, hashes);
+    return HashVote.decide(new MemberId(1), voterIds, Set.of(), hashes);
   }
 }

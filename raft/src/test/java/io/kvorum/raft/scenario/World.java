@@ -78,6 +78,9 @@ final class World {
           member(scenarioLine.member(1)).step(new Input.PeerDown(scenarioLine.member(2)));
       case "reached" ->
           member(scenarioLine.member(1)).step(new Input.PeerConnected(scenarioLine.member(2)));
+      case "peer-applied" ->
+          member(scenarioLine.member(1))
+              .step(new Input.PeerApplied(scenarioLine.entriesFrom(2).getFirst()));
       case "disk" -> disk(scenarioLine);
       case "apply" -> apply(scenarioLine);
       case "deliver" -> select(scenarioLine).forEach(this::deliver);

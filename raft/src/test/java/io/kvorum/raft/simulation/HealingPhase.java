@@ -76,6 +76,14 @@ final class HealingPhase {
         world.profile().replacesMembers()
             && world.canAddHost()
             && (!latest.isJoint() || latest.autoLeave());
+    // A copy is no witness, so only an operator can repair a member that the others cannot outvote.
+    boolean canRepair =
+        2
+                * latest.voters().stream()
+                    .map(world::host)
+                    .filter(host -> host.isHealthy() && !host.isCopy())
+                    .count()
+            > latest.voters().size();
     return latest.members().stream()
         .filter(
             member -> {
@@ -83,9 +91,10 @@ final class HealingPhase {
               if (host.isLost || host.isVacant) {
                 return canReplace;
               }
-              return (canReplace && world.checkers().replacements().isStandIn(member))
-                  || host.needsRepair
-                  || (host.isOperable() && !host.isHealthy());
+              if (host.needsRepair || (host.isOperable() && !host.isHealthy())) {
+                return canRepair;
+              }
+              return canReplace && world.checkers().replacements().isStandIn(member);
             })
         .toList();
   }

@@ -73,6 +73,9 @@ final class Host {
   /// starting.
   boolean needsRepair;
 
+  /// The highest index at which a comparison has confirmed the state.
+  long confirmedIndex;
+
   /// Storage commands of the last process that were not reported as durable.
   List<Persist> abandoned = List.of();
 
@@ -114,6 +117,11 @@ final class Host {
   /// Whether the member is operable and has the correct state.
   boolean isHealthy() {
     return isOperable() && flushed.isCorrect() && (process == null || process.state().isCorrect());
+  }
+
+  /// Whether the member has installed a snapshot, and no comparison has confirmed it since.
+  boolean isCopy() {
+    return confirmedIndex < (process == null ? flushed : process.state()).snapshotIndex();
   }
 
   void setProcess(MemberProcess started) {

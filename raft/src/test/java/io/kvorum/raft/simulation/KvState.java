@@ -26,6 +26,7 @@ final class KvState {
   private long removedMembers; // a bit for each id, never cleared (raft-M11)
   private long replacements; // a bit for each learner that is to be promoted (raft-M16)
   private long divergence;
+  private long snapshotIndex;
   private boolean isAltered;
   private long revision;
   private long prefixHash;
@@ -43,10 +44,22 @@ final class KvState {
     copy.removedMembers = removedMembers;
     copy.replacements = replacements;
     copy.divergence = divergence;
+    copy.snapshotIndex = snapshotIndex;
     copy.isAltered = isAltered;
     copy.revision = revision;
     copy.prefixHash = prefixHash;
     return copy;
+  }
+
+  KvState copyForSnapshot() {
+    KvState copy = copy();
+    copy.snapshotIndex = appliedIndex();
+    return copy;
+  }
+
+  /// The index of the latest snapshot that this state descends from, or 0.
+  long snapshotIndex() {
+    return snapshotIndex;
   }
 
   EntryId applied() {

@@ -18,13 +18,15 @@ import java.util.Set;
 /// Checks that repairs go from correct states to damaged ones, and break no promise that the log
 /// has made (raft-I28). It goes by the injected faults and the disks, not by hashes or policies.
 ///
-/// A leader's snapshots can spread a divergence before anyone notices it. Once a majority of the
-/// voters has had it, no member can tell that it is wrong, and the checker accepts it too.
+/// A leader's snapshots can spread a divergence before anyone notices it. It is accepted only once
+/// every voter has had it, because none is then left to tell (decision 62).
 final class RepairChecker {
   private final World world;
 
   /// The members that have ever had each divergence.
   private final Map<Long, Set<MemberId>> carriers = new HashMap<>();
+
+  private final Set<Long> undetectable = new HashSet<>();
 
   RepairChecker(World world) {
     this.world = world;
@@ -44,8 +46,7 @@ final class RepairChecker {
   /// A process has concluded from the hashes that its state must be repaired.
   void onOutvoted(MemberProcess process) {
     SimulationFailureException.check(
-        !process.state().isCorrect()
-            || carriers.keySet().stream().anyMatch(one -> hasReachedMajority(one, process)),
+        !process.state().isCorrect() || !undetectable.isEmpty(),
         "raft-I28",
         "%s gives up a correct state",
         process);
@@ -55,17 +56,21 @@ final class RepairChecker {
   void onConfirmed(MemberProcess source, Snapshot snapshot) {
     long divergence = snapshot.state().divergence();
     SimulationFailureException.check(
-        divergence == 0 || hasReachedMajority(divergence, source),
+        divergence == 0 || undetectable.contains(divergence),
         "raft-I28",
         "%s offers a state that only %s have had",
         source,
         carriers.getOrDefault(divergence, Set.of()));
   }
 
-  private boolean hasReachedMajority(long divergence, MemberProcess judge) {
-    Set<MemberId> members = carriers.getOrDefault(divergence, Set.of());
-    Set<MemberId> voters = judge.state().configuration().voters();
-    return 2 * voters.stream().filter(members::contains).count() > voters.size();
+  /// A process is about to compare its hashes.
+  void onComparison(MemberProcess process) {
+    carriers.forEach(
+        (divergence, members) -> {
+          if (members.containsAll(process.state().configuration().voters())) {
+            undetectable.add(divergence);
+          }
+        });
   }
 
   /// Settles which of the writes that were in flight have survived.

@@ -9,7 +9,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /// The server's part in finding a damaged state, around the real [HashVote] (raft-S12). A member
 /// that finds one stops, marks its directory, and begins a [Repair].
@@ -70,6 +72,12 @@ final class Repairs {
         reports.put(peer.id(), peer.hashes.report(peer.state()));
       }
     }
+    Set<MemberId> copies =
+        world.running().stream()
+            .filter(peer -> peer.host.isCopy())
+            .map(MemberProcess::id)
+            .collect(Collectors.toSet());
+    world.checkers().repairs().onComparison(process);
     Verdict latest = Verdict.UNCONFIRMED;
     for (Map.Entry<Long, Long> sample : own.tailMap(minIndex, true).entrySet()) {
       Map<MemberId, Long> hashes = new HashMap<>();
@@ -77,9 +85,12 @@ final class Repairs {
           (member, report) -> hashes.compute(member, (_, _) -> report.get(sample.getKey())));
       hashes.put(process.id(), process.hashes.isDisproved ? ~sample.getValue() : sample.getValue());
       Verdict verdict =
-          HashVote.decide(process.id(), process.state().configuration().voters(), hashes);
+          HashVote.decide(process.id(), process.state().configuration().voters(), copies, hashes);
       if (verdict == Verdict.OUTVOTED) {
         return verdict;
+      }
+      if (verdict == Verdict.CONFIRMED) {
+        process.host.confirmedIndex = Math.max(process.host.confirmedIndex, sample.getKey());
       }
       latest = verdict == Verdict.UNCONFIRMED ? latest : verdict;
     }

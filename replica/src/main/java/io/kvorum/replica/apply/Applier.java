@@ -5,6 +5,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.apply.ApplyInbox.PendingWork;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.lease.CommitLookahead;
@@ -124,6 +125,11 @@ public final class Applier implements AutoCloseable {
   /// they say nothing about the new database. Thread-safe.
   public StateHashes stateHashes() {
     return batchApplier.stateHashes();
+  }
+
+  /// Returns the history of the applied entries. Thread-safe.
+  public TermHistory history() {
+    return batchApplier.history();
   }
 
   /// Applies the queued entries, fails pending lease requests, and stops the thread. Close the Raft

@@ -9,6 +9,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyContext.ResponseMode;
@@ -23,6 +24,7 @@ import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.state.Alarms;
+import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.StateHashes;
 import java.util.ArrayList;
@@ -55,6 +57,7 @@ public final class BatchApplier {
   private StateMachine stateMachine;
   private volatile ClusterState publishedState;
   private volatile StateHashes stateHashes;
+  private volatile TermHistory history;
   private EntryId lastApplied;
   private boolean isBatchOpen;
 
@@ -77,6 +80,15 @@ public final class BatchApplier {
     this.lastApplied = new EntryId(store.appliedTerm(), store.appliedIndex());
     this.appliedIndex = new AppliedIndex(lastApplied.index());
     this.stateHashes = new StateHashes(lastApplied.index(), store.stateHash());
+    this.history = loadHistory(store);
+  }
+
+  private static TermHistory loadHistory(MvccStore store) {
+    return store
+        .meta(ClusterMetaKey.TERM_HISTORY.key())
+        .map(starts -> TermHistory.decode(starts, store.appliedIndex()))
+        .orElseGet(
+            () -> TermHistory.startingAt(new EntryId(store.appliedTerm(), store.appliedIndex())));
   }
 
   private record Completion(ProposalId id, ApplyResult result) {}
@@ -106,6 +118,11 @@ public final class BatchApplier {
   /// Returns the hashes of the applied states. [#install] replaces the instance. Thread-safe.
   StateHashes stateHashes() {
     return stateHashes;
+  }
+
+  /// Returns the history of the applied entries. Thread-safe.
+  TermHistory history() {
+    return history;
   }
 
   /// Applies entries, skipping any that have already been applied and are being redelivered after a
@@ -177,6 +194,7 @@ public final class BatchApplier {
     tokens.invalidateAll(); // the skipped entries may have invalidated any of them
     stateMachine = new StateMachine(store, tokens);
     lastApplied = snapshot.id();
+    history = loadHistory(store);
     stateHashes = new StateHashes(lastApplied.index(), store.stateHash());
     publish(List::of, List.of());
     proposalTracker.onSnapshotInstalled();
@@ -225,6 +243,10 @@ public final class BatchApplier {
     if (entry.kind() == EntryKind.CONFIGURATION) {
       Configuration effectiveConfig = stateMachine.clusterState().configurationAt(entry.index());
       configChanges.add(new ConfigChange(entry.index(), effectiveConfig));
+    }
+    history = history.append(entry);
+    if (history.starts().getLast().entry().equals(entry.id())) {
+      batch.putMeta(ClusterMetaKey.TERM_HISTORY.key(), history.encodeStarts());
     }
     lastApplied = entry.id();
     stateHashes.record(entry.index(), store.stateHash());

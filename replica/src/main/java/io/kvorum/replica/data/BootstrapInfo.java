@@ -22,7 +22,7 @@ import java.util.Map;
 /// @param members for an initial member, the initial configuration; for a joining member, the peers
 ///   to connect to until the leader sends it a snapshot
 public record BootstrapInfo(long clusterId, MemberId self, List<Member> members, Kind kind) {
-  private static final EntryId BOOTSTRAP_ENTRY = new EntryId(1, 1);
+  static final EntryId BOOTSTRAP_ENTRY = new EntryId(1, 1);
 
   public BootstrapInfo {
     members = List.copyOf(members);

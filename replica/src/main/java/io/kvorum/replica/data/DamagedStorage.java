@@ -6,14 +6,15 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.OfflineLog;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.peer.PeerIdentity;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.StateReplacement;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /// The open files of a member whose store has a [DamageMarker]: everything but the database, which
 /// is never read. The marker outlives every step of [#install], so after a crash the repair simply
@@ -26,9 +27,11 @@ public final class DamagedStorage implements AutoCloseable {
   private final KnownPeers knownPeers;
   private final SnapshotFiles snapshots;
   private final OfflineLog log;
+  private final Incarnation incarnation;
 
   private DamagedStorage(DataDirectory directory, LogOptions logOptions) throws IOException {
     this.directory = directory;
+    this.incarnation = IncarnationFile.read(directory.path(), directory.wal());
     this.marker = new DamageMarker(directory.path());
     this.knownPeers =
         KnownPeers.open(
@@ -59,15 +62,17 @@ public final class DamagedStorage implements AutoCloseable {
     }
   }
 
-  /// Returns the identity presented to peers. The backup fingerprint is part of the lost state.
+  /// Returns the identity presented to peers.
   public PeerIdentity identity() {
     StoreIdentity identity = directory.identity();
     return new PeerIdentity(
-        identity.clusterId(),
-        identity.memberId(),
-        identity.storeUuid(),
-        log.bootEpoch(),
-        OptionalLong.empty());
+            identity.clusterId(), identity.memberId(), identity.storeUuid(), log.bootEpoch())
+        .withIncarnation(incarnation);
+  }
+
+  /// Returns what the log alone shows of the member's history.
+  public TermHistory history() {
+    return TermHistory.startingAt(log.lastCommitted());
   }
 
   public StoreIdentity storeIdentity() {

@@ -375,6 +375,14 @@ public final class DataDirectory implements AutoCloseable {
     return databases;
   }
 
+  /// Returns the index of the snapshot that the current database came from, or 0 if there was none.
+  long snapshotIndex() throws IOException {
+    String name = String.valueOf(database().getFileName());
+    return name.equals(DATABASE)
+        ? 0
+        : Long.parseUnsignedLong(name.substring(DATABASE.length() + 1), 16);
+  }
+
   /// Returns the path for the database of the snapshot at `index`.
   Path databaseForSnapshot(long index) {
     return memberDirectory.resolve(String.format(Locale.ROOT, "%s-%016x", DATABASE, index));

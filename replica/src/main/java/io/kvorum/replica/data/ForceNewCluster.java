@@ -7,9 +7,11 @@ import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.Persist;
 import io.kvorum.raft.TermAndVote;
+import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.OpenedLog;
 import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
@@ -17,6 +19,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -27,11 +30,27 @@ import org.slf4j.LoggerFactory;
 ///
 /// Appends one configuration entry in a new term, records a vote for this member, and advances the
 /// commit index to that entry. The log then looks as if the member had won an election and
-/// committed the change, so startup proceeds normally.
+/// committed the change, so startup proceeds normally. The entry starts a new incarnation, and a
+/// marker keeps later starts from appending another.
 final class ForceNewCluster {
   private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
 
+  private static final String MARKER = "forced";
+
   private ForceNewCluster() {}
+
+  /// Returns whether the cluster was forced, and every start since has had the flag too.
+  static boolean isMarked(DataDirectory directory) throws IOException {
+    return directory.files(directory.knownPeersDirectory()).list().contains(MARKER);
+  }
+
+  static void clearMarker(DataDirectory directory) throws IOException {
+    if (isMarked(directory)) {
+      LogFiles files = directory.files(directory.knownPeersDirectory());
+      files.delete(MARKER);
+      files.forceDirectory();
+    }
+  }
 
   /// Durably appends the entry and logs a warning.
   ///
@@ -39,10 +58,12 @@ final class ForceNewCluster {
   /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
   /// @throws DataDirectoryException if the member has no data to start a cluster from
   static void apply(
-      OpenedLog openedLog, StoreIdentity identity, ClusterState storedState, List<String> peerUrls)
+      OpenedLog openedLog, DataDirectory directory, ClusterState storedState, List<String> peerUrls)
       throws IOException, DataDirectoryException {
     RecoveredLog recovered = openedLog.recoveredLog();
-    Persist entry = buildWrite(recovered, identity, peerUrls);
+    StoreIdentity identity = directory.identity();
+    long incarnationId = Incarnation.newId(new SecureRandom());
+    Persist entry = buildWrite(recovered, identity, peerUrls, incarnationId);
     log.atWarn()
         .addKeyValue("cluster-id", Long.toHexString(identity.clusterId()))
         .addKeyValue("local-member-id", identity.memberId())
@@ -54,12 +75,15 @@ final class ForceNewCluster {
                 + " removed, and data stored only on them is lost; remove --force-new-cluster"
                 + " before the next restart");
     openedLog.log().append(List.of(entry));
+    IncarnationFile.update(directory, Incarnation.forced(incarnationId));
+    StoreIdentity.replaceFile(directory.files(directory.knownPeersDirectory()), MARKER, "");
   }
 
   /// Returns the log write: the entry, and a hard state that commits it and all earlier entries.
-  static Persist buildWrite(RecoveredLog recovered, StoreIdentity identity, List<String> peerUrls)
+  static Persist buildWrite(
+      RecoveredLog recovered, StoreIdentity identity, List<String> peerUrls, long incarnationId)
       throws DataDirectoryException {
-    if (recovered.last().equals(EntryId.NONE)) {
+    if (recovered.lastIndex() <= BootstrapInfo.BOOTSTRAP_ENTRY.index()) {
       throw new DataDirectoryException(
           "--force-new-cluster: member "
               + identity.memberId()
@@ -73,7 +97,8 @@ final class ForceNewCluster {
             .setSoleMember(
                 MemberChange.SoleMember.newBuilder()
                     .setId(identity.memberId().value())
-                    .addAllPeerUrls(peerUrls));
+                    .addAllPeerUrls(peerUrls)
+                    .setIncarnationId(incarnationId));
     ProposalId proposal =
         new ProposalId(new ProposalId.Proposer(identity.memberId(), recovered.bootEpoch()), 1);
     ByteString payload =

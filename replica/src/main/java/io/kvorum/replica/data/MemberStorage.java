@@ -84,11 +84,14 @@ public record MemberStorage(
                     .scaleCacheSize(StoreOptions.defaults().recordCacheBytes()))
             .withNativeBudgetBytes(options.engineMemoryBytes())
             .withNativeLibraryDirectory(directory.tempDirectory());
-    boolean isForced = options.forceNewCluster().isPresent();
     try {
-      if (isForced && directory.bootstrap().isPresent()) {
-        log.atWarn().log("--force-new-cluster has no effect on a new data directory");
-      } else if (isForced) {
+      if (options.forceNewCluster().isEmpty()) {
+        ForceNewCluster.clearMarker(directory);
+      } else if (ForceNewCluster.isMarked(directory)) {
+        log.atWarn()
+            .log(
+                "--force-new-cluster has already taken effect, and is ignored until after a start without it");
+      } else {
         forceNewCluster(directory, options, storeOptions);
       }
       return openFiles(directory, options, storeOptions);
@@ -112,7 +115,7 @@ public record MemberStorage(
         StoreAndLog.open(directory, snapshotFiles, storeOptions, options.log())) {
       ForceNewCluster.apply(
           storeAndLog.openedLog(),
-          directory.identity(),
+          directory,
           loadClusterState(storeAndLog.store(), options),
           options.forceNewCluster().orElseThrow());
     }
@@ -133,12 +136,6 @@ public record MemberStorage(
     try {
       snapshotFiles.deleteObsolete();
       MvccStore store = storeAndLog.store();
-      ClusterState.backupFingerprint(store::meta)
-          .ifPresent(
-              fingerprint ->
-                  log.atInfo()
-                      .addKeyValue("backup-fingerprint", Long.toHexString(fingerprint))
-                      .log("the cluster was restored from a backup"));
       return new MemberStorage(
           directory,
           knownPeers,
@@ -176,15 +173,15 @@ public record MemberStorage(
     }
   }
 
-  /// Returns the identity presented to peers: the member, its store and the boot epoch.
+  /// Returns the identity presented to peers: the member, its store and the boot epoch. The
+  /// incarnation is known only once the log has been replayed.
   public PeerIdentity identity() {
     StoreIdentity identity = directory.identity();
     return new PeerIdentity(
         identity.clusterId(),
         identity.memberId(),
         identity.storeUuid(),
-        openedLog.recoveredLog().bootEpoch(),
-        ClusterState.backupFingerprint(store::meta));
+        openedLog.recoveredLog().bootEpoch());
   }
 
   /// Returns this member's ID.

@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
 /// The contents of the `identity` file, which ties a data directory to a member.
 ///
 /// ```
-/// format=2
+/// format=3
 /// cluster-id=<hex>
 /// member-id=<hex>
 /// store-uuid=<uuid>
@@ -28,7 +28,7 @@ import java.util.zip.CRC32C;
 /// ```
 public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, State state) {
   public static final String FILE_NAME = "identity";
-  static final int FORMAT = 2;
+  static final int FORMAT = 3;
 
   private static final List<String> KEYS =
       List.of("format", "cluster-id", "member-id", "store-uuid", "state", "crc32c");
@@ -94,7 +94,9 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
       String mismatch =
           "data directory has format " + format + ", this version reads format " + FORMAT;
       throw new DataDirectoryException(
-          format.equals("1") ? mismatch + "; " + StoreOpenException.OLDER_FORMAT_REMEDY : mismatch);
+          format.matches("[12]")
+              ? mismatch + "; " + StoreOpenException.OLDER_FORMAT_REMEDY
+              : mismatch);
     }
   }
 

@@ -25,11 +25,17 @@ public final class StoreSnapshots implements SnapshotStore {
   private final MvccStore store;
   private final SnapshotFiles files;
   private final DataDirectory directory;
+  private final WitnessStatus witness;
 
-  StoreSnapshots(MvccStore store, DataDirectory directory, SnapshotFiles files) {
+  StoreSnapshots(MvccStore store, DataDirectory directory, SnapshotFiles files) throws IOException {
     this.store = store;
     this.files = files;
     this.directory = directory;
+    this.witness = new WitnessStatus(directory);
+  }
+
+  public WitnessStatus witness() {
+    return witness;
   }
 
   /// Returns the directory for inbound and outbound snapshots.
@@ -99,6 +105,7 @@ public final class StoreSnapshots implements SnapshotStore {
   /// Replaces the state of the store with a received snapshot.
   public void install(SnapshotMetadata snapshot) {
     try {
+      witness.onSnapshot(snapshot.id().index());
       Path oldDatabase = directory.database();
       Path database = files.moveIntoPlace(snapshot.id());
       var oldDatabaseClosed = store.install(database);

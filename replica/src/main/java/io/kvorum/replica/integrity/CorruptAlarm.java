@@ -16,6 +16,13 @@ public final class CorruptAlarm {
   /// Stands in for the member if the members disagree and none has a majority.
   public static final MemberId ALL_MEMBERS = new MemberId(0);
 
+  /// What an operator should do about the alarm.
+  public static final String REMEDY =
+      "Start any members that are down, so that a majority can repair the one that differs."
+          + " If the alarm returns or they cannot catch up, compare the members with `kvorum ctl endpoint hashkv --cluster`,"
+          + " and remove the wrong one while it is running. Then run `kvorum ctl alarm disarm`."
+          + " Without a quorum, stop all members and start a correct one with --force-new-cluster.";
+
   private static final Logger log = LoggerFactory.getLogger(CorruptAlarm.class);
 
   private final Supplier<ClusterState> cluster;
@@ -25,6 +32,10 @@ public final class CorruptAlarm {
   public CorruptAlarm(Supplier<ClusterState> cluster, ProposalTracker proposalTracker) {
     this.cluster = cluster;
     this.proposalTracker = proposalTracker;
+  }
+
+  boolean isAnyActive() {
+    return cluster.get().alarms().isActive(AlarmType.CORRUPT);
   }
 
   public boolean isActive(MemberId member) {

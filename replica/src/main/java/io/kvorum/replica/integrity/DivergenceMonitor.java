@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.HashVote.Verdict;
+import io.kvorum.replica.data.WitnessStatus;
 import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.proto.peer.PeerStateHashesRequest;
 import io.kvorum.replica.proto.peer.PeerStateHashesResponse;
@@ -15,7 +16,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -33,16 +38,24 @@ public final class DivergenceMonitor {
   /// How often a member with altered data looks for a majority if periodic checks are disabled.
   private static final Duration FALLBACK_INTERVAL = Duration.ofSeconds(5);
 
+  /// How often a copy looks for confirmation. Until it has that, it cannot help to repair a peer.
+  private static final Duration COPY_INTERVAL = Duration.ofSeconds(1);
+
   private final Sources sources;
   private final PeerBroadcaster.Broadcast<PeerStateHashesRequest, PeerStateHashesResponse> method;
   private final Duration interval;
   private final CorruptAlarm alarm;
   private final Consumer<Throwable> onFailure;
   private final AtomicLong confirmedIndex = new AtomicLong();
+  private final Set<MemberId> snapshotChecks = ConcurrentHashMap.newKeySet(); // in flight
+  private final AtomicBoolean isWithholdingSnapshots = new AtomicBoolean();
+  private volatile boolean isDisputed;
   private volatile @Nullable Alteration alteration;
   private DivergencePolicy policy; // this and the following fields are confined to the tick
   private @Nullable CompletableFuture<Check> pending;
   private long lastCheckNanos;
+  private long lastConfirmationNanos;
+  private @Nullable CompletableFuture<Check> confirmation;
 
   /// The inputs of a comparison.
   ///
@@ -53,7 +66,9 @@ public final class DivergenceMonitor {
       MemberId self,
       Supplier<StateHashes> hashes,
       Supplier<Set<MemberId>> voters,
-      PeerBroadcaster peers) {}
+      PeerBroadcaster peers,
+      WitnessStatus witness,
+      Executor background) {}
 
   /// The member's settings.
   ///
@@ -63,8 +78,11 @@ public final class DivergenceMonitor {
   /// A finding of the scrub. It lapses if a snapshot replaces the `database`.
   private record Alteration(StateHashes database, String description) {}
 
-  private record Check(
-      StateHashes database, HashComparison result, int voterCount, Optional<String> alteration) {}
+  private record Check(StateHashes database, HashPoll poll, Optional<String> alteration) {
+    HashComparison result() {
+      return alteration.isPresent() ? poll.compareAsAltered() : poll.compare();
+    }
+  }
 
   /// @param onFailure stops the member, given a [DivergedStateException]
   public DivergenceMonitor(
@@ -79,6 +97,7 @@ public final class DivergenceMonitor {
     this.onFailure = onFailure;
     this.policy = new DivergencePolicy(options.autoRepair(), 0);
     this.lastCheckNanos = nowNanos;
+    this.lastConfirmationNanos = nowNanos;
     this.method =
         sources
             .peers()
@@ -128,16 +147,39 @@ public final class DivergenceMonitor {
     StateHashes database = database();
     // Read before the poll, so that two members with altered data cannot count on each other.
     Optional<String> altered = alterationOf(database);
-    return poll()
-        .thenApply(
-            peers -> {
-              Set<MemberId> voters = sources.voters().get();
-              HashComparison result =
-                  altered.isPresent()
-                      ? HashComparison.ofAltered(sources.self(), voters, database.samples(), peers)
-                      : HashComparison.of(sources.self(), voters, database.samples(), peers);
-              return new Check(database, result, voters.size(), altered);
-            });
+    return method
+        .callAll(PeerStateHashesRequest.getDefaultInstance())
+        .thenApply(responses -> new Check(database, toPoll(database, responses), altered));
+  }
+
+  /// Returns whether the latest check found a difference in which no majority confirmed this
+  /// member.
+  public boolean isDisputed() {
+    return isDisputed;
+  }
+
+  /// Compares the hashes, and runs `send` unless a snapshot would spread a disputed state. The
+  /// caller must retry. Never blocks.
+  public void whenSnapshotAllowed(MemberId receiver, Runnable send) {
+    if (snapshotChecks.add(receiver)) {
+      var unused =
+          check()
+              .whenComplete((check, failure) -> snapshotChecks.remove(receiver))
+              .thenAccept(check -> sendOrWithhold(check, receiver, send));
+    }
+  }
+
+  private void sendOrWithhold(Check check, MemberId receiver, Runnable send) {
+    if (check.alteration().isEmpty()
+        && check.poll().allowsSnapshot(receiver, alarm.isAnyActive())) {
+      isWithholdingSnapshots.set(false);
+      send.run();
+    } else if (!isWithholdingSnapshots.getAndSet(true)) {
+      log.atError()
+          .addKeyValue("peer", receiver)
+          .addKeyValue("remedy", CorruptAlarm.REMEDY)
+          .log("withholding a snapshot, because this member's state is in dispute");
+    }
   }
 
   /// Called a few times per second.
@@ -153,6 +195,29 @@ public final class DivergenceMonitor {
       lastCheckNanos = nowNanos;
       pending = check();
     }
+    confirmCopy(nowNanos);
+  }
+
+  /// Runs even if periodic checks are disabled, because the peers count on this member as a
+  /// witness.
+  private void confirmCopy(long nowNanos) {
+    if (confirmation != null && confirmation.isDone()) {
+      recordIfConfirmed(confirmation.join().result());
+      confirmation = null;
+    }
+    if (confirmation == null
+        && sources.witness().isCopy()
+        && nowNanos - lastConfirmationNanos >= COPY_INTERVAL.toNanos()) {
+      lastConfirmationNanos = nowNanos;
+      confirmation = check();
+    }
+  }
+
+  private void recordIfConfirmed(HashComparison result) {
+    if (result.verdict() == Verdict.CONFIRMED) {
+      sources.witness().onConfirmed(result.index(), sources.background());
+      confirmedIndex.accumulateAndGet(result.index(), Math::max);
+    }
   }
 
   private boolean isDue(long nowNanos) {
@@ -164,11 +229,11 @@ public final class DivergenceMonitor {
 
   private void act(Check check) {
     HashComparison result = check.result();
-    if (result.verdict() == Verdict.CONFIRMED) {
-      confirmedIndex.accumulateAndGet(result.index(), Math::max);
-    }
+    recordIfConfirmed(result);
+    isDisputed = result.difference().isPresent();
     DivergencePolicy.Decision decision =
-        policy.decide(result.verdict(), check.voterCount(), check.alteration().isPresent());
+        policy.decide(
+            result.verdict(), check.poll().voters().size(), check.alteration().isPresent());
     policy = decision.next();
     switch (decision.action()) {
       case NONE -> {
@@ -201,21 +266,23 @@ public final class DivergenceMonitor {
         .orElseThrow();
   }
 
-  private CompletableFuture<Map<MemberId, List<Sample>>> poll() {
-    return method
-        .callAll(PeerStateHashesRequest.getDefaultInstance())
-        .thenApply(
-            responses -> {
-              Map<MemberId, List<Sample>> samples = new TreeMap<>();
-              for (PeerBroadcaster.MemberResponse<PeerStateHashesResponse> each : responses) {
-                MemberId member = new MemberId(each.member().getId());
-                each.response().ifPresent(response -> samples.put(member, decode(response)));
-              }
-              return samples;
-            });
+  private HashPoll toPoll(
+      StateHashes database,
+      List<PeerBroadcaster.MemberResponse<PeerStateHashesResponse>> responses) {
+    Map<MemberId, List<Sample>> samples = new TreeMap<>();
+    Set<MemberId> copies = new TreeSet<>();
+    for (var each : responses) {
+      MemberId member = new MemberId(each.member().getId());
+      each.response().ifPresent(response -> samples.put(member, decode(response)));
+      each.response()
+          .filter(PeerStateHashesResponse::getCopy)
+          .ifPresent(copy -> copies.add(member));
+    }
+    return new HashPoll(
+        sources.self(), sources.voters().get(), copies, database.samples(), samples);
   }
 
-  private static PeerStateHashesResponse encode(List<Sample> samples) {
+  private PeerStateHashesResponse encode(List<Sample> samples) {
     PeerStateHashesResponse.Builder response = PeerStateHashesResponse.newBuilder();
     for (Sample sample : samples) {
       response.addSamples(
@@ -224,7 +291,7 @@ public final class DivergenceMonitor {
               .setLength(sample.length())
               .setHash(sample.hash()));
     }
-    return response.build();
+    return response.setCopy(sources.witness().isCopy()).build();
   }
 
   private static List<Sample> decode(PeerStateHashesResponse response) {

@@ -270,7 +270,9 @@ public final class Scrubber implements AutoCloseable {
         }
         pause(CONFIRMATION_BACKOFF.toNanos());
       }
-      throw new IOException("no majority of the voters confirms this member's state");
+      throw new IOException(
+          "no majority of the voters confirms this member's state, and a voter that has copied it does not count;"
+              + " if all of them are running, replace the damaged member");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while confirming this member's state", e);

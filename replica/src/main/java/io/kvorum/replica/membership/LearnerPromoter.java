@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +43,7 @@ public final class LearnerPromoter {
   private final PeerConnectionTracker connections;
   private final ProposalTracker proposalTracker;
   private final AutomaticActions actions;
+  private final BooleanSupplier isDisputed;
   private @Nullable Candidate candidate;
   private CompletableFuture<Void> ownPromotion = completedFuture(null);
   private OptionalLong lastAttemptNanos = OptionalLong.empty();
@@ -49,17 +51,21 @@ public final class LearnerPromoter {
   /// A stabilization period holds for one learner in one term.
   private record Candidate(MemberId id, long term, StabilizationPeriod period) {}
 
+  /// @param isDisputed whether this member's state differs from another's, and no majority confirms
+  ///   it
   public LearnerPromoter(
       LeaderOperations raft,
       Supplier<ClusterState> cluster,
       PeerConnectionTracker connections,
       ProposalTracker proposalTracker,
-      AutomaticActions actions) {
+      AutomaticActions actions,
+      BooleanSupplier isDisputed) {
     this.raft = raft;
     this.cluster = cluster;
     this.connections = connections;
     this.proposalTracker = proposalTracker;
     this.actions = actions;
+    this.isDisputed = isDisputed;
   }
 
   /// Observes the replacement, if there is one. Called a few times per second.
@@ -76,12 +82,11 @@ public final class LearnerPromoter {
       candidate =
           new Candidate(id, status.term(), new StabilizationPeriod(status.commitIndex(), nowNanos));
     }
-    // While replicas differ, the learner is a copy of the leader that would outvote the others.
     boolean isAvailable =
         learner.get().getClientUrlsCount() > 0
             && connections.uptime(id).isPresent()
             && !raft.isDiskStalled(id)
-            && !state.alarms().isActive(AlarmType.CORRUPT);
+            && !replicasDiffer();
     var observation =
         new StabilizationPeriod.Observation(
             isAvailable, raft.matchIndexes().getOrDefault(id, 0L), status.commitIndex());
@@ -104,6 +109,7 @@ public final class LearnerPromoter {
     MemberId self = raft.status().self();
     if (cluster.get().isLearner(self)
         && !cluster.get().isReplacement(self)
+        && !replicasDiffer()
         && ownPromotion.isDone()
         && nowNanos - lastAttemptNanos.orElse(nowNanos - RETRY_INTERVAL.toNanos())
             >= RETRY_INTERVAL.toNanos()
@@ -117,6 +123,11 @@ public final class LearnerPromoter {
                       .addKeyValue("member-id", self)
                       .log("this member has caught up and is now a voter"));
     }
+  }
+
+  /// A learner is a copy of the leader, which must not gain a vote while it may be the wrong side.
+  private boolean replicasDiffer() {
+    return isDisputed.getAsBoolean() || cluster.get().alarms().isActive(AlarmType.CORRUPT);
   }
 
   private CompletableFuture<Void> promote(MemberId learner, Runnable onSuccess) {

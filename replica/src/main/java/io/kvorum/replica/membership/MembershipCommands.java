@@ -1,6 +1,7 @@
 package io.kvorum.replica.membership;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
@@ -48,9 +49,14 @@ public final class MembershipCommands {
     return version;
   }
 
-  /// Stores the name and client URLs published by a member. Does nothing if the member has since
-  /// been removed.
+  /// Stores the name and client URLs published by a member, unless it has since been removed. The
+  /// first such command also gives the incarnation its ID.
   public ApplyResult execute(MemberAttributes attributes, ApplyContext applyContext) {
+    if (membership.getIncarnationId() == 0) {
+      store(
+          membership.toBuilder().setIncarnationId(attributes.getIncarnationId()).build(),
+          applyContext);
+    }
     find(attributes.getMemberId())
         .ifPresent(
             member ->
@@ -293,8 +299,11 @@ public final class MembershipCommands {
     membership.getMembersList().forEach(member -> removed.add(member.getId()));
     removed.removeIf(id -> id == soleMember.getId());
     removed.sort(Long::compareUnsigned);
+    Incarnation forced = Incarnation.forced(request.getIncarnationId());
     return with(
         membership.toBuilder()
+            .setIncarnationOrigin(forced.origin())
+            .setIncarnationId(forced.id())
             .clearMembers()
             .clearReplacedLearners()
             .clearRemoved()

@@ -3,6 +3,7 @@ package io.kvorum.replica.membership;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.proto.peer.PeerReport;
 import java.util.Base64;
 import java.util.Optional;
@@ -19,9 +20,14 @@ public final class PeerReports {
   private PeerReports() {}
 
   /// Starts the report of a member whose data directory is readable.
-  public static PeerReport.Builder newBuilder(long clusterId, MemberId self, KnownPeers known) {
+  public static PeerReport.Builder newBuilder(
+      long clusterId, Incarnation incarnation, MemberId self, KnownPeers known) {
     PeerReport.Builder report =
-        PeerReport.newBuilder().setClusterId(clusterId).setMemberId(self.value());
+        PeerReport.newBuilder()
+            .setClusterId(clusterId)
+            .setIncarnationOrigin(incarnation.origin())
+            .setIncarnationId(incarnation.id())
+            .setMemberId(self.value());
     known
         .all()
         .forEach(
@@ -32,6 +38,10 @@ public final class PeerReports {
                         .setStoreUuid(peer.storeUuid().toString())
                         .setBootEpoch(peer.bootEpoch())));
     return report;
+  }
+
+  public static Incarnation incarnationOf(PeerReport report) {
+    return new Incarnation(report.getIncarnationOrigin(), report.getIncarnationId());
   }
 
   public static String encode(PeerReport report) {

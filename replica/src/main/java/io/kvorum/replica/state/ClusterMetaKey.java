@@ -12,8 +12,8 @@ public enum ClusterMetaKey {
   ALARMS("alarms"),
   MEMBERSHIP("membership"),
   CLUSTER_VERSION("cluster-version"),
-  /// 8 bytes, big-endian. Present only in a cluster restored from a backup (decision 45).
-  BACKUP_FINGERPRINT("backup-fingerprint");
+  /// See [io.kvorum.raft.recovery.TermHistory#encodeStarts].
+  TERM_HISTORY("term-history");
 
   private final String key;
 

@@ -5,16 +5,15 @@ import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
-import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Function;
 
 /// The replicated state other than keys and leases, as published after a batch. Immutable.
@@ -106,22 +105,21 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
 
   /// Writes the initial membership of a new cluster, which must be identical on all members.
   public static void bootstrap(ApplyBatch batch, List<Member> members) {
-    Membership empty = Membership.newBuilder().setVersion(FORMAT_VERSION).build();
+    bootstrap(batch, members, 0);
+  }
+
+  /// Like [#bootstrap(ApplyBatch, List)], for a cluster that is restored from a backup.
+  public static void bootstrap(ApplyBatch batch, List<Member> members, long backupFingerprint) {
+    Membership empty =
+        Membership.newBuilder()
+            .setVersion(FORMAT_VERSION)
+            .setIncarnationOrigin(backupFingerprint)
+            .build();
     batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
   }
 
-  /// Records the backup that a new cluster is restored from. Snapshots propagate it to other
-  /// members.
-  public static void putBackupFingerprint(ApplyBatch batch, long fingerprint) {
-    batch.putMeta(
-        ClusterMetaKey.BACKUP_FINGERPRINT.key(),
-        ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).flip()));
-  }
-
-  /// Returns the fingerprint of the backup that the store's state originates from, if any.
-  public static OptionalLong backupFingerprint(Function<String, Optional<ByteString>> meta) {
-    return meta.apply(ClusterMetaKey.BACKUP_FINGERPRINT.key())
-        .map(bytes -> OptionalLong.of(bytes.asReadOnlyByteBuffer().getLong()))
-        .orElse(OptionalLong.empty());
+  /// Returns the incarnation, which has an ID by the time the member serves clients.
+  public Incarnation incarnation() {
+    return new Incarnation(membership.getIncarnationOrigin(), membership.getIncarnationId());
   }
 }

@@ -136,11 +136,11 @@ class DataDirectoryTest {
   void newerFormat_opened_isRejectedWithBothVersions() throws Exception {
     bootstrap();
     Path identity = root.resolve("member").resolve(StoreIdentity.FILE_NAME);
-    Files.writeString(identity, "format=3\nanything=else\n");
+    Files.writeString(identity, "format=4\nanything=else\n");
 
     assertThatThrownBy(this::open)
         .isInstanceOf(DataDirectoryException.class)
-        .hasMessage("data directory has format 3, this version reads format 2");
+        .hasMessage("data directory has format 4, this version reads format 3");
   }
 
   @Test

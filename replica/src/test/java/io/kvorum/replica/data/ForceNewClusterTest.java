@@ -19,9 +19,9 @@ class ForceNewClusterTest {
         new StoreIdentity(1, new MemberId(0x5ead), UUID.randomUUID(), StoreIdentity.State.MEMBER);
     RecoveredLog empty =
         new RecoveredLog(
-            HardState.NONE, Optional.empty(), EntryId.NONE, EntryId.NONE, List.of(), 0, 1);
+            HardState.NONE, Optional.empty(), EntryId.NONE, EntryId.NONE, List.of(), 1);
 
-    assertThatThrownBy(() -> ForceNewCluster.buildWrite(empty, identity, List.of()))
+    assertThatThrownBy(() -> ForceNewCluster.buildWrite(empty, identity, List.of(), 7))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("received none of its data");
   }

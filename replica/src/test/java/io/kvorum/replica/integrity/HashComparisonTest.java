@@ -27,7 +27,12 @@ class HashComparisonTest {
   private static final List<Sample> OWN = List.of(NEW, OLD);
 
   private static HashComparison compare(List<Sample> second, List<Sample> third) {
-    return HashComparison.of(SELF, VOTERS, OWN, Map.of(SECOND, second, THIRD, third));
+    return poll(VOTERS, Map.of(SECOND, second, THIRD, third)).compare();
+  }
+
+  private static HashPoll poll(
+      Set<MemberId> voters, Map<MemberId, List<Sample>> peers, MemberId... copies) {
+    return new HashPoll(SELF, voters, Set.of(copies), OWN, peers);
   }
 
   @Test
@@ -74,22 +79,52 @@ class HashComparisonTest {
   void onePeerAndALearnerDiffer_compared_isNotOutvoted() {
     List<Sample> others = List.of(OTHER_NEW);
 
-    assertThat(
-            HashComparison.of(SELF, VOTERS, OWN, Map.of(SECOND, others, LEARNER, others)).verdict())
+    assertThat(poll(VOTERS, Map.of(SECOND, others, LEARNER, others)).compare().verdict())
         .isEqualTo(SPLIT);
   }
 
   @Test
   void alteredMember_compared_isOutvotedOnlyByAMajorityOfTheOthers() {
-    assertThat(HashComparison.ofAltered(SELF, VOTERS, OWN, Map.of(SECOND, OWN, THIRD, OWN)))
+    assertThat(poll(VOTERS, Map.of(SECOND, OWN, THIRD, OWN)).compareAsAltered())
         .extracting(HashComparison::verdict)
         .isEqualTo(OUTVOTED);
     assertThat(
             List.of(
-                HashComparison.ofAltered(SELF, VOTERS, OWN, Map.of(SECOND, OWN)),
-                HashComparison.ofAltered(SELF, VOTERS, OWN, Map.of()),
-                HashComparison.ofAltered(SELF, Set.of(SELF), OWN, Map.of())))
+                poll(VOTERS, Map.of(SECOND, OWN)).compareAsAltered(),
+                poll(VOTERS, Map.of()).compareAsAltered(),
+                poll(Set.of(SELF), Map.of()).compareAsAltered()))
         .extracting(HashComparison::verdict)
         .containsOnly(SPLIT);
+  }
+
+  @Test
+  void peerAndItsCopyDiffer_compared_isNotOutvoted() {
+    List<Sample> others = List.of(OTHER_NEW);
+
+    assertThat(poll(VOTERS, Map.of(SECOND, others, THIRD, others), THIRD).compare().verdict())
+        .isEqualTo(SPLIT);
+  }
+
+  @Test
+  void copiesAgree_compared_confirmOnlyIfNoVoterIsMissing() {
+    assertThat(poll(VOTERS, Map.of(SECOND, OWN), SECOND).compare().verdict())
+        .isEqualTo(UNCONFIRMED);
+    assertThat(poll(VOTERS, Map.of(SECOND, OWN, THIRD, OWN), SECOND, THIRD).compare().verdict())
+        .isEqualTo(CONFIRMED);
+  }
+
+  @Test
+  void disputedState_followerLags_sendsNoSnapshot() {
+    assertThat(poll(VOTERS, Map.of(SECOND, List.of(OTHER_NEW))).allowsSnapshot(THIRD, false))
+        .isFalse();
+    assertThat(poll(VOTERS, Map.of()).allowsSnapshot(THIRD, true)).isFalse();
+    assertThat(poll(VOTERS, Map.of(SECOND, OWN), SECOND).allowsSnapshot(THIRD, true)).isFalse();
+  }
+
+  @Test
+  void undisputedOrDecidedState_followerLags_sendsASnapshot() {
+    assertThat(poll(VOTERS, Map.of()).allowsSnapshot(THIRD, false)).isTrue();
+    assertThat(poll(VOTERS, Map.of(SECOND, OWN)).allowsSnapshot(THIRD, true)).isTrue();
+    assertThat(poll(Set.of(SELF, THIRD), Map.of()).allowsSnapshot(THIRD, true)).isTrue();
   }
 }

@@ -47,6 +47,7 @@ class LearnerPromoterTest {
           .addClientUrls("http://a:1");
   private Alarms alarms = Alarms.NONE;
   private LearnerPromoter promoter;
+  private boolean isDisputed;
 
   @BeforeEach
   void lead() {
@@ -62,7 +63,12 @@ class LearnerPromoterTest {
     proposals.onLeaderChanged(Optional.of(SELF));
     promoter =
         new LearnerPromoter(
-            raft, this::cluster, connections, proposals, new AutomaticActions(() -> 0));
+            raft,
+            this::cluster,
+            connections,
+            proposals,
+            new AutomaticActions(() -> 0),
+            () -> isDisputed);
     status.becomeLeaderWithLog(3, 1_000);
     raft.matched.put(LEARNER, 1_000L);
     connections.onConnected(LEARNER, INCOMING);
@@ -126,6 +132,9 @@ class LearnerPromoterTest {
     alarms = alarms.with(new Alarms.Alarm(SELF, AlarmType.CORRUPT), OptionalLong.empty());
     elapse(30);
     alarms = Alarms.NONE;
+    isDisputed = true;
+    elapse(30);
+    isDisputed = false;
 
     assertPromotedAfterTenSeconds();
   }

@@ -8,6 +8,7 @@ import static io.kvorum.server.admin.doctor.Phrases.size;
 import io.kvorum.proto.admin.Finding.Severity;
 import io.kvorum.proto.admin.MemberHealth;
 import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.replica.integrity.CorruptAlarm;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.peer.HealthReport;
 import java.time.Duration;
@@ -36,9 +37,7 @@ final class StorageChecks {
           Severity.CRITICAL,
           "The CORRUPT alarm is active for %s: the members' data has diverged, and writes are rejected."
               .formatted(list(corrupt)),
-          "Start any members that are down, so that a majority can repair the one that differs."
-              + " Otherwise, identify it with `kvorum ctl endpoint hashkv --cluster` and replace it."
-              + " Then run `kvorum ctl alarm disarm`.");
+          CorruptAlarm.REMEDY);
     }
     List<String> full = membersWithAlarm(cluster, AlarmType.NOSPACE);
     if (!full.isEmpty()) {

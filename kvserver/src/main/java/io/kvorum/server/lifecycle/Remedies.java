@@ -1,0 +1,25 @@
+package io.kvorum.server.lifecycle;
+
+/// Advice for an operator whose member cannot continue. A member rarely knows how its peers are
+/// doing, so each remedy states its condition, and none deletes anything (decision 62).
+public final class Remedies {
+  private static final String REJOIN =
+      "move its data and log directories away, remove this member from the cluster if it is listed, and add it again";
+
+  /// For a cluster that may have lost its quorum.
+  public static final String RECOVER_QUORUM =
+      "if the quorum is lost for good, stop all members and start the one with the most recent data"
+          + " with --force-new-cluster, or restore a backup";
+
+  /// For a member that has lost data.
+  public static final String REPLACE_MEMBER =
+      "if the other members have a quorum, " + REJOIN + "; " + RECOVER_QUORUM;
+
+  /// For a member whose data is intact, but does not go with that of its peers.
+  public static final String CHOOSE_DATA =
+      "its data has not been changed. If the other members are serving the data that you want, "
+          + REJOIN
+          + ". To keep this member's data instead, stop the others, and either put their original volumes back or start this member with --force-new-cluster";
+
+  private Remedies() {}
+}
