@@ -7,9 +7,9 @@ import java.util.UUID;
 /// A persistent counter of how many times the log has been opened, stored in a separate file
 /// (raft-RC7). See decision 4 for the layout.
 ///
-/// The epoch distinguishes proposals from different incarnations and lets peers detect a member
-/// running on a stale copy of its disk (raft-M12). It must therefore be durable before the member
-/// sends any message.
+/// The epoch distinguishes proposals from different starts and lets peers detect a member running
+/// on a stale copy of its disk (raft-M12). It must therefore be durable before the member sends any
+/// message.
 final class BootEpoch {
   private static final long MAGIC = 0x4b5645504f434831L; // KVEPOCH1
   private static final int BYTES = 40;
