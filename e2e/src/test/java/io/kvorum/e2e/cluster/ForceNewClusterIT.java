@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.Get;
@@ -176,13 +177,18 @@ class ForceNewClusterIT {
     assertContains(written);
 
     List<ClusterMember> grown = grow();
-    survivor.restart();
+    survivor.restart(FORCE); // acts only once
+
     assertThat(members()).hasSize(3).contains(before.getHeader().getMemberId());
     for (ClusterMember member : grown) {
       try (RpcClient client = RpcClient.of(member.endpoint())) {
         assertThat(client.kv().get(written.keys().getLast()).join().getCount()).isOne();
       }
     }
+
+    survivor.restart();
+    survivor.restart(FORCE);
+    assertSingleMemberCluster();
   }
 
   /// Checks that the survivor has no quorum without the flag.
@@ -207,21 +213,20 @@ class ForceNewClusterIT {
   }
 
   @Test
-  void oldMembers_restarted_learnOfTheirRemoval_andDoNotDisruptCluster() throws Exception {
+  void oldMembers_restarted_areAnotherIncarnation_andDoNotDisruptCluster() throws Exception {
     Acknowledged written = writeAndKillTwoMembers();
     survivor.restart(FORCE);
     long term = survivor.status().getRaftTerm();
 
     startLostMembers();
-    assertLostMembersExit();
+    assertLostMembersAreRejected();
     assertThat(survivor.status().getRaftTerm()).isEqualTo(term);
     assertSingleMemberCluster();
 
     survivor
         .kill(); // its log still has the old configuration, in which the other two form a quorum
-    startLostMembers();
     survivor.restart();
-    assertLostMembersExit();
+
     assertSingleMemberCluster();
     assertContains(written);
   }
@@ -232,10 +237,9 @@ class ForceNewClusterIT {
     }
   }
 
-  private void assertLostMembersExit() throws Exception {
+  private void assertLostMembersAreRejected() {
     for (ClusterMember member : lost) {
-      assertThat(member.process().awaitExit(TIMEOUT)).isZero();
-      assertThat(member.logFile()).content().contains("permanently removed from the cluster");
+      await("a rejection").until(() -> member.countLogLines("different incarnation") > 0);
     }
   }
 }

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /// A fault that the cluster has to recover from by itself, prepared but not yet applied.
 ///
-/// @param victim the member to damage; empty if the fault affects all members alike
+/// @param victim the member to damage; empty if the fault affects several
 /// @param strike applies the fault, and fails unless it has taken effect
 /// @param release does what the environment does later: the disk responds, or the client frees
 ///   space. It never repairs anything
@@ -37,6 +37,12 @@ record Damage(Optional<ClusterMember> victim, Step strike, Step release, Evidenc
     REPLACED,
     /// The victim has kept its ID, and logged a repair.
     REPAIRED,
+    /// Each of several victims was replaced or repaired.
+    ALL_RECOVERED,
+    /// A majority was damaged, and waited with a diagnosis until the damage was undone.
+    STOPPED_SAFELY,
+    /// Too few witnesses were left for a repair, so an operator replaced the victim (raft-S12).
+    REPLACED_BY_OPERATOR,
     /// No peer could tell that the victim was rolled back, so it caught up like any follower.
     CAUGHT_UP,
     /// A snapshot or a compaction discarded the damaged data before anything read it.

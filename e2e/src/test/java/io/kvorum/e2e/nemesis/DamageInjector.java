@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -27,12 +28,16 @@ final class DamageInjector {
   /// RocksDB's record header is 7 bytes long, and the first record is longer than 9.
   private static final int FIRST_MANIFEST_RECORD_OFFSET = 8;
 
+  /// Longer than empty members wait before they form a cluster.
+  private static final Duration SAFE_STOP_TIME = Duration.ofSeconds(10);
+
   private static final Duration FOREVER = Duration.ofDays(1);
 
   private final Cluster cluster;
   private final ClusterProbe probe;
   private final DamageClient client;
   private final SplittableRandom random;
+  private List<ClusterMember> lastVictims = List.of();
 
   DamageInjector(
       Cluster cluster, ClusterProbe probe, DamageClient client, SplittableRandom random) {
@@ -51,10 +56,16 @@ final class DamageInjector {
       case FLIP_DATABASE_BIT -> random.nextInt(3) == 0 ? flipManifest(victim) : flipTable(victim);
       case FLIP_LOG_BIT -> flipLog(victim);
       case ALTER_VALUE -> alterValue(victim);
+      case DAMAGE_SEVERAL -> damageSeveral(victim);
       case HANG_DISK -> hangDisk(victim);
       case FILL_QUOTA -> fillQuota();
       default -> throw new IllegalArgumentException(kind + " does no damage");
     };
+  }
+
+  /// Returns the victims of the latest [FaultKind#DAMAGE_SEVERAL].
+  List<ClusterMember> lastVictims() {
+    return lastVictims;
   }
 
   private Damage wipe(ClusterMember victim) {
@@ -203,6 +214,82 @@ final class DamageInjector {
     long leaders = MemberLogs.leadersFound(victim);
     victim.start();
     eventually(victim.name() + " to rejoin").until(() -> MemberLogs.leadersFound(victim) > leaders);
+  }
+
+  /// A minority must recover. A majority must wait and say why, and must leave its files such that
+  /// undoing the damage brings back every write.
+  private Damage damageSeveral(ClusterMember first) {
+    List<ClusterMember> victims = new ArrayList<>(others(first));
+    Collections.shuffle(victims, random);
+    victims.subList(random.nextInt(1, 3), victims.size()).clear();
+    victims.add(first);
+    lastVictims = victims;
+    boolean isMajority = 2 * victims.size() > cluster.members().size();
+    Damage.Step strike =
+        () -> {
+          victims.forEach(ClusterMember::kill);
+          List<Damage.Step> undos = new ArrayList<>();
+          for (ClusterMember victim : victims) {
+            undos.add(damageReversibly(victim));
+          }
+          if (isMajority) {
+            awaitSafeStop(victims);
+            for (Damage.Step undo : undos) {
+              undo.run();
+            }
+          }
+          for (ClusterMember victim : victims) {
+            victim.start();
+          }
+        };
+    return new Damage(
+        Optional.empty(),
+        strike,
+        () -> {},
+        () -> Optional.of(isMajority ? Remedy.STOPPED_SAFELY : Remedy.ALL_RECOVERED));
+  }
+
+  private static void awaitSafeStop(List<ClusterMember> victims) throws IOException {
+    for (ClusterMember victim : victims) {
+      long diagnoses = MemberLogs.diagnoses(victim);
+      victim.start();
+      eventually(victim.name() + " to say why it waits")
+          .until(() -> MemberLogs.diagnoses(victim) > diagnoses);
+    }
+    eventually("the victims to keep waiting")
+        .during(SAFE_STOP_TIME)
+        .until(
+            () ->
+                victims.stream()
+                    .allMatch(victim -> victim.isRunning() && !victim.process().isHealthy()));
+    victims.forEach(ClusterMember::kill);
+  }
+
+  /// Damages a stopped member, and returns the step that undoes only that.
+  private Damage.Step damageReversibly(ClusterMember victim) throws IOException {
+    MemberFiles files = MemberFiles.of(victim);
+    Path member = victim.dataDirectory().resolve("member");
+    int kind = random.nextInt(MemberLogs.repairs(victim) < DamageTracker.MAX_REPAIRS ? 3 : 2);
+    if (kind == 0) {
+      MemberFiles volume = files.copyTo(victim.directory().resolve("copy"));
+      victim.wipe();
+      return () -> {
+        var _ = volume.copyTo(victim.dataDirectory());
+      };
+    }
+    List<Path> damaged = kind == 1 ? List.of(member.resolve("known-peers")) : files.manifests();
+    long seed = random.nextLong();
+    flipBits(damaged, seed);
+    return () -> {
+      flipBits(damaged, seed);
+      Directories.delete(member.resolve("damaged"));
+    };
+  }
+
+  private static void flipBits(List<Path> files, long seed) throws IOException {
+    for (Path file : files) {
+      MemberFiles.flipBit(file, FIRST_MANIFEST_RECORD_OFFSET, new SplittableRandom(seed));
+    }
   }
 
   /// Blocks every fsync, and waits until the other members lead and commit without the victim.

@@ -13,13 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.awaitility.core.ConditionTimeoutException;
 
-/// Damages one member at a time, and checks that the cluster recovers by itself in the expected
-/// way. It also checks that no member is replaced or repaired without cause, which would hide a bug
-/// in crash recovery. A wait that times out throws Awaitility's `ConditionTimeoutException`.
+/// Does one damage at a time, and checks that the cluster recovers by itself in the expected way.
+/// It also checks that no member is replaced or repaired without cause, which would hide a bug in
+/// crash recovery. A wait that times out throws Awaitility's `ConditionTimeoutException`.
 final class DamageTracker {
   /// A member that has been repaired this often is not repaired again (decision 60).
-  private static final int MAX_REPAIRS = 3;
+  static final int MAX_REPAIRS = 3;
 
   /// Includes the minute for which a NOSPACE alarm outlasts its cause.
   private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
@@ -47,6 +48,8 @@ final class DamageTracker {
   /// follower. Returns empty if those members have used up their repairs.
   Optional<Damage> prepare(FaultKind kind) throws IOException, InterruptedException {
     eventually("the cluster to be whole").until(probe::defect, Optional::isEmpty);
+    eventually("all copies to be confirmed")
+        .until(() -> witnesses(Optional.empty()) == cluster.members().size());
     ClusterMember leader = probe.leader(cluster.members());
     boolean hitsLeader = random.nextBoolean();
     List<ClusterMember> candidates =
@@ -65,7 +68,40 @@ final class DamageTracker {
   ///
   /// @param supervise restarts the processes that have exited
   Remedy awaitRecovery(Damage damage, Damage.Step supervise) throws IOException {
-    Damage.Evidence evidence = damage.evidence();
+    Optional<ClusterMember> victim = damage.victim();
+    try {
+      return awaitRecovery(victim, damage.evidence(), supervise);
+    } catch (ConditionTimeoutException timeout) {
+      if (victim.isEmpty() || 2 * witnesses(victim) > cluster.members().size()) {
+        throw timeout;
+      }
+      victim.get().wipe();
+      return awaitRecovery(
+          victim,
+          () -> Optional.of(Remedy.REPLACED_BY_OPERATOR),
+          () -> {
+            supervise.run();
+            disarm();
+          });
+    }
+  }
+
+  private int witnesses(Optional<ClusterMember> excluded) throws IOException {
+    int count = 0;
+    for (ClusterMember member : cluster.members()) {
+      count += excluded.equals(Optional.of(member)) || MemberFiles.of(member).isCopy() ? 0 : 1;
+    }
+    return count;
+  }
+
+  private void disarm() {
+    var maintenance = probe.client(probe.leader(cluster.members())).maintenance();
+    maintenance.alarms().join().getAlarmsList().forEach(alarm -> maintenance.disarm(alarm).join());
+  }
+
+  private Remedy awaitRecovery(
+      Optional<ClusterMember> victim, Damage.Evidence evidence, Damage.Step supervise)
+      throws IOException {
     eventually("the recovery")
         .atMost(RECOVERY_TIMEOUT)
         .until(
@@ -77,8 +113,12 @@ final class DamageTracker {
             },
             Optional::isEmpty);
     Remedy remedy = evidence.find().orElseThrow();
-    Optional<ClusterMember> victim = damage.victim();
-    if (remedy == Remedy.REPLACED) {
+    if (remedy == Remedy.ALL_RECOVERED) {
+      for (ClusterMember member : injector.lastVictims()) {
+        acceptId(member);
+        repairs.put(member, MemberLogs.repairs(member));
+      }
+    } else if (remedy == Remedy.REPLACED || remedy == Remedy.REPLACED_BY_OPERATOR) {
       acceptId(victim.orElseThrow());
     } else if (remedy == Remedy.REPAIRED) {
       repairs.merge(victim.orElseThrow(), 1L, Long::sum);

@@ -56,6 +56,8 @@ enum FaultKind {
   FLIP_LOG_BIT(Area.DAMAGE),
   /// Changes a value in the database of one member, and leaves all checksums valid.
   ALTER_VALUE(Area.DAMAGE),
+  /// Wipes two or three members at once, or corrupts their files.
+  DAMAGE_SEVERAL(Area.DAMAGE),
   /// Blocks every fsync on one member.
   HANG_DISK(Area.DAMAGE),
   /// Writes until the NOSPACE alarm is raised. The client later deletes what it wrote.
@@ -103,7 +105,7 @@ enum FaultKind {
 
   /// Returns whether `other` may be injected while this fault is in effect.
   boolean allows(FaultKind other) {
-    if (other.area == area) {
+    if (other.area == area || this == DAMAGE_SEVERAL) {
       return false;
     }
     if (!isDamage()) {

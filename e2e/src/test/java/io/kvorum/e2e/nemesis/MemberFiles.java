@@ -25,6 +25,16 @@ record MemberFiles(Path dataDirectory) {
     return list(dataDirectory.resolve("member"), "db(-\\p{XDigit}+)?");
   }
 
+  /// Returns whether the database is a snapshot that no comparison has confirmed.
+  boolean isCopy() throws IOException {
+    Path file = dataDirectory.resolve("member/confirmed-index");
+    String confirmed =
+        "db-%016x"
+            .formatted(Files.exists(file) ? Long.parseLong(Files.readString(file).strip()) : 0);
+    return databases().stream()
+        .anyMatch(database -> database.getFileName().toString().compareTo(confirmed) > 0);
+  }
+
   /// Returns the files that hold the database's keys and values.
   List<Path> tables() throws IOException {
     return inDatabases(".*\\.(sst|blob)");

@@ -47,4 +47,10 @@ final class MemberLogs {
   static long diskStalls(ClusterMember member) throws IOException {
     return member.countLogLines("\"msg\":\"disk is stalled");
   }
+
+  /// Returns how often the member has said what keeps it from recovering.
+  static long diagnoses(ClusterMember member) throws IOException {
+    return member.countLogLines("StartupLoop")
+        + member.countLogLines("\"msg\":\"waiting for a snapshot");
+  }
 }

@@ -132,6 +132,7 @@ final class NemesisRun {
       flags.add("--snapshot-catchup-entries=" + catchUpEntries);
       flags.add("--quota-backend-bytes=" + QUOTA_BYTES);
       flags.add("--auto-replace");
+      flags.add("--formation-record=" + directory.resolve("formed"));
       flags.add("--scrub-interval=5s");
     }
     return flags;
