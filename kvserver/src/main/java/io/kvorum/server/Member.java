@@ -332,7 +332,11 @@ final class Member implements AutoCloseable {
         new Scrubber(
             storage,
             divergence,
-            new CorruptionLatch(self, this::voters, connections::isConnectedFor, resources::fail),
+            new CorruptionLatch(
+                self,
+                this::voters,
+                (peer, time) -> connections.isConnectedFor(peer, time) && !divergence.isCopy(peer),
+                resources::fail),
             intervals,
             new Scrubber.Sources(
                 cluster, () -> disks.dataSpace().isNearlyFull(), CLOCK, InstantSource.system()),

@@ -233,9 +233,8 @@ class ForceNewClusterRecoveryIT {
   }
 
   @Test
-  void newDirectory_forceNewCluster_bootstrapsNormally() throws Exception {
-    open(
-        forceNewClusterConfig(),
-        files -> assertThat(files.openedLog().recoveredLog().last()).isEqualTo(new EntryId(1, 1)));
+  void newDirectory_forceNewCluster_isRefused() {
+    assertThatThrownBy(() -> open(forceNewClusterConfig(), _ -> {}))
+        .hasMessageContaining("is empty");
   }
 }

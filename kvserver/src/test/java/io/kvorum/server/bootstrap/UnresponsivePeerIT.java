@@ -1,6 +1,7 @@
 package io.kvorum.server.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -27,6 +28,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -107,6 +110,11 @@ class UnresponsivePeerIT {
       Future<Optional<RemoteClusterClient.ClusterInfo>> known =
           executor.submit(() -> RemoteClusterClient.of(List.of(member), tls).fetchClusterInfo());
 
+      try (Socket _ = peer.accept()) {
+        // A member closes the connection after its own handshake timeout.
+        assertThatThrownBy(() -> known.get(5, TimeUnit.SECONDS))
+            .isInstanceOf(TimeoutException.class);
+      }
       try (Socket _ = peer.accept();
           Socket _ = peer.accept()) {
         assertThat(known).isNotDone();

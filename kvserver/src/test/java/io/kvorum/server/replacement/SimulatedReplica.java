@@ -454,6 +454,7 @@ final class SimulatedReplica {
         world.trace(server, "is repaired");
         world.oracles.onRepair(source.disk, disk);
         disk.install(source.disk);
+        disk.isCopy = false;
         server.restart();
         return;
       }

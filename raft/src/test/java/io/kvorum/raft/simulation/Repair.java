@@ -77,6 +77,7 @@ final class Repair {
       case Stage.PrepareLog(var log, var offer) -> prepareLog(log, offer);
       case Stage.InstallState(var snapshot) -> {
         host.flushed = snapshot.state().copy();
+        host.confirmedIndex = snapshot.index();
         host.snapshots.clear();
         yield new Stage.DeleteMarker();
       }

@@ -55,10 +55,14 @@ public final class WitnessStatus {
 
   private void save() {
     try {
-      StoreIdentity.replaceFile(
-          directory.files(directory.knownPeersDirectory()), FILE, confirmedIndex + "\n");
+      write(directory, confirmedIndex);
     } catch (IOException e) {
       log.atWarn().addKeyValue("error", e).log("failed to record the confirmed index");
     }
+  }
+
+  static void write(DataDirectory directory, long confirmedIndex) throws IOException {
+    StoreIdentity.replaceFile(
+        directory.files(directory.knownPeersDirectory()), FILE, confirmedIndex + "\n");
   }
 }

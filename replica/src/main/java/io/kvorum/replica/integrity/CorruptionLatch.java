@@ -31,7 +31,8 @@ public final class CorruptionLatch {
   private final Consumer<Throwable> onFailure;
   private volatile Optional<Exception> corruption = Optional.empty();
 
-  /// @param isConnectedFor whether a peer has been taking part in Raft for at least a given time
+  /// @param isConnectedFor whether a peer is a witness, and has been taking part in Raft for at
+  ///   least a given time
   /// @param onFailure stops the member
   public CorruptionLatch(
       MemberId self,

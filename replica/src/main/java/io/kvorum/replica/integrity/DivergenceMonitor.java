@@ -50,6 +50,7 @@ public final class DivergenceMonitor {
   private final Set<MemberId> snapshotChecks = ConcurrentHashMap.newKeySet(); // in flight
   private final AtomicBoolean isWithholdingSnapshots = new AtomicBoolean();
   private volatile boolean isDisputed;
+  private volatile Set<MemberId> copies = Set.of();
   private volatile @Nullable Alteration alteration;
   private DivergencePolicy policy; // this and the following fields are confined to the tick
   private @Nullable CompletableFuture<Check> pending;
@@ -158,6 +159,11 @@ public final class DivergenceMonitor {
     return isDisputed;
   }
 
+  /// Returns whether `member` was an unconfirmed copy at the latest check.
+  public boolean isCopy(MemberId member) {
+    return copies.contains(member);
+  }
+
   /// Compares the hashes, and runs `send` unless a snapshot would spread a disputed state. The
   /// caller must retry. Never blocks.
   public void whenSnapshotAllowed(MemberId receiver, Runnable send) {
@@ -230,6 +236,7 @@ public final class DivergenceMonitor {
   private void act(Check check) {
     HashComparison result = check.result();
     recordIfConfirmed(result);
+    copies = check.poll().copies();
     isDisputed = result.difference().isPresent();
     DivergencePolicy.Decision decision =
         policy.decide(
@@ -270,16 +277,16 @@ public final class DivergenceMonitor {
       StateHashes database,
       List<PeerBroadcaster.MemberResponse<PeerStateHashesResponse>> responses) {
     Map<MemberId, List<Sample>> samples = new TreeMap<>();
-    Set<MemberId> copies = new TreeSet<>();
+    Set<MemberId> unconfirmed = new TreeSet<>();
     for (var each : responses) {
       MemberId member = new MemberId(each.member().getId());
       each.response().ifPresent(response -> samples.put(member, decode(response)));
       each.response()
           .filter(PeerStateHashesResponse::getCopy)
-          .ifPresent(copy -> copies.add(member));
+          .ifPresent(copy -> unconfirmed.add(member));
     }
     return new HashPoll(
-        sources.self(), sources.voters().get(), copies, database.samples(), samples);
+        sources.self(), sources.voters().get(), unconfirmed, database.samples(), samples);
   }
 
   private PeerStateHashesResponse encode(List<Sample> samples) {
