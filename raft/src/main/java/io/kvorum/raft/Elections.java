@@ -152,9 +152,7 @@ final class Elections {
   }
 
   void onPeerApplied(EntryId entry) {
-    if (entry.compareTo(appliedByPeers) > 0) {
-      appliedByPeers = entry;
-    }
+    appliedByPeers = entry;
   }
 
   /// Whether this log lacks an entry that a peer has applied. It could then be elected only by a

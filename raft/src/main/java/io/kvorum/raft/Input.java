@@ -73,7 +73,8 @@ public sealed interface Input {
   /// A connection to a peer has been established.
   record PeerConnected(MemberId peer) implements Input {}
 
-  /// A peer has applied `entry`, so no log without it may win an election (raft-M17).
+  /// A peer has applied `entry`, so no log without it may win an election (raft-M17). Replaces any
+  /// earlier report.
   record PeerApplied(EntryId entry) implements Input {}
 
   /// A log read has completed. `entries` is empty if they were compacted in the meantime.

@@ -35,7 +35,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -56,7 +55,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   private final PeerRpc rpc;
   private final PeerTransport transport;
   private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
-  private final AtomicLong highestAppliedIndex = new AtomicLong();
+  private volatile long highestAppliedIndex;
 
   /// Notified of conditions that require this member to shut down.
   public interface ShutdownListener {
@@ -117,7 +116,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
   /// Returns the highest index that a peer had applied when it was dialed.
   public long highestAppliedIndex() {
-    return highestAppliedIndex.get();
+    return highestAppliedIndex;
   }
 
   /// Returns one line for each of `members` that rejects this member's data directory.
@@ -248,8 +247,8 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     }
 
     @Override
-    public void onPeerApplied(MemberId peer, EntryId entry) {
-      highestAppliedIndex.accumulateAndGet(entry.index(), Math::max);
+    public void onPeerApplied(EntryId entry) {
+      highestAppliedIndex = entry.index();
       raft.reportPeerApplied(entry);
     }
 

@@ -21,10 +21,6 @@ public final class HandshakeRules {
         == HandshakeValidator.HandshakeResult.ACCEPTED;
   }
 
-  public static boolean sharesLog(PeerIdentity self, PeerIdentity peer) {
-    return HandshakeValidator.sharesLog(self, peer);
-  }
-
   public static boolean recordsPeers(PeerIdentity self) {
     return HandshakeValidator.recordsPeers(self);
   }

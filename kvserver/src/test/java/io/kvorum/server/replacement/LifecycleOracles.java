@@ -105,7 +105,9 @@ final class LifecycleOracles {
   void onElected(SimulatedDisk leader, int site, List<SimulatedReplica> quorum) {
     long cluster = leader.log.state.cluster();
     SimulatedLog latest = committed.get(cluster);
-    if (cluster == 0 || quorum.stream().noneMatch(voter -> voter.disk.isFaulted)) {
+    if (cluster == 0
+        || quorum.stream()
+            .noneMatch(voter -> voter.disk.isFaulted || wasWiped(voter.disk, cluster))) {
       return;
     }
     boolean isWitnessed =
@@ -117,6 +119,15 @@ final class LifecycleOracles {
     } else if (latest != null && !leader.log.startsWith(latest) && !isWitnessed) {
       exempt(forkedClusters, cluster, Event.UNWITNESSED_ROLLBACK);
     }
+  }
+
+  private boolean wasWiped(SimulatedDisk disk, long cluster) {
+    return opened.stream()
+        .anyMatch(
+            other ->
+                !other.equals(disk)
+                    && other.id().equals(disk.id())
+                    && other.log.state.cluster() == cluster);
   }
 
   private void exempt(Set<Long> cases, long key, Event reason) {
@@ -146,8 +157,13 @@ final class LifecycleOracles {
   /// cluster in its absence.
   void onDiscard(SimulatedDisk disk, String action) {
     SimulatedLog latest = committed.get(disk.log.state.cluster());
+    boolean wasRestoredInPlace =
+        latest == null
+            && committed.values().stream()
+                .anyMatch(log -> log.startsWith(disk.log) && wasWiped(disk, log.state.cluster()));
     if (!disk.isFaulted
         && disk.log.state.writes() != 0
+        && !wasRestoredInPlace
         && !isForked(disk)
         && (latest == null || !latest.state.isRemoved(disk.id()))) {
       throw new Violation(3, "the intact " + disk + " " + action);

@@ -37,6 +37,7 @@ final class LifecycleSimulation {
     REPAIR,
     QUARANTINE,
     ALARM,
+
     MAJORITY_SERVED,
     UNWITNESSED_ROLLBACK,
     CLONED_QUORUM,
@@ -103,14 +104,14 @@ final class LifecycleSimulation {
     for (long end = nowSeconds + seconds; nowSeconds < end; nowSeconds++) {
       for (SimulatedServer server : servers) {
         if (server.isUp && random.nextInt(4) != 0) {
-          oracles.checkKeepsWrites(() -> step(server));
+          oracles.checkKeepsWrites(server::step);
+          oracles.checkKeepsWrites(() -> maybeWrite(server));
         }
       }
     }
   }
 
-  private void step(SimulatedServer server) {
-    server.step();
+  private void maybeWrite(SimulatedServer server) {
     if (server.replica != null
         && server.replica.isLeader()
         && !isCalm
@@ -136,6 +137,7 @@ final class LifecycleSimulation {
           count(Event.MAJORITY_SERVED);
           break;
         }
+
         if (second == RECOVERY_SECONDS) {
           throw new LifecycleOracles.Violation(
               2, "cluster " + cluster + " does not serve: " + site(0));

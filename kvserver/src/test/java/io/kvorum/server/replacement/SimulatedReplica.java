@@ -7,6 +7,7 @@ import io.kvorum.raft.peer.KnownPeers.KnownPeer;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.raft.recovery.HashVote.Verdict;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.PeerPositions;
 import io.kvorum.raft.recovery.ReplacementPolicy;
 import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.integrity.DivergenceRules;
@@ -17,7 +18,6 @@ import io.kvorum.replica.state.StateHashes.Sample;
 import io.kvorum.server.replacement.LifecycleSimulation.Event;
 import io.kvorum.server.replacement.LifecycleSimulation.Fix;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +38,7 @@ final class SimulatedReplica {
   private final DivergenceRules divergence = new DivergenceRules();
   private final Map<SimulatedReplica, Connection> dialed = new LinkedHashMap<>();
   private final Map<MemberId, Long> matchIndexes = new TreeMap<>();
-  private EntryId appliedByPeers = EntryId.NONE;
+  private final PeerPositions positions = new PeerPositions();
   private long firstSampleIndex;
   private boolean isDisputed;
   private @Nullable SimulatedLog attributes; // the log with its latest attempt to publish them
@@ -144,10 +144,11 @@ final class SimulatedReplica {
     if (HandshakeRules.recordsPeers(identity())) {
       disk.knownPeers.put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
     }
-    if (HandshakeRules.sharesLog(identity(), peer) && !world.isReverted(Fix.APPLIED_BY_PEERS)) {
-      appliedByPeers = Collections.max(List.of(appliedByPeers, peer.applied().entry()));
+    if (!world.isReverted(Fix.APPLIED_BY_PEERS)) {
+      positions.record(peer.incarnation(), peer.applied().entry());
     }
     world.oracles.onConnected(disk.state().cluster(), connection.disk());
+    world.oracles.onConnected(disk.state().cluster(), disk);
     seen.add(connection.applied());
   }
 
@@ -209,7 +210,8 @@ final class SimulatedReplica {
   }
 
   private boolean wouldElect(EntryId last) {
-    return last.compareTo(disk.log.id) >= 0 && last.compareTo(appliedByPeers) >= 0;
+    return last.compareTo(disk.log.id) >= 0
+        && last.compareTo(positions.latestFor(world.incarnationOf(disk))) >= 0;
   }
 
   private void adoptCommit(SimulatedReplica peer) {

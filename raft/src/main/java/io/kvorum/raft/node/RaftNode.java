@@ -176,7 +176,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     inbox.put(new Input.PeerConnected(peer));
   }
 
-  /// Reports the last entry that a peer has applied.
+  /// Reports the latest entry that any peer has applied.
   public void reportPeerApplied(EntryId entry) {
     inbox.put(new Input.PeerApplied(entry));
   }

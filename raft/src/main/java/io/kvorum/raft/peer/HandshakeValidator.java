@@ -68,12 +68,6 @@ final class HandshakeValidator {
     return self.incarnation().isCommitted();
   }
 
-  /// Returns whether the entry that a matching `peer` has applied says anything about the log of
-  /// `self`.
-  static boolean sharesLog(PeerIdentity self, PeerIdentity peer) {
-    return self.incarnation().id() == peer.incarnation().id();
-  }
-
   /// The result of validating a handshake.
   enum HandshakeResult {
     UNSUPPORTED_VERSION,

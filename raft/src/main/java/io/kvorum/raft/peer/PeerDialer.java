@@ -269,7 +269,7 @@ final class PeerDialer {
       }
       if (reply.getResult() == HandshakeReply.Result.STALE_EPOCH
           && !links.history().conflictsWith(identity.get().applied())) {
-        links.listener().onPeerApplied(peer, identity.get().applied().entry());
+        links.recordPosition(identity.get());
       }
       Optional<String> conflict =
           HandshakeCodec.findDataConflict(reply, links.self(), links.history());
@@ -311,6 +311,9 @@ final class PeerDialer {
           .addKeyValue("peer", peer)
           .addKeyValue("address", address)
           .log("connected to peer");
+      if (isVerified) {
+        links.recordPosition(identity);
+      }
       link.activate(connection);
     }
 

@@ -7,6 +7,7 @@ import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.PeerPositions;
 import io.kvorum.raft.recovery.TermHistory;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ public final class PeerLinks implements AutoCloseable {
   private final PeerListener listener;
   private final RandomGenerator random;
   private final UnknownPeerLimiter unknownPeerLimiter;
+  private final PeerPositions positions = new PeerPositions(); // confined to the event loop
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -164,11 +166,18 @@ public final class PeerLinks implements AutoCloseable {
         self = self.withIncarnation(incarnation);
         sockets.runOnLoop(
             () -> {
+              listener.onPeerApplied(positions.latestFor(incarnation));
               List.copyOf(incoming.values()).forEach(this::revalidate);
               links.values().forEach(link -> link.connection().ifPresent(this::revalidate));
             });
       }
     }
+  }
+
+  /// Records how far a dialed peer with a matching history has applied.
+  void recordPosition(PeerIdentity peer) {
+    positions.record(peer.incarnation(), peer.applied().entry());
+    listener.onPeerApplied(positions.latestFor(self.incarnation()));
   }
 
   private void revalidate(MessageConnection connection) {

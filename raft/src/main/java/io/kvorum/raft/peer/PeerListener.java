@@ -20,8 +20,9 @@ public interface PeerListener {
   /// connection attempt.
   default void onRemoved(MemberId peer, Set<MemberId> voters) {}
 
-  /// `peer` had applied `entry` when it was dialed. Reported before any message is sent to it.
-  default void onPeerApplied(MemberId peer, EntryId entry) {}
+  /// `entry` is now the latest that any dialed peer has applied. Reported before a message is sent
+  /// to that peer.
+  default void onPeerApplied(EntryId entry) {}
 
   /// This member's data directory cannot be used with `peer`, for `reason`. Reported on every
   /// connection attempt.

@@ -226,9 +226,6 @@ public final class PeerServer implements AutoCloseable {
         if (HandshakeValidator.recordsPeers(self)) {
           context.knownPeers().save(peer);
         }
-        if (HandshakeValidator.sharesLog(self, peer)) {
-          links.listener().onPeerApplied(peer.member(), peer.applied().entry());
-        }
       }
       future.complete(handshakeResult);
     } catch (IOException | RuntimeException e) {

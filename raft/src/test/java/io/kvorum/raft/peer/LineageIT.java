@@ -67,7 +67,7 @@ class LineageIT {
   void openConnections_sameIncarnation_stayOpen() throws Exception {
     first.transport().links().updateIncarnation(INCARNATION);
 
-    first.events.await("2 applied 3/17");
+    first.events.await("a peer applied 3/17");
     assertThat(first.send(SECOND, 3)).isTrue();
     assertThat(second.nextDelivered()).isEqualTo(3);
   }

@@ -60,9 +60,9 @@ final class RecordingPeerListener implements PeerListener {
   }
 
   @Override
-  public void onPeerApplied(MemberId peer, EntryId entry) {
+  public void onPeerApplied(EntryId entry) {
     if (entry.index() > 0) {
-      add(peer + " applied " + entry);
+      add("a peer applied " + entry);
     }
   }
 
