@@ -1,6 +1,7 @@
 package io.kvorum.common;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 
 /// Portable operations that [Files] lacks.
@@ -50,6 +52,25 @@ public final class FileOperations {
       return Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
     } catch (NoSuchFileException e) {
       return false;
+    }
+  }
+
+  /// Like [Files#exists], but throws if the answer is unknown.
+  public static boolean exists(Path path) throws IOException {
+    try {
+      path.getFileSystem().provider().checkAccess(path);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
+  /// Returns a directory's entries, sorted by name.
+  public static List<Path> list(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.sorted().toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 

@@ -11,6 +11,7 @@ import static io.kvorum.server.config.Settings.DIVERGENCE_CHECK_INTERVAL;
 import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.FORMATION_RECORD;
 import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
 import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
 import static io.kvorum.server.config.Settings.MAX_LEARNERS;
@@ -75,6 +76,7 @@ import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.bootstrap.Bootstrapper;
+import io.kvorum.server.bootstrap.FormationGuard;
 import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.cluster.ClusterService;
 import io.kvorum.server.config.MemberConfig;
@@ -536,11 +538,23 @@ final class Member implements AutoCloseable {
       host.lifecycle.on(new LifecycleEvent.CheckStarted("its data for corruption"));
       checks.checkInitialHash(cluster.scrubber());
     }
+    recordFormation();
     scheduleMaintenance();
     if (config.identity().discovery() instanceof Discovery.Join) {
       every(TICK_MILLIS, now -> cluster.promoter().promoteSelf(now, cluster.validator()));
     }
     host.onReady();
+  }
+
+  private void recordFormation() throws StartupException {
+    Optional<Path> file = config.get(FORMATION_RECORD);
+    try {
+      if (file.isPresent()) {
+        FormationGuard.record(file.get());
+      }
+    } catch (IOException e) {
+      throw new StartupException("cannot write the formation record", e);
+    }
   }
 
   /// Until a new member has applied its own attributes, its store says nothing about the cluster's

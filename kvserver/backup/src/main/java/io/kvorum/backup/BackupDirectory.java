@@ -3,7 +3,6 @@ package io.kvorum.backup;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -18,7 +17,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// Manages one member's backups in a directory.
 ///
@@ -28,6 +26,8 @@ import java.util.stream.Stream;
 public final class BackupDirectory {
   private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmssX", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private static final String NAME_SUFFIX = "-([0-9]{8}T[0-9]{6}Z)-[0-9]+\\.db";
 
   private final Path directory;
   private final String member;
@@ -39,12 +39,18 @@ public final class BackupDirectory {
     this.directory = directory;
     this.member = member.replaceAll("[^A-Za-z0-9._-]", "_");
     this.retentionCount = retentionCount;
-    this.namePattern =
-        Pattern.compile(Pattern.quote(this.member) + "-([0-9]{8}T[0-9]{6}Z)-[0-9]+\\.db");
+    this.namePattern = Pattern.compile(Pattern.quote(this.member) + NAME_SUFFIX);
   }
 
   /// A complete backup.
   public record Backup(Path file, Instant writtenAt, long bytes) {}
+
+  /// Returns whether `directory` has a scheduled backup of any member.
+  public static boolean hasBackups(Path directory) throws IOException {
+    return FileOperations.isDirectory(directory)
+        && FileOperations.list(directory).stream()
+            .anyMatch(file -> file.getFileName().toString().matches(".+" + NAME_SUFFIX));
+  }
 
   /// Returns the temporary path for an in-progress backup. On return, the directory exists and the
   /// file does not.
@@ -116,14 +122,8 @@ public final class BackupDirectory {
   /// Lists this member's backups, oldest first. Those dated after `now` sort first: the clock has
   /// been set back, and they would otherwise outlive every later backup.
   private List<Backup> listBackups(Instant now) throws IOException {
-    List<Path> files;
-    try (Stream<Path> entries = Files.list(directory)) {
-      files = entries.toList();
-    } catch (UncheckedIOException e) { // I/O error while listing the directory
-      throw e.getCause();
-    }
     List<Backup> backups = new ArrayList<>();
-    for (Path file : files) {
+    for (Path file : FileOperations.list(directory)) {
       Optional<Instant> time = parseTimestamp(file.getFileName().toString());
       if (time.isPresent()) {
         backups.add(new Backup(file, time.get(), Files.size(file)));

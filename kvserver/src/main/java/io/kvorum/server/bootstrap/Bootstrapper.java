@@ -155,7 +155,7 @@ public final class Bootstrapper {
     }
     MemberConfig.Identity resolved = discover(config.identity());
     return switch (resolved.cluster().state()) {
-      case NEW -> forNewCluster(resolved, tls);
+      case NEW -> forNewCluster(config, resolved);
       case EXISTING -> forExistingCluster(resolved, version, tls);
     };
   }
@@ -225,16 +225,31 @@ public final class Bootstrapper {
     return identity;
   }
 
-  private static BootstrapInfo forNewCluster(MemberConfig.Identity identity, TlsConfig tls)
+  private static BootstrapInfo forNewCluster(MemberConfig config, MemberConfig.Identity identity)
       throws DataDirectoryException {
     BootstrapInfo bootstrap =
         BootstrapInfo.forNewCluster(
             identity.name(), identity.cluster().members(), identity.cluster().token());
-    if (RemoteClusterClient.forPeers(identity.name(), identity.cluster(), tls)
-        .hasStarted(bootstrap.self())) {
-      throw alreadyBootstrappedError(bootstrap.self());
+    MemberId self = bootstrap.self();
+    var remote =
+        RemoteClusterClient.forPeers(identity.name(), identity.cluster(), config.tls().peers());
+    if (remote.hasStarted(self)) {
+      throw alreadyBootstrappedError(self);
     }
-    return bootstrap;
+    Optional<String> objection = FormationGuard.findObjection(config);
+    if (objection.isEmpty()) {
+      return bootstrap;
+    }
+    // A late initial member starts like one that was added, so that it cannot be elected empty.
+    RemoteClusterClient.ClusterInfo cluster =
+        remote
+            .fetchFormedCluster(bootstrap.clusterId())
+            .orElseThrow(() -> new DataDirectoryException(objection.get()));
+    if (cluster.hasStarted(self)) {
+      throw alreadyBootstrappedError(self);
+    }
+    return new BootstrapInfo(
+        cluster.clusterId(), self, cluster.members(), BootstrapInfo.Kind.EXISTING_CLUSTER);
   }
 
   private static BootstrapInfo forExistingCluster(

@@ -60,6 +60,10 @@ final class RemoteClusterClient {
       members = List.copyOf(members);
     }
 
+    boolean hasAnyStarted() {
+      return members.stream().anyMatch(member -> member.getClientUrlsCount() > 0);
+    }
+
     /// Returns whether the member has ever started, which is the case if it has published client
     /// URLs.
     boolean hasStarted(MemberId member) {
@@ -97,6 +101,16 @@ final class RemoteClusterClient {
   /// Returns whether a running cluster reports that this member has started before.
   boolean hasStarted(MemberId member) {
     return fetchClusterInfo(SHORT_TIMEOUT).stream().anyMatch(info -> info.hasStarted(member));
+  }
+
+  /// Fetches the member list from the first peer whose cluster has this ID and has had a quorum.
+  Optional<ClusterInfo> fetchFormedCluster(long clusterId) {
+    return get(
+        LONG_TIMEOUT,
+        MEMBERS_PATH,
+        response ->
+            parseClusterInfo(response)
+                .filter(info -> info.clusterId() == clusterId && info.hasAnyStarted()));
   }
 
   /// Returns the first of `localUrls` at which another process responds as `self`.

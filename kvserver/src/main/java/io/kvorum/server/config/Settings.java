@@ -514,6 +514,19 @@ public final class Settings {
           BOOL,
           "false",
           "Replace this member in its cluster if its data directory is empty or stale.");
+  public static final Setting<Optional<Path>> FORMATION_RECORD =
+      KVORUM.add(
+          "formation-record",
+          PATH,
+          "",
+          "File outside the data volume that records that the cluster has been formed. While it"
+              + " exists, an empty data directory never forms a cluster.");
+  public static final Setting<Boolean> FORCE_BOOTSTRAP =
+      KVORUM.add(
+          "force-bootstrap",
+          BOOL,
+          "false",
+          "Let an empty data directory form a cluster although `--snapshot-dir` has backups.");
   public static final Setting<Boolean> AUTO_DISARM_NOSPACE =
       KVORUM.add(
           "auto-disarm-nospace",

@@ -52,9 +52,6 @@ import org.slf4j.LoggerFactory;
 public final class AutoReplace {
   private static final Logger log = LoggerFactory.getLogger(AutoReplace.class);
 
-  /// The index of the entry that all initial members start with (raft-M14).
-  private static final long BOOTSTRAP_INDEX = 1;
-
   private final MemberConfig config;
   private final PeerEndpoint peers;
   private final Lifecycle lifecycle;
@@ -232,7 +229,8 @@ public final class AutoReplace {
     }
     PeerReport cluster = result.view().latest().orElseThrow();
     // Once the cluster has data, as after a restore, empty members must not elect one of their own.
-    if (origin == Origin.NEW_CLUSTER && cluster.getAppliedIndex() <= BOOTSTRAP_INDEX) {
+    if (origin == Origin.NEW_CLUSTER
+        && cluster.getAppliedIndex() <= StartupPolicy.BOOTSTRAP_INDEX) {
       BootstrapInfo initial = initialMember(identity);
       if (initial.clusterId() == cluster.getClusterId() && initial.self().equals(self)) {
         return initial;

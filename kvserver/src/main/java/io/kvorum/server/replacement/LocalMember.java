@@ -22,7 +22,13 @@ record LocalMember(
   }
 
   /// A directory without data.
-  record Empty(Origin origin) implements Directory {
+  ///
+  /// @param objection why it must not form a cluster, whatever its origin
+  record Empty(Origin origin, Optional<String> objection) implements Directory {
+    Empty(Origin origin) {
+      this(origin, Optional.empty());
+    }
+
     @Override
     public Optional<StoreIdentity> identity() {
       return Optional.empty();

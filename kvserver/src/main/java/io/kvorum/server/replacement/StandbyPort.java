@@ -7,20 +7,22 @@ import io.kvorum.server.peer.PeerEndpoint;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /// Serves the report of a waiting member to other waiting members, on the peer port.
 record StandbyPort(StandbyServer server, AtomicBoolean isAskedByMember) implements AutoCloseable {
-  static StandbyPort open(PeerEndpoint endpoint, PeerReport report) throws IOException {
-    Optional<String> body = Optional.of(PeerReports.encode(report));
+  static StandbyPort open(PeerEndpoint endpoint, Supplier<PeerReport> reports) throws IOException {
     AtomicBoolean isAskedByMember = new AtomicBoolean();
     return new StandbyPort(
         endpoint.standBy(
             path -> {
+              PeerReport report = reports.get();
               boolean isMember = path.equals(PeerReports.MEMBER_PATH);
-              if (isMember && report.getState() == PeerReport.State.EMPTY) {
+              if (isMember && StartupPolicy.isEmpty(report)) {
                 isAskedByMember.set(true);
               }
-              return body.filter(unused -> isMember || path.equals(PeerReports.PATH));
+              return Optional.of(PeerReports.encode(report))
+                  .filter(unused -> isMember || path.equals(PeerReports.PATH));
             }),
         isAskedByMember);
   }

@@ -5,6 +5,7 @@ import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.server.bootstrap.FormationGuard;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.lifecycle.LifecycleEvent;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +35,8 @@ final class StartupLoop {
   private static final Logger log = LoggerFactory.getLogger(StartupLoop.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
+  private static final PeerReport OBJECTION =
+      PeerReport.newBuilder().setState(PeerReport.State.EMPTY_AFTER_FORMATION).build();
 
   private final MemberConfig config;
   private final LocalMember local;
@@ -42,6 +46,7 @@ final class StartupLoop {
   private final Lifecycle lifecycle;
   private final LongSupplier nanoClock;
   private @Nullable StandbyPort standby; // null until the member has to wait
+  private volatile boolean hasObjection; // read by the peer port
   private @Nullable Defer lastDeferral;
   private long deferredSinceNanos;
   private String lastLogged = "";
@@ -94,7 +99,7 @@ final class StartupLoop {
     while (true) {
       ClusterView view = poll();
       StartupDecision decision =
-          resolveDeferral(StartupPolicy.decide(local, view, config.get(ELECTION_TIMEOUT)));
+          resolveDeferral(StartupPolicy.decide(reexamine(), view, config.get(ELECTION_TIMEOUT)));
       if (decision instanceof Outcome outcome) {
         return new Result(outcome, view.relevantTo(local));
       }
@@ -102,11 +107,25 @@ final class StartupLoop {
         throw new DataDirectoryException(message);
       }
       if (standby == null) {
-        standby = StandbyPort.open(peers, report);
+        standby = StandbyPort.open(peers, () -> hasObjection ? OBJECTION : report);
       }
       act(decision, view.relevantTo(local));
       Thread.sleep(INTERVAL);
     }
+  }
+
+  /// Looks at the disks again before every decision, because they can change during the wait.
+  private LocalMember reexamine() throws DataDirectoryException {
+    if (!(local.directory() instanceof LocalMember.Empty empty)) {
+      return local;
+    }
+    Optional<String> objection = FormationGuard.findObjection(config);
+    hasObjection = objection.isPresent();
+    return new LocalMember(
+        local.name(),
+        local.peerUrls(),
+        new LocalMember.Empty(empty.origin(), objection),
+        local.incarnation());
   }
 
   private ClusterView poll() throws InterruptedException {

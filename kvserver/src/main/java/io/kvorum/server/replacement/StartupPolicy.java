@@ -48,6 +48,9 @@ final class StartupPolicy {
   /// A member is of no use without its peers, unless its record of them is out of date.
   static final Duration MAX_CHECK_TIME = Duration.ofSeconds(30);
 
+  /// The index of the entry that all initial members start with (raft-M14).
+  static final long BOOTSTRAP_INDEX = 1;
+
   /// Long enough for the other members to start up and elect a leader, if they can.
   private static final int SETTLING_ELECTION_TIMEOUTS = 10;
 
@@ -122,6 +125,13 @@ final class StartupPolicy {
   }
 
   private StartupDecision decideWithoutData() {
+    // Joining members that have only just been initialized would complete their formation.
+    if (local.directory() instanceof Empty(var origin, var objection)
+        && origin == Origin.NEW_CLUSTER
+        && objection.isPresent()
+        && view.running().allMatch(report -> report.getAppliedIndex() <= BOOTSTRAP_INDEX)) {
+      return new Wait("its cluster or an operator, because " + objection.get());
+    }
     if (view.latest().isEmpty()) {
       return decideWithoutCluster();
     }
@@ -154,6 +164,13 @@ final class StartupPolicy {
               + format(view.seeds())
               + "; "
               + Remedies.RECOVER_QUORUM);
+    }
+    Set<String> objecting =
+        view.filter(report -> report.getState() == State.EMPTY_AFTER_FORMATION).reports().keySet();
+    if (!objecting.isEmpty()) {
+      return new Wait(
+          "its cluster or an operator, because the cluster has been formed before; see the log of "
+              + String.join(", ", objecting));
     }
     List<List<String>> unconfirmed =
         view.seeds().stream()
@@ -308,11 +325,11 @@ final class StartupPolicy {
   }
 
   private boolean isEmptyAnd(Origin origin) {
-    return local.directory().equals(new Empty(origin));
+    return local.directory() instanceof Empty empty && empty.origin() == origin;
   }
 
-  private static boolean isEmpty(PeerReport report) {
-    return report.getState() == State.EMPTY;
+  static boolean isEmpty(PeerReport report) {
+    return report.getState() == State.EMPTY || report.getState() == State.EMPTY_AFTER_FORMATION;
   }
 
   private static List<String> sortedUrls(Member member) {

@@ -49,6 +49,7 @@ class StartupPolicyTest {
 
   private static final Incarnation INCARNATION = new Incarnation(0, 0x1d);
   private static final Directory EMPTY = new Empty(Origin.NEW_CLUSTER);
+  private static final Directory FORMED = new Empty(Origin.NEW_CLUSTER, Optional.of("a record"));
   private static final Directory CORRUPT = new Stale(Optional.of(STORE));
   private static final Directory USABLE = new Usable(STORE, EPOCH, true);
   private static final Replace REPLACE_A = new Replace(new MemberId(A));
@@ -57,6 +58,40 @@ class StartupPolicyTest {
   private Membership membership = cluster(started(A, "a")).build();
   private boolean isContacted;
   private Incarnation ownIncarnation = INCARNATION;
+
+  @Test
+  void formedBefore_allOthersEmpty_createsNoCluster() {
+    waiting("b", State.EMPTY);
+    waiting("c", State.EMPTY);
+
+    assertWaits(decide(FORMED), "a record");
+  }
+
+  @Test
+  void emptyDirectory_onePeerKnowsOfAFormation_createsNoCluster() {
+    waiting("b", State.EMPTY);
+    waiting("c", State.EMPTY_AFTER_FORMATION);
+
+    assertWaits(decide(EMPTY), "see the log of http://c");
+  }
+
+  @Test
+  void formedBefore_lateInitialMember_takesItsIdOnlyIfTheClusterHasData() {
+    membership = cluster(unstarted(A, "a")).setMembers(2, unstarted(C, "c")).build();
+    waiting("c", State.EMPTY_AFTER_FORMATION);
+    running("b", B, 0).setAppliedIndex(1);
+    assertWaits(decide(FORMED), "a record");
+
+    running("b", B, 0).setAppliedIndex(2);
+    assertThat(decide(FORMED)).isEqualTo(new TakeOver(new MemberId(A)));
+  }
+
+  @Test
+  void formedBefore_clusterHasLeader_isReplaced() {
+    running("b", B, B).setAppliedIndex(9);
+
+    assertThat(decide(FORMED)).isEqualTo(REPLACE_A);
+  }
 
   @Test
   void emptyDirectory_allInitialMembersEmpty_createsClusterAfterListening() {
