@@ -31,6 +31,7 @@ import io.kvorum.backup.BackupScheduler;
 import io.kvorum.backup.BackupVerifier;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.common.DirectoryChangedException;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.RoleKind;
@@ -198,6 +199,7 @@ final class Member implements AutoCloseable {
     this.resources = resources;
     resources.add(metrics::detachMember);
     this.storage = resources.add(openStorage());
+    host.directories = storage.directory().pin();
     this.store = storage.store();
     resources.add(this::skipFlushIfFailed);
     store.addFailureListener(resources::fail);
@@ -501,6 +503,7 @@ final class Member implements AutoCloseable {
   }
 
   private void start(ClusterServices cluster) throws StartupException {
+    threads.pools().background().execute(this::watchDirectories);
     checks.checkNotAlreadyRunning();
     resources.add(threads::stopScheduler);
     ReadinessInterceptor readiness;
@@ -544,6 +547,21 @@ final class Member implements AutoCloseable {
       every(TICK_MILLIS, now -> cluster.promoter().promoteSelf(now, cluster.validator()));
     }
     host.onReady();
+  }
+
+  /// Stops the member if another volume takes the place of its own. This has a thread to itself,
+  /// because a hung disk blocks it.
+  private void watchDirectories() {
+    try {
+      while (true) {
+        storage.directory().pin().check();
+        Thread.sleep(TICK_MILLIS);
+      }
+    } catch (DirectoryChangedException e) {
+      resources.fail(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the member is being closed
+    }
   }
 
   private void recordFormation() throws StartupException {

@@ -4,6 +4,7 @@ import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
 import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
 
 import io.grpc.ServerStreamTracer;
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.Threads;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.maintenance.AutomaticActions;
@@ -58,6 +59,9 @@ final class MemberHost implements AutoCloseable {
   final PeerEndpoint peers;
   final ClientPort clients;
   final Optional<AutoReplace> autoReplace;
+
+  /// The directories that the latest start found or opened, and that its failure is about.
+  volatile DirectoryPin directories = new DirectoryPin();
 
   private final MemberResources resources = new MemberResources(failure -> {}, () -> {});
   private final HttpEndpoints http;

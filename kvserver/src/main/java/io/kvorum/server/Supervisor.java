@@ -8,7 +8,9 @@ import static java.util.Objects.requireNonNull;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.common.PortReservations;
 import io.kvorum.common.Threads;
+import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.lifecycle.FailureKind;
 import io.kvorum.server.lifecycle.LifecycleEvent;
@@ -16,6 +18,8 @@ import io.kvorum.server.lifecycle.LifecycleEvent.MemberFailed;
 import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.repair.StoreRepair;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -35,6 +39,8 @@ import org.slf4j.LoggerFactory;
 /// a `supervisor` thread, which exists only until the new member serves clients. Thread-safe.
 final class Supervisor {
   private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
+
+  private static final long VOLUME_POLL_MILLIS = 100;
 
   private final MemberHost host;
   private final PortReservations ports;
@@ -116,10 +122,16 @@ final class Supervisor {
         if (failure.isPresent()) {
           recover(failure.get());
         }
+        MemberConfig.Identity identity = host.config.identity();
+        host.directories = DataDirectory.pin(identity.dataDirectory(), identity.logDirectory());
         member = Member.start(host, resources);
         var unused = resources.failure().thenAccept(this::restartLater);
         return;
       } catch (StartupException | RuntimeException e) {
+        if (!resources.hasFailed() && startsOver(diagnose(e))) {
+          failure = Optional.empty();
+          continue;
+        }
         // What a failed member throws is only a side effect of its failure.
         failure = Optional.of(resources.hasFailed() ? resources.failure().join() : e);
         ServerState state =
@@ -132,6 +144,45 @@ final class Supervisor {
     }
   }
 
+  /// Returns the real cause of a failure. Files seem lost or damaged if their volume has been
+  /// swapped, but a recovery would then hit the other volume.
+  private Throwable diagnose(Throwable failure) {
+    return host.directories.findChange().<Throwable>map(change -> change).orElse(failure);
+  }
+
+  /// Returns whether a start or a recovery ended because of a change of volumes, once the new ones
+  /// are in place.
+  private boolean startsOver(Throwable failure) throws StartupException {
+    if (FailureKind.of(failure) != FailureKind.CHANGED_DIRECTORY
+        || Thread.currentThread().isInterrupted()
+        || !(host.lifecycle.on(new LifecycleEvent.DirectoryChanged())
+            instanceof ServerState.Checking)) {
+      return false;
+    }
+    log.atWarn().addKeyValue("error", failure).log("a volume has changed; starting over");
+    MemberConfig.Identity identity = host.config.identity();
+    awaitDirectory(identity.dataDirectory());
+    if (!identity.logDirectory().startsWith(identity.dataDirectory())) {
+      awaitDirectory(identity.logDirectory());
+    }
+    return true;
+  }
+
+  /// A swap takes two renames, and creating the directory between them would derail the second.
+  private void awaitDirectory(Path directory) throws StartupException {
+    String step = directory + " to be put back or created";
+    StartupProgressLogger wait = StartupProgressLogger.begin(step);
+    try (wait) {
+      while (Files.notExists(directory)) {
+        host.lifecycle.on(new LifecycleEvent.StepStarted("its volumes: it is waiting for " + step));
+        Thread.sleep(VOLUME_POLL_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while waiting for " + step, e);
+    }
+  }
+
   private static boolean isRecovering(ServerState state) {
     return state instanceof ServerState.Repairing || state instanceof ServerState.Replacing;
   }
@@ -139,6 +190,7 @@ final class Supervisor {
   /// Makes the data directory usable. This can wait indefinitely, but responds to an interrupt.
   private void recover(Throwable failure) throws StartupException {
     try {
+      host.directories.check();
       ServerState state = host.lifecycle.state();
       if (state instanceof ServerState.Replacing) {
         host.autoReplace.orElseThrow().recover(failure);
@@ -162,7 +214,7 @@ final class Supervisor {
   /// Records damage for the next start, in case the process exits before the repair.
   private void markIfDamaged(Throwable failure) throws StartupException {
     try {
-      if (FailureKind.of(failure).isDamage()) {
+      if (FailureKind.of(diagnose(failure)).isDamage()) {
         repair.markDamaged(failure);
       }
     } catch (IOException e) {
@@ -177,7 +229,8 @@ final class Supervisor {
   }
 
   /// Runs on the thread that failed. A server that is stopping leaves a recovery to its next start.
-  private void onFailure(Throwable cause) {
+  private void onFailure(Throwable symptom) {
+    Throwable cause = diagnose(symptom);
     MemberFailed event = toEvent(cause);
     if (host.lifecycle.on(event) instanceof ServerState.Failed
         || !isRecovering(ServerState.initial().next(event))) {

@@ -138,6 +138,7 @@ public record BackupRestore(
   /// Creates the log for a restored store, which completes the data directory.
   static void createLog(DataDirectory directory, BootstrapInfo bootstrapInfo, LogOptions logOptions)
       throws IOException {
+    directory.pin().check();
     SegmentedLog.create(
         DirectoryFiles.openDirectory(directory.wal()),
         directory.identity().toLogIdentity(),

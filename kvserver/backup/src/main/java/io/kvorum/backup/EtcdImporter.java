@@ -1,5 +1,6 @@
 package io.kvorum.backup;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.rocks.StorageException;
@@ -73,6 +74,10 @@ public final class EtcdImporter {
   }
 
   private void run(LogOptions logOptions) throws IOException, DataDirectoryException {
+    // DataDirectory reports a path that is unusable.
+    if (!Files.isDirectory(memberDirectory) && !Files.isDirectory(wal())) {
+      return;
+    }
     if (isEtcdDirectory()) {
       validateAndStage();
     }
@@ -102,19 +107,19 @@ public final class EtcdImporter {
     }
   }
 
-  private boolean isInProgress() {
-    return Files.isDirectory(stagingDirectory.resolve(SNAP));
+  private boolean isInProgress() throws IOException {
+    return FileOperations.isDirectory(stagingDirectory.resolve(SNAP));
   }
 
   /// etcd files are ignored if Kvorum's are also present, because accidentally starting etcd on a
   /// Kvorum directory leaves an empty `snap/db` behind (decision 41).
   private boolean isEtcdDirectory() throws IOException {
-    if (Files.exists(memberDirectory.resolve(StoreIdentity.FILE_NAME))
-        || Files.exists(memberDirectory.resolve("db"))
+    if (FileOperations.exists(memberDirectory.resolve(StoreIdentity.FILE_NAME))
+        || FileOperations.exists(memberDirectory.resolve("db"))
         || isInProgress()) {
       return false;
     }
-    return Files.exists(memberDirectory.resolve(DATABASE))
+    return FileOperations.exists(memberDirectory.resolve(DATABASE))
         || !listWalFiles(memberDirectory.resolve(WAL)).isEmpty()
         || !listWalFiles(wal()).isEmpty();
   }
@@ -124,7 +129,7 @@ public final class EtcdImporter {
   }
 
   private static List<Path> listWalFiles(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
+    if (!FileOperations.isDirectory(directory)) {
       return List.of();
     }
     try (Stream<Path> entries = Files.list(directory)) {
@@ -137,11 +142,12 @@ public final class EtcdImporter {
 
   private void validateAndStage() throws IOException, DataDirectoryException {
     Path file = wal().resolve(EtcdWalReader.FILE_NAME);
+    DirectoryPin pin = DataDirectory.pin(dataDirectory, wal());
     List<Path> logs = listWalFiles(wal());
     if (logs.isEmpty()) {
       throw importError("no WAL found in " + wal() + " (check --wal-dir)");
     }
-    if (!Files.exists(memberDirectory.resolve(DATABASE))) {
+    if (!FileOperations.exists(memberDirectory.resolve(DATABASE))) {
       throw importError(memberDirectory.resolve(DATABASE) + " is missing");
     }
     try (FileChannel channel = FileChannel.open(logs.getFirst(), StandardOpenOption.READ)) {
@@ -153,6 +159,7 @@ public final class EtcdImporter {
             "it has been used by etcd, so its WAL may contain writes that are not in the database");
       }
       BackupVerifier.verify(memberDirectory.resolve(DATABASE), DigestPolicy.IGNORED);
+      pin.check();
       PrivateFiles.createDirectories(stagingDirectory);
       FileOperations.syncDirectory(memberDirectory);
       Files.move(
@@ -183,10 +190,15 @@ public final class EtcdImporter {
   }
 
   /// Moves etcd's WAL out of the log directory, which could be on another file system.
-  private void moveLog(Path directory) throws IOException {
+  private void moveLog(Path directory) throws IOException, DataDirectoryException {
     Path file = directory.resolve(EtcdWalReader.FILE_NAME);
-    if (!Files.exists(file)) {
+    if (!FileOperations.exists(file)) {
       return;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      if (EtcdWalReader.read(in).isEmpty()) {
+        throw importError(file + " has changed since the import began");
+      }
     }
     Path target = stagingDirectory.resolve(WAL);
     PrivateFiles.createDirectories(target);
@@ -216,7 +228,7 @@ public final class EtcdImporter {
 
   private void archiveOriginal() throws IOException {
     Path original = memberDirectory.resolve(ARCHIVE_DIR);
-    for (int number = 2; Files.exists(original); number++) {
+    for (int number = 2; FileOperations.exists(original); number++) {
       original = memberDirectory.resolve(ARCHIVE_DIR + "." + number);
     }
     Files.move(stagingDirectory, original, StandardCopyOption.ATOMIC_MOVE);

@@ -1,5 +1,6 @@
 package io.kvorum.server.lifecycle;
 
+import io.kvorum.common.DirectoryChangedException;
 import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
@@ -26,6 +27,8 @@ public enum FailureKind {
   ROLLED_BACK_LOG,
   /// The peers have rejected the data directory.
   REJECTED_DIRECTORY,
+  /// Another volume, or none, has taken the place of the data or log directory.
+  CHANGED_DIRECTORY,
   DISK_FULL,
   TOO_MANY_OPEN_FILES,
   /// The store cannot be read or written.
@@ -56,6 +59,7 @@ public enum FailureKind {
       case RaftRecoveryException e -> LOST_LOG;
       case LogRolledBackException e -> ROLLED_BACK_LOG;
       case DirectoryRejectedException e -> REJECTED_DIRECTORY;
+      case DirectoryChangedException e -> CHANGED_DIRECTORY;
       case DivergedStateException e -> DIVERGED_STORE;
       case IncompatibleVersionException e -> UPGRADE_REQUIRED;
       case InvariantViolationException e -> OTHER;
@@ -98,6 +102,7 @@ public enum FailureKind {
   public Optional<String> remedy() {
     return switch (this) {
       case DAMAGED_STORE, LOST_LOG, ROLLED_BACK_LOG -> Optional.of(Remedies.REPLACE_MEMBER);
+      case CHANGED_DIRECTORY -> Optional.of("mount the right volumes and restart the process");
       case DISK_FULL -> Optional.of("free up disk space and restart the member");
       case TOO_MANY_OPEN_FILES -> Optional.of("raise the open file limit and restart the member");
       case STORE_IO_ERROR, IO_ERROR ->

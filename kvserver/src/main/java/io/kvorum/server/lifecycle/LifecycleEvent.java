@@ -17,6 +17,9 @@ public sealed interface LifecycleEvent {
   /// The peers have shown, before the log was opened, that the data directory must not be used.
   record DirectoryStale() implements LifecycleEvent {}
 
+  /// Another volume has taken the place of the directory that was being examined or recovered.
+  record DirectoryChanged() implements LifecycleEvent {}
+
   /// What a member that is not serving yet knows about its cluster. Reported a few times per
   /// second.
   ///

@@ -1,6 +1,7 @@
 package io.kvorum.server.lifecycle;
 
 import io.kvorum.server.lifecycle.LifecycleEvent.CheckStarted;
+import io.kvorum.server.lifecycle.LifecycleEvent.DirectoryChanged;
 import io.kvorum.server.lifecycle.LifecycleEvent.DirectoryEmpty;
 import io.kvorum.server.lifecycle.LifecycleEvent.DirectoryStale;
 import io.kvorum.server.lifecycle.LifecycleEvent.MemberFailed;
@@ -74,6 +75,7 @@ public sealed interface ServerState {
       case DirectoryEmpty() ->
           this instanceof Checking || this instanceof Replacing ? new Bootstrapping("") : this;
       case DirectoryStale() -> this instanceof Checking ? new Replacing("") : this;
+      case DirectoryChanged() -> this instanceof Removed ? this : initial();
       case RaftProgress progress -> isStarting() ? observe(progress) : this;
       case CheckStarted(var detail) -> isStarting() ? new Checking(detail) : this;
       case Ready() -> isStarting() ? new Serving() : this;

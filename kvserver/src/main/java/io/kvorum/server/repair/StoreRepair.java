@@ -99,11 +99,12 @@ public final class StoreRepair {
           lifecycle.on(new LifecycleEvent.RepairLimitReached(AT_LIMIT));
         }
         fetcher.idle();
+        storage.checkUnchanged();
       }
-      storage.makeRoom();
       String status = SnapshotFetcher.CONNECTING;
       lifecycle.on(new LifecycleEvent.StepStarted(status));
       while (!fetcher.isRemoved()) {
+        storage.checkUnchanged();
         Optional<Envelope> offer = fetcher.poll();
         if (offer.isPresent() && install(storage, offer.get())) {
           return Outcome.REPAIRED;

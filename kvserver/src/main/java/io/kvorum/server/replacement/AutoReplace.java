@@ -2,10 +2,12 @@ package io.kvorum.server.replacement;
 
 import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.BootstrapInfo;
+import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.LockedDirectory;
@@ -162,12 +164,13 @@ public final class AutoReplace {
                 directory.knownPeers(store))
             .setState(State.CHECKING)
             .build();
-    return poll(local, seeds(config.identity()), report);
+    return poll(directory.pin(), local, seeds(config.identity()), report);
   }
 
-  private StartupLoop.Result poll(LocalMember local, List<List<String>> seeds, PeerReport report)
+  private StartupLoop.Result poll(
+      DirectoryPin pin, LocalMember local, List<List<String>> seeds, PeerReport report)
       throws IOException, DataDirectoryException, InterruptedException {
-    return new StartupLoop(config, local, seeds, lifecycle, nanoClock).run(peers, report);
+    return new StartupLoop(config, pin, local, seeds, lifecycle, nanoClock).run(peers, report);
   }
 
   /// Has the member replaced, and quarantines its directory.
@@ -185,7 +188,7 @@ public final class AutoReplace {
     lifecycle.on(new LifecycleEvent.DirectoryStale());
     LocalMember local = localMember(identity, new LocalMember.Stale(readableIdentity(directory)));
     PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
-    StartupDecision outcome = poll(local, seeds, report).outcome();
+    StartupDecision outcome = poll(directory.pin(), local, seeds, report).outcome();
     Invariant.check(
         outcome instanceof StartupDecision.Quarantine, "%s with a stale directory", outcome);
     quarantine(directory);
@@ -219,11 +222,13 @@ public final class AutoReplace {
   /// Finds out which member an empty directory is to become.
   private BootstrapInfo bootstrap()
       throws IOException, DataDirectoryException, InterruptedException {
+    DirectoryPin pin =
+        DataDirectory.pin(config.identity().dataDirectory(), config.identity().logDirectory());
     Identity identity = Bootstrapper.discover(config.identity());
     Origin origin = origin(identity);
     LocalMember local = localMember(identity, new LocalMember.Empty(origin));
     PeerReport report = PeerReport.newBuilder().setState(State.EMPTY).build();
-    StartupLoop.Result result = poll(local, seeds(identity), report);
+    StartupLoop.Result result = poll(pin, local, seeds(identity), report);
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
       return initialMember(identity);
     }

@@ -2,6 +2,7 @@ package io.kvorum.server.replacement;
 
 import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
@@ -39,6 +40,7 @@ final class StartupLoop {
       PeerReport.newBuilder().setState(PeerReport.State.EMPTY_AFTER_FORMATION).build();
 
   private final MemberConfig config;
+  private final DirectoryPin pin;
   private final LocalMember local;
   private final List<List<String>> seeds;
   private final ReportCollector collector;
@@ -55,15 +57,18 @@ final class StartupLoop {
   /// An outcome, and the reports that led to it.
   record Result(Outcome outcome, ClusterView view) {}
 
+  /// @param pin the directories that `local` describes
   /// @param seeds the peer URLs of each other member that is known without asking
   StartupLoop(
       MemberConfig config,
+      DirectoryPin pin,
       LocalMember local,
       List<List<String>> seeds,
       Lifecycle lifecycle,
       LongSupplier nanoClock) {
     this.lifecycle = lifecycle;
     this.config = config;
+    this.pin = pin;
     this.local = local;
     this.seeds = new ArrayList<>(seeds);
     this.collector =
@@ -115,7 +120,8 @@ final class StartupLoop {
   }
 
   /// Looks at the disks again before every decision, because they can change during the wait.
-  private LocalMember reexamine() throws DataDirectoryException {
+  private LocalMember reexamine() throws IOException, DataDirectoryException {
+    pin.check();
     if (!(local.directory() instanceof LocalMember.Empty empty)) {
       return local;
     }

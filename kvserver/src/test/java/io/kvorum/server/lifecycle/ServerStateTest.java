@@ -33,6 +33,7 @@ class ServerStateTest {
           new StepStarted("step"),
           new DirectoryEmpty(),
           new DirectoryStale(),
+          new LifecycleEvent.DirectoryChanged(),
           leaderless(0),
           leaderless(5_000),
           led(5_000),

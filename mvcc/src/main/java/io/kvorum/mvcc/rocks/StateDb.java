@@ -2,11 +2,13 @@ package io.kvorum.mvcc.rocks;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.Invariant;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -55,14 +57,19 @@ public final class StateDb implements AutoCloseable {
   private final AtomicLong refCount = new AtomicLong(1);
   private final AtomicLong startedWrites = new AtomicLong();
   private final AtomicLong finishedWrites = new AtomicLong();
+  private final Path location;
+  private final DirectoryPin pin;
   private final CheckpointLock checkpointLock = new CheckpointLock();
   private final CompletableFuture<Void> releaseFuture = new CompletableFuture<>();
 
   private StateDb(
+      Path location,
       RocksDB db,
       RocksDbConfig config,
       List<ColumnFamilyHandle> handles,
       FailureLatch failureLatch) {
+    this.location = location;
+    this.pin = new DirectoryPin(location);
     this.db = db;
     this.failureLatch = failureLatch;
     this.config = config;
@@ -115,7 +122,7 @@ public final class StateDb implements AutoCloseable {
       config.close();
       throw e;
     }
-    StateDb stateDb = new StateDb(db, config, handles, failureLatch);
+    StateDb stateDb = new StateDb(directory, db, config, handles, failureLatch);
     try {
       db.disableFileDeletions(); // a compaction may already be running
       DbDirectory.checkBlobFilesExist(db, directory);
@@ -291,6 +298,7 @@ public final class StateDb implements AutoCloseable {
   /// Makes all prior writes durable, atomically across column families and at a batch boundary.
   public void flush() {
     try (FlushOptions options = new FlushOptions().setWaitForFlush(true)) {
+      checkNotDisplaced();
       db.flush(options, handles);
     } catch (RocksDBException e) {
       throw reportFailure("flush", e);
@@ -354,6 +362,7 @@ public final class StateDb implements AutoCloseable {
   void compact(ColumnFamily columnFamily) {
     try (CompactRangeOptions options = new CompactRangeOptions()) {
       options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+      checkNotDisplaced();
       db.compactRange(handle(columnFamily), null, null, options);
     } catch (RocksDBException e) {
       throw reportFailure("rewrite files", e);
@@ -382,6 +391,7 @@ public final class StateDb implements AutoCloseable {
 
   private void createCheckpoint(Path directory) {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
+      checkNotDisplaced();
       checkpoint.createCheckpoint(directory.toString());
       PrivateFiles.restrict(directory);
     } catch (RocksDBException e) {
@@ -434,7 +444,25 @@ public final class StateDb implements AutoCloseable {
     return releaseFuture.thenRunAsync(this::closeHandles, executor);
   }
 
+  /// RocksDB creates and deletes its files by path, even if that now leads to another database.
+  private boolean isDisplaced() {
+    return pin.findChange().isPresent() && Files.exists(location);
+  }
+
+  private void checkNotDisplaced() throws RocksDBException {
+    if (isDisplaced()) {
+      throw new RocksDBException("another directory has taken the place of the database");
+    }
+  }
+
   private void closeHandles() {
+    if (db.isOwningHandle() && isDisplaced()) {
+      try {
+        db.disableFileDeletions(); // closing deletes every file that it does not know
+      } catch (RocksDBException e) {
+        throw reportFailure("close", e);
+      }
+    }
     for (ColumnFamilyHandle handle : handles) {
       handle.close();
     }

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
@@ -32,11 +33,13 @@ import org.jspecify.annotations.Nullable;
 public final class DirectoryFiles implements LogFiles {
   private final Path directory;
   private final SyncMode syncMode;
+  private final DirectoryPin pin;
   private final Set<ChannelFile> openFiles = ConcurrentHashMap.newKeySet();
 
   private DirectoryFiles(Path directory, SyncMode syncMode) {
     this.directory = directory;
     this.syncMode = syncMode;
+    this.pin = new DirectoryPin(directory);
   }
 
   /// Opens `directory`, creating it durably if it does not exist.
@@ -47,15 +50,14 @@ public final class DirectoryFiles implements LogFiles {
   /// Like [#openDirectory(Path)]. With [SyncMode#NEVER], neither the directory nor its files are
   /// ever synced.
   public static DirectoryFiles openDirectory(Path directory, SyncMode syncMode) throws IOException {
-    DirectoryFiles files = new DirectoryFiles(directory, syncMode);
     if (!Files.isDirectory(directory)) {
       PrivateFiles.createDirectories(directory);
       Path parent = directory.toAbsolutePath().getParent();
       if (parent != null) {
-        files.force(parent);
+        new DirectoryFiles(parent, syncMode).forceDirectory();
       }
     }
-    return files;
+    return new DirectoryFiles(directory, syncMode);
   }
 
   @Override
@@ -92,11 +94,13 @@ public final class DirectoryFiles implements LogFiles {
 
   @Override
   public LogFile create(String name) throws IOException {
+    pin.check();
     return openFile(name, CREATE_NEW, READ, WRITE);
   }
 
   @Override
   public LogFile open(String name) throws IOException {
+    pin.check();
     return openFile(name, READ, WRITE);
   }
 
@@ -107,6 +111,7 @@ public final class DirectoryFiles implements LogFiles {
 
   @Override
   public void rename(String from, String to) throws IOException {
+    pin.check();
     Files.move(
         directory.resolve(from),
         directory.resolve(to),
@@ -121,6 +126,7 @@ public final class DirectoryFiles implements LogFiles {
 
   @Override
   public void delete(String name) throws IOException {
+    pin.check();
     Files.delete(directory.resolve(name));
   }
 

@@ -101,6 +101,20 @@ public final class SegmentedLog implements LogStore {
     return new BootEpoch(files, identity.logId()).read();
   }
 
+  /// Returns whether the files `names` provably hold no entries, because they are at most what
+  /// [#create] writes for `identity`, and that log has never been opened.
+  public static boolean isUnused(LogFiles files, List<String> names, LogIdentity identity)
+      throws IOException {
+    try {
+      return names.stream()
+              .allMatch(
+                  name -> name.equals(LogFileNames.LOCK) || name.endsWith(LogFileNames.TEMP_SUFFIX))
+          || readBootEpoch(files, identity) == 0;
+    } catch (UnusableLogException e) {
+      return false;
+    }
+  }
+
   /// Recovers an existing log and locks it until [#close]. On return, both its contents and the new
   /// boot epoch are durable (raft-RC7).
   ///

@@ -1,5 +1,6 @@
 package io.kvorum.raft.snapshot;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
@@ -35,10 +36,12 @@ public final class SnapshotDirectory {
 
   private final Path root;
   private final SyncMode syncMode;
+  private final DirectoryPin pin;
 
   private SnapshotDirectory(Path root, SyncMode syncMode) {
     this.root = root;
     this.syncMode = syncMode;
+    this.pin = new DirectoryPin(root.resolveSibling("")); // the parent, which has open files
   }
 
   /// Opens the directory, creating it if necessary, and deletes unfinished snapshots left by a
@@ -115,6 +118,7 @@ public final class SnapshotDirectory {
   public void deleteReceivedUpTo(long index) throws IOException {
     for (EntryId lastEntry : received()) {
       if (lastEntry.index() <= index) {
+        pin.check();
         FileOperations.deleteTree(receivedPath(lastEntry));
       }
     }

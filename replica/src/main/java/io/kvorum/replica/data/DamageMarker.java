@@ -43,8 +43,8 @@ public final class DamageMarker {
     this.marker = memberDirectory.resolve(DAMAGED);
   }
 
-  public boolean exists() {
-    return Files.isDirectory(marker);
+  public boolean exists() throws IOException {
+    return FileOperations.isDirectory(marker);
   }
 
   /// Durably marks the store as damaged, unless it already is.
@@ -57,7 +57,7 @@ public final class DamageMarker {
   }
 
   /// Rejects a marked store as corrupt.
-  void checkAbsent() throws DataDirectoryException {
+  void checkAbsent() throws IOException, DataDirectoryException {
     if (exists()) {
       throw new DataDirectoryException(
           StorageException.corruption("the store is marked as damaged by %s", marker));
@@ -79,7 +79,8 @@ public final class DamageMarker {
     return repairs;
   }
 
-  /// Makes room for another repair: deletes the earlier databases, and the oldest records.
+  /// Deletes the databases of earlier repairs, and the oldest records. Until a confirmed snapshot
+  /// is in place, one of them can be the best copy that is left.
   void prune() throws IOException {
     List<Instant> repairs = repairs().reversed();
     for (int age = 0; age < repairs.size(); age++) {
@@ -92,9 +93,9 @@ public final class DamageMarker {
   /// there, this one is a snapshot, and is deleted instead.
   void quarantine(Path database) throws IOException {
     Path target = marker.resolve(DATABASE);
-    if (Files.exists(target)) {
+    if (FileOperations.exists(target)) {
       FileOperations.deleteTree(database);
-    } else if (Files.exists(database)) {
+    } else if (FileOperations.exists(database)) {
       Files.move(database, target, StandardCopyOption.ATOMIC_MOVE);
       FileOperations.syncDirectory(marker);
     }

@@ -92,9 +92,9 @@ public final class DamagedStorage implements AutoCloseable {
     return log.commitIndex();
   }
 
-  /// Frees the space that earlier repairs hold.
-  public void makeRoom() throws IOException {
-    marker.prune();
+  /// Throws if another volume has taken the place of the damaged one.
+  public void checkUnchanged() throws IOException {
+    directory.pin().check();
   }
 
   /// Checks a received snapshot; see [io.kvorum.raft.snapshot.SnapshotTarget#verify].
@@ -108,6 +108,7 @@ public final class DamagedStorage implements AutoCloseable {
   /// @return the directory that now holds the damaged database, or empty if the snapshot is too old
   public Optional<Path> install(SnapshotMetadata snapshot, long sourceTerm, Instant now)
       throws IOException {
+    checkUnchanged();
     if (log.prepareFor(snapshot, sourceTerm) == StateReplacement.REJECT_SNAPSHOT) {
       snapshotDirectory().deleteReceivedUpTo(snapshot.id().index());
       return Optional.empty();
@@ -120,6 +121,7 @@ public final class DamagedStorage implements AutoCloseable {
     marker.quarantine(databases.getLast());
     WitnessStatus.write(directory, snapshot.id().index()); // the source had it confirmed
     snapshots.moveIntoPlace(snapshot.id());
+    marker.prune();
     return Optional.of(marker.markRepaired(now));
   }
 

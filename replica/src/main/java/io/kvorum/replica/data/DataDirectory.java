@@ -1,11 +1,14 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.common.DirectoryChangedException;
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
+import io.kvorum.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -55,6 +58,7 @@ public final class DataDirectory implements AutoCloseable {
   private final Path memberDirectory;
   private final Path wal;
   private final FileChannel lockFile;
+  private final DirectoryPin pin;
   private final SyncMode syncMode;
   private StoreIdentity identity;
   private Optional<BootstrapInfo> bootstrap;
@@ -63,12 +67,14 @@ public final class DataDirectory implements AutoCloseable {
       Path memberDirectory,
       Path wal,
       FileChannel lockFile,
+      DirectoryPin pin,
       SyncMode syncMode,
       StoreIdentity identity,
       Optional<BootstrapInfo> bootstrap) {
     this.memberDirectory = memberDirectory;
     this.wal = wal;
     this.lockFile = lockFile;
+    this.pin = pin;
     this.syncMode = syncMode;
     this.identity = identity;
     this.bootstrap = bootstrap;
@@ -84,7 +90,7 @@ public final class DataDirectory implements AutoCloseable {
   /// Opens `dataDirectory`, starting its initialization if it is new.
   ///
   /// @param walDirectory the Raft log directory, if it is outside the data directory
-  /// @throws DataDirectoryException if the directory is unusable, in which case nothing has been
+  /// @throws DataDirectoryException if the directory is unusable, in which case no data has been
   ///   modified
   public static DataDirectory open(
       Path dataDirectory, Optional<Path> walDirectory, Bootstrapper bootstrapper)
@@ -125,6 +131,8 @@ public final class DataDirectory implements AutoCloseable {
       SyncMode syncMode,
       Bootstrapper bootstrapper)
       throws IOException, DataDirectoryException {
+    requireDirectories(wal, memberDirectory);
+    DirectoryPin pin = pinLocked(memberDirectory, wal, syncMode);
     new StaleFiles(memberDirectory, wal).resume();
     Path file = memberDirectory.resolve(StoreIdentity.FILE_NAME);
     Optional<StoreIdentity> existing = StoreIdentity.read(file);
@@ -132,6 +140,17 @@ public final class DataDirectory implements AutoCloseable {
     if (existing.isEmpty() || existing.get().state() == StoreIdentity.State.BOOTSTRAPPING) {
       checkNoOrphanedData(existing, wal, memberDirectory);
       BootstrapInfo bootstrap = bootstrapper.resolve();
+      // That can take any amount of time, in which the real files may have arrived.
+      pin.check();
+      if (!StoreIdentity.read(file).equals(existing)) {
+        throw new DirectoryChangedException(memberDirectory);
+      }
+      checkNoOrphanedData(existing, wal, memberDirectory);
+      if (existing.isPresent()) {
+        log.atWarn().log("data directory was only partially initialized; reinitializing it");
+        clear(wal);
+        FileOperations.deleteTree(database(memberDirectory));
+      }
       StoreIdentity identity =
           new StoreIdentity(
               bootstrap.clusterId(),
@@ -140,16 +159,14 @@ public final class DataDirectory implements AutoCloseable {
               StoreIdentity.State.BOOTSTRAPPING);
       directory =
           new DataDirectory(
-              memberDirectory, wal, lockFile, syncMode, identity, Optional.of(bootstrap));
+              memberDirectory, wal, lockFile, pin, syncMode, identity, Optional.of(bootstrap));
       identity.writeTo(directory.files(memberDirectory));
-      clear(wal);
-      FileOperations.deleteTree(directory.database());
     } else {
       directory =
           new DataDirectory(
-              memberDirectory, wal, lockFile, syncMode, existing.get(), Optional.empty());
-      requireDirectories(wal, memberDirectory);
+              memberDirectory, wal, lockFile, pin, syncMode, existing.get(), Optional.empty());
       requireLogAndDatabase(directory);
+      Files.deleteIfExists(wal.resolve(RestoreStagingArea.NAME)); // it lets a restore clear the log
     }
     LockedDirectory.clearMark(memberDirectory);
     FileOperations.deleteTree(directory.tempDirectory());
@@ -160,12 +177,33 @@ public final class DataDirectory implements AutoCloseable {
     return directory;
   }
 
+  /// Pins a member's directories, as far as they exist.
+  public static DirectoryPin pin(Path dataDirectory, Path wal) {
+    Path memberDirectory = dataDirectory.resolve(MEMBER_DIRECTORY);
+    return new DirectoryPin(memberDirectory, memberDirectory.resolve(LOCK), wal);
+  }
+
+  /// Returns the pin on the directories that were opened.
+  public DirectoryPin pin() {
+    return pin;
+  }
+
+  /// Creates the log directory first, so that a volume that arrives there later is noticed.
+  static DirectoryPin pinLocked(Path memberDirectory, Path wal, SyncMode syncMode)
+      throws IOException {
+    if (!FileOperations.exists(wal)) {
+      var unused = DirectoryFiles.openDirectory(wal, syncMode);
+    }
+    return pin(memberDirectory.resolveSibling(""), wal);
+  }
+
   /// Deletes a directory's contents, except those that it [ignores][#isIgnored]. The directory
-  /// itself could be a mount point or a symbolic link.
+  /// itself could be a mount point or a symbolic link. In name order, segments go before the files
+  /// that show them to be disposable.
   static void clear(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       try (Stream<Path> entries = Files.list(directory)) {
-        for (Path entry : entries.filter(path -> !isIgnored(path)).toList()) {
+        for (Path entry : entries.filter(path -> !isIgnored(path)).sorted().toList()) {
           FileOperations.deleteTree(entry);
         }
       }
@@ -174,7 +212,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Durably creates a log directory and its [#ETCD_GUARD_FILE] if they do not exist.
   private void createEtcdGuardFile(Path logDirectory) throws IOException {
-    if (!Files.exists(logDirectory.resolve(ETCD_GUARD_FILE))) {
+    if (!FileOperations.exists(logDirectory.resolve(ETCD_GUARD_FILE))) {
       LogFiles files = files(logDirectory);
       files.create(ETCD_GUARD_FILE).close();
       files.forceDirectory();
@@ -196,21 +234,21 @@ public final class DataDirectory implements AutoCloseable {
   private static void requireDirectories(Path wal, Path memberDirectory)
       throws IOException, DataDirectoryException {
     for (Path requiredPath : List.of(wal, database(memberDirectory))) {
-      if (Files.exists(requiredPath) && !Files.isDirectory(requiredPath)) {
+      if (FileOperations.exists(requiredPath) && !Files.isDirectory(requiredPath)) {
         throw new DataDirectoryException(
             "data directory cannot be used: " + requiredPath + " is not a directory");
       }
     }
   }
 
-  /// Fails if there is a log or database but no identity file, which means that the directory is
-  /// corrupt or belongs to another application.
+  /// Fails if there is a log or database, other than that of an interrupted bootstrap, but no
+  /// identity file, which means that the directory is corrupt or belongs to another application.
   private static void checkNoOrphanedData(
       Optional<StoreIdentity> existing, Path wal, Path memberDirectory)
       throws IOException, DataDirectoryException {
-    requireDirectories(wal, memberDirectory);
-    if (existing.isPresent()) {
-      log.atWarn().log("data directory was only partially initialized; reinitializing it");
+    if (existing.isPresent()
+        && SegmentedLog.isUnused(
+            DirectoryFiles.openDirectory(wal), entries(wal), existing.get().toLogIdentity())) {
       return;
     }
     for (Path requiredPath : List.of(wal, database(memberDirectory))) {
@@ -218,8 +256,9 @@ public final class DataDirectory implements AutoCloseable {
         String message =
             "data directory has "
                 + requiredPath
-                + " but no identity file; it is corrupt or belongs to another application";
-        throw Files.exists(wal.resolve(ETCD_GUARD_FILE))
+                + " but no identity file for it; a volume is missing, or the directory is corrupt"
+                + " or belongs to another application";
+        throw FileOperations.exists(wal.resolve(ETCD_GUARD_FILE))
             ? DataDirectoryException.stale(message)
             : new DataDirectoryException(message);
       }
@@ -240,18 +279,18 @@ public final class DataDirectory implements AutoCloseable {
 
   private static void prepare(Path dataDirectory, Path memberDirectory, SyncMode syncMode)
       throws IOException, DataDirectoryException {
-    if (!Files.exists(dataDirectory)) {
+    if (!FileOperations.exists(dataDirectory)) {
       PrivateFiles.createDirectories(dataDirectory);
     }
     if (!Files.isDirectory(dataDirectory)) {
       throw new DataDirectoryException("data directory " + dataDirectory + " is not a directory");
     }
-    if (Files.exists(dataDirectory.resolve("proxy"))) {
+    if (FileOperations.exists(dataDirectory.resolve("proxy"))) {
       throw new DataDirectoryException(
           "data directory " + dataDirectory + " contains v2 proxy data, which is not supported");
     }
-    if (Files.exists(dataDirectory.resolve(RestoreStagingArea.NAME))
-        && !Files.exists(memberDirectory)) {
+    if (FileOperations.exists(dataDirectory.resolve(RestoreStagingArea.NAME))
+        && !FileOperations.exists(memberDirectory)) {
       throw new DataDirectoryException(
           "data directory "
               + dataDirectory
@@ -267,7 +306,7 @@ public final class DataDirectory implements AutoCloseable {
                       .addKeyValue("path", entry)
                       .log("found invalid file under data directory"));
     }
-    if (!Files.exists(memberDirectory)) {
+    if (!FileOperations.exists(memberDirectory)) {
       PrivateFiles.createDirectories(memberDirectory);
       DirectoryFiles.openDirectory(dataDirectory, syncMode).forceDirectory();
     }
@@ -338,6 +377,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Opens one of the member's directories, creating it if necessary.
   LogFiles files(Path directory) throws IOException {
+    pin.check();
     return DirectoryFiles.openDirectory(directory, syncMode);
   }
 
@@ -347,7 +387,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// The path of the current state database.
   public Path database() throws IOException {
-    return database(memberDirectory);
+    return databases().getLast();
   }
 
   /// Returns the database with the highest index in its name. Installing a snapshot creates a
@@ -358,6 +398,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Returns the paths of all state databases, with the current one last.
   List<Path> databases() throws IOException {
+    pin.check();
     return databases(memberDirectory);
   }
 
@@ -430,12 +471,14 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   public static boolean hasEntries(Path directory) throws IOException {
-    if (!FileOperations.isDirectory(directory)) {
-      return false;
-    }
-    try (Stream<Path> entries = Files.list(directory)) {
-      return entries.anyMatch(entry -> !entry.endsWith(ETCD_GUARD_FILE) && !isIgnored(entry));
-    }
+    return FileOperations.isDirectory(directory) && !entries(directory).isEmpty();
+  }
+
+  private static List<String> entries(Path directory) throws IOException {
+    return FileOperations.list(directory).stream()
+        .filter(entry -> !entry.endsWith(ETCD_GUARD_FILE) && !isIgnored(entry))
+        .map(entry -> String.valueOf(entry.getFileName()))
+        .toList();
   }
 
   private static boolean isIgnored(Path entry) {

@@ -1,8 +1,10 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.raft.log.LogOptions.SyncMode;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.peer.KnownPeers;
 import java.io.IOException;
@@ -21,11 +23,13 @@ public final class LockedDirectory implements AutoCloseable {
   private final Path memberDirectory;
   private final Path wal;
   private final FileChannel lockFile;
+  private final DirectoryPin pin;
 
-  private LockedDirectory(Path memberDirectory, Path wal, FileChannel lockFile) {
+  private LockedDirectory(Path memberDirectory, Path wal, FileChannel lockFile) throws IOException {
     this.memberDirectory = memberDirectory;
     this.wal = wal;
     this.lockFile = lockFile;
+    this.pin = DataDirectory.pinLocked(memberDirectory, wal, SyncMode.ALWAYS);
   }
 
   /// Locks the data directory, and finishes quarantining it if that was interrupted.
@@ -35,17 +39,22 @@ public final class LockedDirectory implements AutoCloseable {
   public static Optional<LockedDirectory> lock(Path dataDirectory, Path wal)
       throws IOException, DataDirectoryException {
     Path memberDirectory = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
-    if (!Files.isDirectory(memberDirectory)) {
+    if (!FileOperations.isDirectory(memberDirectory)) {
       return Optional.empty();
     }
     FileChannel lockFile = DataDirectory.lock(memberDirectory.resolve(DataDirectory.LOCK));
     try {
       new StaleFiles(memberDirectory, wal).resume();
+      return Optional.of(new LockedDirectory(memberDirectory, wal, lockFile));
     } catch (Throwable failure) {
       lockFile.close();
       throw failure;
     }
-    return Optional.of(new LockedDirectory(memberDirectory, wal, lockFile));
+  }
+
+  /// Returns the pin on the directories that were locked.
+  public DirectoryPin pin() {
+    return pin;
   }
 
   /// Returns the identity, or empty if the directory has not been bootstrapped.
@@ -65,13 +74,14 @@ public final class LockedDirectory implements AutoCloseable {
     return KnownPeers.open(DirectoryFiles.openDirectory(memberDirectory), identity.storeUuid());
   }
 
-  public boolean isMarkedRolledBack() {
-    return Files.exists(memberDirectory.resolve(ROLLED_BACK_FILE));
+  public boolean isMarkedRolledBack() throws IOException {
+    return FileOperations.exists(memberDirectory.resolve(ROLLED_BACK_FILE));
   }
 
   /// Durably records a rollback, because the only peer that knows of it can go down. The mark stays
   /// until the directory is quarantined or [opened][DataDirectory#open].
   public void markRolledBack() throws IOException {
+    pin.check();
     Path file = memberDirectory.resolve(ROLLED_BACK_FILE);
     PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
     FileOperations.syncDirectory(memberDirectory);
@@ -88,6 +98,7 @@ public final class LockedDirectory implements AutoCloseable {
   /// @return the name of the subdirectory that now holds them, in both the member directory and the
   ///   log directory
   public String quarantine() throws IOException {
+    pin.check();
     return new StaleFiles(memberDirectory, wal).quarantine();
   }
 

@@ -76,7 +76,11 @@ public record MemberStorage(
 
   private static MemberStorage doOpen(DataDirectory directory, Options options)
       throws DataDirectoryException {
-    new DamageMarker(directory.path()).checkAbsent();
+    try {
+      new DamageMarker(directory.path()).checkAbsent();
+    } catch (IOException e) {
+      throw DataDirectory.wrapIoException(directory.path(), e);
+    }
     StoreOptions storeOptions =
         StoreOptions.defaults()
             .withRecordCacheBytes(

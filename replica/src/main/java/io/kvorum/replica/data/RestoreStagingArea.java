@@ -50,7 +50,7 @@ public final class RestoreStagingArea implements AutoCloseable {
   public static RestoreStagingArea open(Path dataDirectory, Optional<Path> logDirectory)
       throws IOException, DataDirectoryException {
     Path staging = dataDirectory.resolve(NAME);
-    boolean isNew = !Files.exists(dataDirectory);
+    boolean isNew = !FileOperations.exists(dataDirectory);
     if (!isNew && !containsOnly(dataDirectory, List.of(NAME))) {
       throw new DataDirectoryException(
           "data-dir \"" + dataDirectory + "\" not empty or could not be read");
@@ -88,10 +88,10 @@ public final class RestoreStagingArea implements AutoCloseable {
   private static boolean isAvailable(Path logDirectory, Path staging) throws IOException {
     Path marker = staging.resolve(MARKER);
     Path logMarker = logDirectory.resolve(NAME);
-    return !Files.exists(logDirectory)
+    return !FileOperations.exists(logDirectory)
         || containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD_FILE))
-        || (Files.exists(marker)
-            && Files.exists(logMarker)
+        || (FileOperations.exists(marker)
+            && FileOperations.exists(logMarker)
             && Files.readString(marker).equals(Files.readString(logMarker)));
   }
 
@@ -120,7 +120,8 @@ public final class RestoreStagingArea implements AutoCloseable {
 
   private void deleteFiles() throws IOException {
     FileOperations.deleteTree(stagedDataDirectory());
-    if (logDirectory.isPresent()) {
+    // Another volume may have been mounted there since the restore began.
+    if (logDirectory.isPresent() && isAvailable(logDirectory.get(), dataDirectory.resolve(NAME))) {
       DataDirectory.clear(logDirectory.get());
     }
   }

@@ -46,6 +46,7 @@ public final class SnapshotFiles {
             .received(lastEntry)
             .orElseThrow(() -> new IOException("snapshot at " + lastEntry + " is missing"));
     Path database = directory.databaseForSnapshot(lastEntry.index());
+    directory.pin().check();
     Files.move(received, database, StandardCopyOption.ATOMIC_MOVE);
     directory.syncDatabases();
     directory.files(directory.snapshots()).forceDirectory();

@@ -6,10 +6,10 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles.DirectoryLock;
 import io.kvorum.raft.log.SegmentedLog;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -62,7 +62,7 @@ final class StaleFiles {
 
   /// Finishes an interrupted [#quarantine], if there was one.
   void resume() throws IOException {
-    for (Path entry : list(memberDirectory)) {
+    for (Path entry : FileOperations.list(memberDirectory)) {
       String name = String.valueOf(entry.getFileName());
       if (isQuarantined(entry) && name.endsWith(PENDING_SUFFIX)) {
         moveAll(name.substring(0, name.length() - PENDING_SUFFIX.length()));
@@ -84,10 +84,15 @@ final class StaleFiles {
   private void moveContents(Path directory, Path target) throws IOException {
     PrivateFiles.createDirectories(target);
     FileOperations.syncDirectory(directory);
-    for (Path entry : list(directory)) {
+    for (Path entry : FileOperations.list(directory)) {
       String name = String.valueOf(entry.getFileName());
       if (!LEFT_IN_PLACE.contains(name) && !isQuarantined(entry) && !containsLog(entry)) {
-        Files.move(entry, target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+        Path destination = target.resolve(name);
+        // Only an empty lock file can be there, unless the crash happened with another log volume.
+        if (FileOperations.exists(destination) && Files.size(destination) > 0) {
+          throw new FileAlreadyExistsException(destination.toString());
+        }
+        Files.move(entry, destination, StandardCopyOption.ATOMIC_MOVE);
       }
     }
     FileOperations.syncDirectory(target);
@@ -96,11 +101,5 @@ final class StaleFiles {
 
   private boolean containsLog(Path entry) throws IOException {
     return Files.isDirectory(entry) && wal.toRealPath().startsWith(entry.toRealPath());
-  }
-
-  private static List<Path> list(Path directory) throws IOException {
-    try (Stream<Path> entries = Files.list(directory)) {
-      return entries.toList();
-    }
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogFile;
 import io.kvorum.raft.log.LogFiles;
@@ -59,7 +60,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
   ///
   /// @throws DataDirectoryException if it is corrupt or has another format
   public static Optional<StoreIdentity> read(Path file) throws IOException, DataDirectoryException {
-    if (!Files.exists(file)) {
+    if (!FileOperations.exists(file)) {
       return Optional.empty();
     }
     String content = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);

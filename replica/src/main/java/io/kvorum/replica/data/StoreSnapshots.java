@@ -119,8 +119,9 @@ public final class StoreSnapshots implements SnapshotStore {
     }
   }
 
-  private static void delete(Path oldDatabase) {
+  private void delete(Path oldDatabase) {
     try {
+      directory.pin().check();
       FileOperations.deleteTree(oldDatabase);
     } catch (IOException e) {
       log.atWarn().setCause(e).log("failed to delete the database replaced by a snapshot");

@@ -103,7 +103,6 @@ class DamagedStorageTest {
 
   private Optional<Path> repair(EntryId id, long sourceTerm, Instant now) throws Exception {
     try (DamagedStorage storage = openDamaged()) {
-      storage.makeRoom();
       receive(id);
       return storage.install(metadata(id), sourceTerm, now);
     }

@@ -2,7 +2,14 @@ package io.kvorum.replica.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.contentOf;
 
+import io.kvorum.common.DirectoryChangedException;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,9 +18,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Checks docs/decisions/0003-data-directory.md, and raft-RC6, raft-M12.
 class DataDirectoryTest {
@@ -84,12 +94,98 @@ class DataDirectoryTest {
   @Test
   void bootstrapInterrupted_reopened_startsFromScratch() throws Exception {
     try (DataDirectory directory = open()) {
-      Files.writeString(directory.wal().resolve("segment"), "half");
+      SegmentedLog.create(
+          directory.files(directory.wal()),
+          directory.identity().toLogIdentity(),
+          LogOptions.defaults(() -> 0),
+          new SnapshotMetadata(EntryId.NONE, Configuration.EMPTY));
     }
 
     try (DataDirectory directory = open()) {
       assertThat(directory.bootstrap()).isPresent();
       assertThat(directory.wal().toFile().list()).containsExactly(DataDirectory.ETCD_GUARD_FILE);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "member/wal", "member/wal/segment", "member/db", "member/identity"})
+  void realFilesArriveDuringTheWait_bootstrap_failsAndKeepsThem(String part) throws Exception {
+    bootstrap();
+    Path real = Files.move(root, parent.resolve("real")).resolve(part);
+    List<String> before = contents(real);
+    DataDirectory.Bootstrapper slow =
+        () -> {
+          swap(root.resolve(part), real);
+          return initialMember(CLUSTER, MEMBER);
+        };
+
+    assertThatThrownBy(() -> DataDirectory.open(root, Optional.empty(), slow))
+        .isInstanceOf(DataDirectoryException.class);
+
+    assertThat(contents(root.resolve(part))).isEqualTo(before);
+  }
+
+  @Test
+  void bootstrapInterrupted_reopenedWithARealLog_keepsIt() throws Exception {
+    open().close();
+    Path segment = Files.writeString(root.resolve("member/wal/0000000000000001.segment"), "log");
+
+    assertThatThrownBy(this::open).hasMessageContaining("a volume is missing");
+
+    assertThat(segment).exists();
+  }
+
+  @Test
+  void lockedDirectory_volumeSwapped_isNeitherMarkedNorQuarantined() throws Exception {
+    bootstrap();
+    Path real = Files.move(root, parent.resolve("real"));
+    bootstrap();
+    try (var locked = LockedDirectory.lock(root, root.resolve("member/wal")).orElseThrow()) {
+      swap(root, real);
+
+      assertThatThrownBy(locked::markRolledBack).isInstanceOf(DirectoryChangedException.class);
+      assertThatThrownBy(locked::quarantine).isInstanceOf(DirectoryChangedException.class);
+    }
+  }
+
+  @Test
+  void restore_logVolumeSwapped_cleanupKeepsTheLog() throws Exception {
+    bootstrap();
+    Path wal = Files.createDirectory(parent.resolve("wal"));
+
+    try (var restore = RestoreStagingArea.open(parent.resolve("restored"), Optional.of(wal))) {
+      restore.markLogDirectory();
+      swap(wal, root.resolve("member/wal"));
+    }
+
+    assertThat(wal.resolve("segment")).exists();
+  }
+
+  @Test
+  void identityCannotBeExamined_read_fails() throws Exception {
+    Path loop = Files.createSymbolicLink(parent.resolve("loop"), parent.resolve("loop"));
+
+    assertThatThrownBy(() -> StoreIdentity.read(loop)).isInstanceOf(IOException.class);
+  }
+
+  private void swap(Path path, Path replacement) {
+    try {
+      if (Files.exists(path)) {
+        Files.move(path, parent.resolve("hidden"));
+      }
+      Files.move(replacement, path);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static List<String> contents(Path path) throws IOException {
+    try (Stream<Path> files = Files.walk(path)) {
+      return files
+          .filter(Files::isRegularFile)
+          .sorted()
+          .map(file -> contentOf(file.toFile()))
+          .toList();
     }
   }
 
