@@ -101,6 +101,13 @@ groups:
           summary: 'The store of {{ $labels.instance }} keeps getting damaged, and the member has stopped repairing it.'
           description: 'Its disk is probably failing. See "A member is not repaired" in docs/operate/manual-recovery.md.'
 
+      - alert: KvorumReplacementsStopped
+        expr: kvorum_quarantine_limit_reached == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The data directory of {{ $labels.instance }} is stale again, and the member has stopped replacing itself.'
+          description: 'It continues once you remove a quarantined copy. See "A member is not replaced" in docs/operate/manual-recovery.md.'
+
   - name: kvorum-requests
     rules:
       - alert: KvorumRequestsFail

@@ -46,6 +46,8 @@ tests:
       - {series: 'kvorum_store_damaged{instance="repairing"}', values: '0x85 1x5'}
       - {series: 'kvorum_store_damaged{instance="damaged-again"}', values: '1x90'}
       - {series: 'kvorum_repair_limit_reached{instance="damaged-again"}', values: '1x90'}
+      - {series: 'kvorum_quarantine_limit_reached{instance="damaged"}', values: '0x90'}
+      - {series: 'kvorum_quarantine_limit_reached{instance="stale-again"}', values: '1x90'}
 
       - {series: 'grpc_server_handled_total{job="kvorum", instance="failing", grpc_code="Unavailable"}', values: '0+6x90'}
       - {series: 'grpc_server_handled_total{job="kvorum", instance="failing", grpc_code="OK"}', values: '0+94x90'}
@@ -161,6 +163,7 @@ tests:
           - {labels: '{alertname="KvorumScrubOverdue", severity="warning", instance="unscrubbed"}', value: 1}
           - {labels: '{alertname="KvorumStoreDamaged", severity="warning", instance="damaged"}', value: 1}
           - {labels: '{alertname="KvorumRepairsStopped", severity="critical", instance="damaged-again"}', value: 1}
+          - {labels: '{alertname="KvorumReplacementsStopped", severity="critical", instance="stale-again"}', value: 1}
           - {labels: '{alertname="KvorumRequestsFail", severity="warning", instance="failing-at-times"}', value: 1}
           - {labels: '{alertname="KvorumRequestsFail", severity="warning", instance="failing"}', value: 1}
           - {labels: '{alertname="KvorumRequestsFail", severity="critical", instance="failing"}', value: 1}

@@ -188,6 +188,35 @@ class SelfReplacementIT {
   }
 
   @Test
+  void threeQuarantinedCopies_staleAgain_keepsItsIdUntilOneIsRemoved() throws Exception {
+    start(Cluster.builder(directory));
+    ClusterMember member = cluster.followers().getFirst();
+    for (int copy = 1; copy <= 3; copy++) {
+      member.kill();
+      Files.writeString(file(member, "known-peers"), "garbage");
+      member.start();
+      member.awaitHealthy();
+    }
+    long oldId = idOf(member);
+    member.kill();
+    Files.writeString(file(member, "known-peers"), "garbage");
+
+    startAndAwait(List.of(member), "stopped replacing this member");
+
+    await("that it is not replaced")
+        .during(Duration.ofSeconds(4))
+        .until(() -> idOf(member) == oldId);
+    assertThat(member.process().get("/readyz")).contains("remove the oldest stale-N");
+    assertThat(member.process().metric("kvorum_quarantine_limit_reached")).isEqualTo(1);
+    assertThat(file(member, "stale-1/identity")).exists();
+    Directories.delete(file(member, "stale-1"));
+    Directories.delete(file(member, "wal/stale-1"));
+    awaitPromoted(member, oldId);
+    assertThat(file(member, "stale-4/identity")).exists();
+    assertThat(member.process().metric("kvorum_quarantine_limit_reached")).isZero();
+  }
+
+  @Test
   void removedMember_restarted_returnsOnlyOnceAddedAgain() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.followers().getFirst();

@@ -49,6 +49,7 @@ final class DamageInjector {
 
   /// Prepares a damage. The victim has the same role afterward, unless an election intervenes.
   Damage prepare(FaultKind kind, ClusterMember victim) throws IOException, InterruptedException {
+    MemberFiles.of(victim).deleteQuarantined();
     return switch (kind) {
       case WIPE_DISK -> wipe(victim);
       case ROLL_BACK_BOOTS -> rollBackBoots(victim);

@@ -49,6 +49,15 @@ record MemberFiles(Path dataDirectory) {
     return list(dataDirectory.resolve("member").resolve("wal"), ".*\\.segment");
   }
 
+  /// Deletes the quarantined copies, as an operator must before the member reaches their limit.
+  void deleteQuarantined() throws IOException {
+    for (String parent : List.of("member", "member/wal")) {
+      for (Path copy : list(dataDirectory.resolve(parent), "stale-\\d+")) {
+        Directories.delete(copy);
+      }
+    }
+  }
+
   private List<Path> inDatabases(String namePattern) throws IOException {
     List<Path> files = new ArrayList<>();
     for (Path database : databases()) {

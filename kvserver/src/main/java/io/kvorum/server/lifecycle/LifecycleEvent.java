@@ -80,6 +80,9 @@ public sealed interface LifecycleEvent {
   /// The store has been repaired too often to be repaired again for now.
   record RepairLimitReached(String detail) implements LifecycleEvent {}
 
+  /// The data directory is stale, but holds too many quarantined copies to take another.
+  record QuarantineLimitReached(String detail) implements LifecycleEvent {}
+
   /// A repair or a replacement has made the data directory usable.
   record Recovered() implements LifecycleEvent {}
 

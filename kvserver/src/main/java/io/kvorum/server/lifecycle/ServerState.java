@@ -6,6 +6,7 @@ import io.kvorum.server.lifecycle.LifecycleEvent.DirectoryEmpty;
 import io.kvorum.server.lifecycle.LifecycleEvent.DirectoryStale;
 import io.kvorum.server.lifecycle.LifecycleEvent.MemberFailed;
 import io.kvorum.server.lifecycle.LifecycleEvent.MemberRemoved;
+import io.kvorum.server.lifecycle.LifecycleEvent.QuarantineLimitReached;
 import io.kvorum.server.lifecycle.LifecycleEvent.RaftProgress;
 import io.kvorum.server.lifecycle.LifecycleEvent.Ready;
 import io.kvorum.server.lifecycle.LifecycleEvent.Recovered;
@@ -50,7 +51,9 @@ public sealed interface ServerState {
   record Repairing(String detail, boolean isAtLimit) implements ServerState {}
 
   /// Its data directory is stale, and it is having itself replaced (decision 58).
-  record Replacing(String detail) implements ServerState {}
+  ///
+  /// @param isAtLimit whether it waits for an operator to remove a quarantined copy
+  record Replacing(String detail, boolean isAtLimit) implements ServerState {}
 
   /// It has been removed from its cluster, and waits to be closed.
   record Removed() implements ServerState {}
@@ -74,7 +77,7 @@ public sealed interface ServerState {
       case StepStarted(var detail) -> withDetail(detail);
       case DirectoryEmpty() ->
           this instanceof Checking || this instanceof Replacing ? new Bootstrapping("") : this;
-      case DirectoryStale() -> this instanceof Checking ? new Replacing("") : this;
+      case DirectoryStale() -> this instanceof Checking ? new Replacing("", false) : this;
       case DirectoryChanged() -> this instanceof Removed ? this : initial();
       case RaftProgress progress -> isStarting() ? observe(progress) : this;
       case CheckStarted(var detail) -> isStarting() ? new Checking(detail) : this;
@@ -82,6 +85,10 @@ public sealed interface ServerState {
       case MemberFailed failure -> afterFailure(failure);
       case RepairLimitReached(var detail) ->
           this instanceof Repairing ? new Repairing(detail, true) : this;
+      case QuarantineLimitReached(var detail) ->
+          this instanceof Checking || this instanceof Replacing
+              ? new Replacing(detail, true)
+              : this;
       case Recovered() -> this instanceof Repairing || this instanceof Replacing ? initial() : this;
       case MemberRemoved() -> new Removed();
       case StopRequested() -> new Stopping(this instanceof Serving);
@@ -104,7 +111,7 @@ public sealed interface ServerState {
       return new Bootstrapping(detail);
     }
     if (this instanceof Replacing) {
-      return new Replacing(detail);
+      return new Replacing(detail, false);
     }
     return this instanceof Repairing ? new Repairing(detail, false) : this;
   }
@@ -134,7 +141,7 @@ public sealed interface ServerState {
         return new Repairing("", false);
       }
       if (failure.kind().isStale() && failure.canReplace()) {
-        return new Replacing("");
+        return new Replacing("", false);
       }
     }
     return new Failed(failure.kind());
@@ -173,7 +180,7 @@ public sealed interface ServerState {
           "rejected by its peers: " + String.join("; ", reasons) + "; " + Remedies.CHOOSE_DATA;
       case Serving() -> "serving";
       case Repairing(var detail, var isAtLimit) -> join("repairing its damaged store", detail);
-      case Replacing(var detail) ->
+      case Replacing(var detail, var isAtLimit) ->
           join("replacing itself, because its data directory is stale", detail);
       case Removed() -> "removed from its cluster";
       case Failed(var kind) -> "stopped by a failure; see its log";

@@ -123,6 +123,10 @@ public final class ServerMetrics {
         "kvorum_repair_limit_reached",
         "1 if the store is damaged, but has been repaired too often to be repaired again.",
         () -> state.get() instanceof ServerState.Repairing repair && repair.isAtLimit() ? 1 : 0);
+    meters.gauge(
+        "kvorum_quarantine_limit_reached",
+        "1 if the data directory is stale, but holds too many quarantined copies to be replaced.",
+        () -> state.get() instanceof ServerState.Replacing stale && stale.isAtLimit() ? 1 : 0);
   }
 
   /// Removes the metrics of the current member, which is being closed.

@@ -142,6 +142,8 @@ public final class AutoReplace {
         quarantine(directory);
       } else if (result.outcome() instanceof StartupDecision.MarkRolledBack) {
         directory.markRolledBack();
+      } else {
+        lifecycle.on(new LifecycleEvent.Recovered()); // in case it waited at the quarantine limit
       }
     }
     if (directory.isMarkedRolledBack()) {

@@ -4,6 +4,7 @@ import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.StaleFiles;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.server.bootstrap.FormationGuard;
@@ -105,7 +106,8 @@ final class StartupLoop {
       ClusterView view = poll();
       StartupDecision decision =
           resolveDeferral(StartupPolicy.decide(reexamine(), view, config.get(ELECTION_TIMEOUT)));
-      if (decision instanceof Outcome outcome) {
+      Optional<String> limit = findQuarantineLimit(decision);
+      if (limit.isEmpty() && decision instanceof Outcome outcome) {
         return new Result(outcome, view.relevantTo(local));
       }
       if (decision instanceof Fail(var message)) {
@@ -114,7 +116,11 @@ final class StartupLoop {
       if (standby == null) {
         standby = StandbyPort.open(peers, () -> hasObjection ? OBJECTION : report);
       }
-      act(decision, view.relevantTo(local));
+      if (limit.isPresent()) {
+        reportLimit(limit.get());
+      } else {
+        act(decision, view.relevantTo(local));
+      }
       Thread.sleep(INTERVAL);
     }
   }
@@ -132,6 +138,25 @@ final class StartupLoop {
         local.peerUrls(),
         new LocalMember.Empty(empty.origin(), objection),
         local.incarnation());
+  }
+
+  /// A member that has no room for its files must not give up its ID either.
+  private Optional<String> findQuarantineLimit(StartupDecision decision) throws IOException {
+    boolean discardsFiles =
+        !(local.directory() instanceof LocalMember.Empty)
+            && (decision instanceof Replace || decision instanceof StartupDecision.Quarantine);
+    return discardsFiles
+        ? StaleFiles.findLimit(config.identity().dataDirectory(), config.identity().logDirectory())
+        : Optional.empty();
+  }
+
+  private void reportLimit(String status) {
+    requests.reset();
+    lifecycle.on(new LifecycleEvent.QuarantineLimitReached(status));
+    if (!status.equals(lastLogged)) {
+      lastLogged = status;
+      log.atError().addKeyValue("status", status).log("stopped replacing this member");
+    }
   }
 
   private ClusterView poll() throws InterruptedException {

@@ -44,6 +44,7 @@ class ServerStateTest {
           LOST_LOG,
           new MemberFailed(FailureKind.DISK_FULL, true, true),
           new RepairLimitReached("limit"),
+          new LifecycleEvent.QuarantineLimitReached("limit"),
           new Recovered(),
           new MemberRemoved(),
           new StopRequested());

@@ -10,9 +10,13 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// Quarantines a member's files, which leaves its data directory empty (decision 58).
 ///
@@ -22,9 +26,10 @@ import java.util.stream.Stream;
 /// last, so whoever finds the temporary name after a crash finishes the job.
 ///
 /// The caller must hold the data directory's lock.
-final class StaleFiles {
+public final class StaleFiles {
+  private static final int MAX_COPIES = 3;
   private static final String PENDING_SUFFIX = ".tmp";
-  private static final Pattern NAME = Pattern.compile("stale-[0-9]+(\\.tmp)?");
+  private static final Pattern NAME = Pattern.compile("stale-([0-9]{1,18})(\\.tmp)?");
   private static final Set<String> LEFT_IN_PLACE =
       Set.of(
           DataDirectory.LOCK,
@@ -45,17 +50,35 @@ final class StaleFiles {
     return NAME.matcher(String.valueOf(entry.getFileName())).matches();
   }
 
+  /// Returns what an operator has to do before any more files may be quarantined, if anything.
+  public static Optional<String> findLimit(Path dataDirectory, Path wal) throws IOException {
+    Path memberDirectory = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
+    int copies = new StaleFiles(memberDirectory, wal).numbers().size();
+    return copies < MAX_COPIES
+        ? Optional.empty()
+        : Optional.of(
+            "it keeps at most %d quarantined copies, and has %d; remove the oldest stale-N from both %s and %s"
+                .formatted(MAX_COPIES, copies, memberDirectory, wal));
+  }
+
+  /// Returns the numbers of the copies of which any part is left.
+  private NavigableSet<Long> numbers() throws IOException {
+    NavigableSet<Long> numbers = new TreeSet<>();
+    for (Path directory : List.of(memberDirectory, wal)) {
+      for (Path entry : FileOperations.list(directory)) {
+        Matcher name = NAME.matcher(String.valueOf(entry.getFileName()));
+        if (name.matches()) {
+          numbers.add(Long.parseLong(name.group(1)));
+        }
+      }
+    }
+    return numbers;
+  }
+
   /// Durably quarantines the files, and returns the name of the subdirectories that hold them.
   String quarantine() throws IOException {
-    String name =
-        Stream.iterate(1, number -> number + 1)
-            .map(number -> "stale-" + number)
-            .filter(
-                candidate ->
-                    !Files.exists(memberDirectory.resolve(candidate))
-                        && !Files.exists(wal.resolve(candidate)))
-            .findFirst()
-            .orElseThrow();
+    NavigableSet<Long> numbers = numbers();
+    String name = "stale-" + (numbers.isEmpty() ? 1 : numbers.last() + 1);
     moveAll(name);
     return name;
   }

@@ -3,6 +3,7 @@ package io.kvorum.replica.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.SegmentedLog;
 import java.io.IOException;
@@ -45,6 +46,22 @@ class StaleFilesTest {
     assertAllQuarantined();
     assertThat(member.resolve("stale-2/identity")).hasContent("second");
     assertThat(MemberListFile.read(data)).hasSize(1);
+  }
+
+  @Test
+  void threeCopies_oldestRemovedFromBothDirectories_makesRoomForAFourth() throws IOException {
+    StaleFiles files = new StaleFiles(member, wal);
+    for (int i = 1; i <= 3; i++) {
+      assertThat(StaleFiles.findLimit(data, wal)).isEmpty();
+      assertThat(files.quarantine()).isEqualTo("stale-" + i);
+    }
+
+    FileOperations.deleteTree(member.resolve("stale-1"));
+    assertThat(StaleFiles.findLimit(data, wal)).isPresent();
+    FileOperations.deleteTree(wal.resolve("stale-1"));
+
+    assertThat(StaleFiles.findLimit(data, wal)).isEmpty();
+    assertThat(files.quarantine()).isEqualTo("stale-4");
   }
 
   @ParameterizedTest
