@@ -4,6 +4,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
@@ -146,8 +147,18 @@ public interface Kvorum extends AutoCloseable {
 
     /// Sets the URL at which other members reach a durable member, and which it listens on. The
     /// cluster records it, so it must not change across restarts. Port 0 selects a free port, which
-    /// only suits a member that has no peers or never restarts. Default: `localhost:2380`.
+    /// only suits a member that has no peers or never restarts. Any other port requires
+    /// [#initialMembers] or [#join]. Default: its URL among the initial members, or else
+    /// `localhost:2380`.
     Builder peerUrl(URI url);
+
+    /// Lists the durable members that form a cluster, this one included, with the peer URL of each
+    /// [name][#name]. Give all of them the same list, and start them concurrently.
+    ///
+    /// They form the cluster only when all of them are running with empty data directories. A
+    /// member that has lost its data therefore waits for the others, and then replaces its former
+    /// self, as with `--auto-replace`.
+    Builder initialMembers(Map<String, URI> peerUrls);
 
     /// Makes a new durable member join the cluster that serves clients at `endpoints`, whose
     /// members can be embedded or standalone. Has no effect if the data directory is already

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,6 +146,18 @@ class MisuseIT {
     assertRejected(Kvorum.builder().peerUrl(HTTP)::start, "peerUrl() requires dataDirectory()");
     assertRejected(Kvorum.builder().tls(pem, pem, pem)::start, "requires dataDirectory()");
     assertRejected(Kvorum.builder().members(3).clientUrl(HTTP)::start, "a single member");
+  }
+
+  @Test
+  void unclearFormation_started_isRejected() {
+    URI url = URI.create("http://127.0.0.1:2380");
+    Map<String, URI> members = Map.of("kvorum", url);
+
+    assertRejected(durable().peerUrl(url)::start, "requires initialMembers() or join()");
+    assertRejected(durable().initialMembers(members).name("b")::start, "must include b");
+    assertRejected(durable().initialMembers(members).join(url)::start, "conflicts with join()");
+    assertRejected(durable().initialMembers(members)::start, "peerUrl() conflicts");
+    assertRejected(Kvorum.builder().initialMembers(members)::start, "requires dataDirectory()");
   }
 
   @Test

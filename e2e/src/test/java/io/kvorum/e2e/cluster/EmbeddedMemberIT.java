@@ -26,11 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 class EmbeddedMemberIT {
   @TempDir private Path directory;
 
-  private Kvorum.Builder embedded(String scheme) throws IOException {
+  private Kvorum.Builder embedded(String scheme) {
     return Kvorum.builder()
         .name("embedded")
         .dataDirectory(directory.resolve("embedded"))
-        .peerUrl(URI.create(scheme + "://127.0.0.1:" + loopbackPort()));
+        .peerUrl(URI.create(scheme + "://127.0.0.1:0"));
   }
 
   private static void awaitKey(RpcClient client, String key) {
@@ -49,6 +49,7 @@ class EmbeddedMemberIT {
       }
       Kvorum.Builder builder =
           embedded("https")
+              .peerUrl(URI.create("https://127.0.0.1:" + loopbackPort()))
               .tls(files.certificate(), files.key(), files.trustedCas())
               .join(standaloneUrl);
 

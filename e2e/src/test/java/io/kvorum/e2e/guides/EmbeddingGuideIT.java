@@ -10,6 +10,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,7 @@ class EmbeddingGuideIT {
   @Test
   void secondMember_joinsTheFirst_servesItsData(@TempDir Path a, @TempDir Path b)
       throws IOException {
-    try (Kvorum first = start(a, freeUrl(), freeUrl())) {
+    try (Kvorum first = start(a, freeUrl(), Map.of("a", freeUrl()))) {
       URI endpoint = first.endpoints().getFirst();
       try (KvorumClient client = connect(first)) {
         client.put("greeting", "hello");
@@ -36,13 +37,13 @@ class EmbeddingGuideIT {
     assertThat(failures).isEmpty();
   }
 
-  private Kvorum start(Path directory, URI clientUrl, URI peerUrl) {
+  private Kvorum start(Path directory, URI clientUrl, Map<String, URI> peerUrls) {
     Kvorum kvorum =
         Kvorum.builder()
             .name("a")
             .dataDirectory(directory)
             .clientUrl(clientUrl) // such as http://10.0.0.1:2379
-            .peerUrl(peerUrl) // such as http://10.0.0.1:2380
+            .initialMembers(peerUrls) // by name, such as "a" to http://10.0.0.1:2380
             .historyRetention(Duration.ofHours(8))
             .onFailure(alert)
             .start();
@@ -52,7 +53,7 @@ class EmbeddingGuideIT {
   private Kvorum join(Path directory, URI clientUrl, URI peerUrl, URI existingMember) {
     Kvorum kvorum =
         Kvorum.builder()
-            .name("b")
+            .name("d")
             .dataDirectory(directory)
             .clientUrl(clientUrl)
             .peerUrl(peerUrl)

@@ -27,6 +27,7 @@ public final class ClusterBuilder implements Kvorum.Builder {
   Optional<Path> dataDirectory = Optional.empty();
   Optional<URI> clientUrl = Optional.empty();
   Optional<URI> peerUrl = Optional.empty();
+  Map<String, URI> initialMembers = Map.of();
   List<URI> joinEndpoints = List.of();
   boolean generatesCertificate;
   Map<String, String> mutualTls = Map.of();
@@ -83,12 +84,16 @@ public final class ClusterBuilder implements Kvorum.Builder {
 
   @Override
   public Kvorum.Builder name(String name) {
+    checkName(name);
+    this.name = name;
+    return this;
+  }
+
+  private static void checkName(String name) {
     checkArgument(!name.isBlank(), "the name must not be blank");
     checkArgument(
         name.equals(name.strip()) && !name.matches("(?s).*[,=].*"),
         "the name must not contain ',' or '=', or start or end with whitespace");
-    this.name = name;
-    return this;
   }
 
   @Override
@@ -102,6 +107,19 @@ public final class ClusterBuilder implements Kvorum.Builder {
   public Kvorum.Builder peerUrl(URI url) {
     checkUrl(url);
     peerUrl = Optional.of(url);
+    return this;
+  }
+
+  @Override
+  public Kvorum.Builder initialMembers(Map<String, URI> peerUrls) {
+    checkArgument(!peerUrls.isEmpty(), "initialMembers() requires at least one member");
+    peerUrls.forEach(
+        (member, url) -> {
+          checkName(member);
+          checkUrl(url);
+          checkArgument(url.getPort() != 0, "an initial member needs a fixed port: " + url);
+        });
+    initialMembers = new TreeMap<>(peerUrls);
     return this;
   }
 
@@ -146,13 +164,13 @@ public final class ClusterBuilder implements Kvorum.Builder {
 
   private void checkConflicts() {
     if (dataDirectory.isPresent()) {
-      checkState(
-          size == 1,
-          "members() conflicts with dataDirectory(): start each durable member with join()");
+      checkState(size == 1, "members() conflicts with dataDirectory(): use initialMembers()");
       checkState(
           !generatesCertificate,
           "tls() conflicts with dataDirectory(): use tls(certificate, privateKey, trustedCas)");
+      checkFormation();
     } else {
+      checkState(initialMembers.isEmpty(), "initialMembers() requires dataDirectory()");
       checkState(joinEndpoints.isEmpty(), "join() requires dataDirectory()");
       checkState(peerUrl.isEmpty(), "peerUrl() requires dataDirectory()");
       checkState(
@@ -164,6 +182,26 @@ public final class ClusterBuilder implements Kvorum.Builder {
     checkState(
         clientUrl.filter(url -> url.getPort() != 0).isEmpty() || !clientUrl.equals(peerUrl),
         "clientUrl() and peerUrl() must differ");
+  }
+
+  /// A member that can have peers must know them, or it would form a second cluster after losing
+  /// its data.
+  private void checkFormation() {
+    if (initialMembers.isEmpty()) {
+      checkState(
+          peerUrl.filter(url -> url.getPort() != 0).isEmpty()
+              || !joinEndpoints.isEmpty()
+              || Stream.of("join", "initial-cluster", "discovery-srv", "discovery-endpoints")
+                  .anyMatch(serverSettings::containsKey),
+          "peerUrl() requires initialMembers() or join()");
+      return;
+    }
+    checkState(joinEndpoints.isEmpty(), "initialMembers() conflicts with join()");
+    checkState(initialMembers.containsKey(name), "initialMembers() must include " + name);
+    checkState(
+        peerUrl.stream().allMatch(url -> url.equals(initialMembers.get(name))),
+        "peerUrl() conflicts with initialMembers()");
+    initialMembers.values().forEach(this::checkScheme);
   }
 
   private void checkScheme(URI url) {

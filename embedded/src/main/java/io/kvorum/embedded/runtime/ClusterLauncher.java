@@ -64,7 +64,9 @@ final class ClusterLauncher {
   }
 
   private Kvorum launchDurable(Path directory) throws IOException {
-    URI peerUrl = settings.peerUrl.orElse(URI.create(settings.scheme() + "://localhost:2380"));
+    URI defaultUrl = URI.create(settings.scheme() + "://localhost:2380");
+    URI peerUrl =
+        settings.initialMembers.getOrDefault(settings.name, settings.peerUrl.orElse(defaultUrl));
     MemberSpec spec = newSpec(settings.name, directory, peerUrl);
     Map<String, String> configuration = new TreeMap<>(settings.mutualTls);
     settings.mutualTls.forEach((flag, file) -> configuration.put("peer-" + flag, file));
@@ -72,6 +74,14 @@ final class ClusterLauncher {
       configuration.put(
           "join",
           settings.joinEndpoints.stream().map(URI::toString).collect(Collectors.joining(",")));
+    }
+    if (!settings.initialMembers.isEmpty()) {
+      configuration.put(
+          "initial-cluster",
+          settings.initialMembers.entrySet().stream()
+              .map(member -> member.getKey() + "=" + member.getValue())
+              .collect(Collectors.joining(",")));
+      configuration.put("auto-replace", "true");
     }
     boolean isJoining =
         configuration.containsKey("join") || settings.serverSettings.containsKey("join");
@@ -87,7 +97,7 @@ final class ClusterLauncher {
 
     MemberSupervisor member = newMember(spec, configuration, Optional.empty());
     ClusterAdmin admin = start(List.of(member));
-    if (isJoining) {
+    if (isJoining || !settings.initialMembers.isEmpty()) {
       admin.awaitPromotion(member);
     }
     rootPasswordHash.ifPresent(admin::enableAuth);

@@ -4,9 +4,10 @@ import io.kvorum.common.Threads;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
-/// Logs what a startup step is waiting for once it has taken two seconds, and periodically after
-/// that. Wrap the step in a try-with-resources statement.
+/// Logs what a startup step is waiting for once it has taken two seconds, and warns periodically
+/// after that. Wrap the step in a try-with-resources statement.
 public final class StartupProgressLogger implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StartupProgressLogger.class);
   private static final Duration INITIAL_DELAY = Duration.ofSeconds(2);
@@ -28,8 +29,8 @@ public final class StartupProgressLogger implements AutoCloseable {
   private static void report(String description) {
     try {
       Thread.sleep(INITIAL_DELAY);
-      while (true) {
-        log.atInfo().addKeyValue("waiting-for", description).log("startup is waiting");
+      for (Level level = Level.INFO; ; level = Level.WARN) {
+        log.atLevel(level).addKeyValue("waiting-for", description).log("startup is waiting");
         Thread.sleep(INTERVAL);
       }
     } catch (InterruptedException e) {

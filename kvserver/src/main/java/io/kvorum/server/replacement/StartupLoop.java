@@ -29,6 +29,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /// Polls the peers and acts on [StartupPolicy]'s decision, until that is an [Outcome]. It keeps
 /// nothing on disk: after a crash, the same steps lead from wherever the cluster is to the same
@@ -223,9 +224,11 @@ final class StartupLoop {
     lifecycle.on(new LifecycleEvent.StepStarted(step + "it is waiting for " + waitingFor));
     long nowNanos = nanoClock.getAsLong();
     if (!waitingFor.equals(lastLogged) || nowNanos - loggedNanos >= LOG_INTERVAL.toNanos()) {
+      // An embedded member shows only warnings by default.
+      Level level = waitingFor.equals(lastLogged) ? Level.WARN : Level.INFO;
       lastLogged = waitingFor;
       loggedNanos = nowNanos;
-      log.atInfo().addKeyValue("waiting-for", waitingFor).log("startup is waiting");
+      log.atLevel(level).addKeyValue("waiting-for", waitingFor).log("startup is waiting");
     }
   }
 }
