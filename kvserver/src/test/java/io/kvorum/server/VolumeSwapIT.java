@@ -77,7 +77,8 @@ class VolumeSwapIT {
           .isInstanceOf(DirectoryChangedException.class);
       member.stop();
       assertThat(FileOperations.list(member.database())).isEqualTo(files);
-      member.launch();
+      Files.move(data, real); // RocksDB keeps the other path locked in this JVM
+      member.launch(builder -> builder.dataDir(real));
       eventually(() -> assertThat(member.readAll(0)).hasSize(1));
     }
   }

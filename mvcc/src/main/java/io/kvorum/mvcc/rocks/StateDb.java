@@ -455,13 +455,22 @@ public final class StateDb implements AutoCloseable {
     }
   }
 
+  /// Leaves the database open but idle until the process exits. Closing it would delete the other
+  /// database's files as obsolete, and replace its manifest as corrupt.
+  private void abandon() {
+    try {
+      db.disableFileDeletions();
+    } catch (RocksDBException e) {
+      throw reportFailure("close", e);
+    } finally {
+      db.cancelAllBackgroundWork(/* wait= */ true);
+    }
+  }
+
   private void closeHandles() {
     if (db.isOwningHandle() && isDisplaced()) {
-      try {
-        db.disableFileDeletions(); // closing deletes every file that it does not know
-      } catch (RocksDBException e) {
-        throw reportFailure("close", e);
-      }
+      abandon();
+      return;
     }
     for (ColumnFamilyHandle handle : handles) {
       handle.close();

@@ -131,9 +131,9 @@ public final class DataDirectory implements AutoCloseable {
       SyncMode syncMode,
       Bootstrapper bootstrapper)
       throws IOException, DataDirectoryException {
-    requireDirectories(wal, memberDirectory);
     DirectoryPin pin = pinLocked(memberDirectory, wal, syncMode);
     new StaleFiles(memberDirectory, wal).resume();
+    requireDirectories(wal, memberDirectory);
     Path file = memberDirectory.resolve(StoreIdentity.FILE_NAME);
     Optional<StoreIdentity> existing = StoreIdentity.read(file);
     DataDirectory directory;
