@@ -733,7 +733,11 @@ final class Member implements AutoCloseable {
     BackupScheduler schedule =
         new BackupScheduler(
             config.get(SNAPSHOT_INTERVAL),
-            new BackupDirectory(directory, config.identity().name(), config.get(SNAPSHOT_KEEP)),
+            new BackupDirectory(
+                directory,
+                config.identity().name(),
+                replica.clusterState().incarnation(),
+                config.get(SNAPSHOT_KEEP)),
             backups,
             file -> BackupVerifier.verify(file, DigestPolicy.REQUIRED),
             threads.pools().backups(),

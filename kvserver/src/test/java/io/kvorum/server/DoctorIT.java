@@ -263,9 +263,14 @@ class DoctorIT {
   void neglectedMember_examined_reportsCertificatesBackupsTlsAndAuth() throws Exception {
     TestCa ca = new TestCa(directory.resolve("certificates"));
     Path backups = Files.createDirectory(directory.resolve("backups"));
-    Files.createFile(backups.resolve("n1-20200101T000000Z-1.db"));
     Files.createDirectories(backups.resolve("n1.db.part/in-the-way"));
     EmbeddedMember member = EmbeddedMember.in(directory, "n1");
+    try (KvorumServer earlier = member.start(List.of(member))) {
+      Files.createFile(
+          backups.resolve(
+              "n1-20200101T000000Z-1-%s.db"
+                  .formatted(earlier.admin().clusterState().incarnation())));
+    }
     URI exposed = URI.create("http://0.0.0.0:" + member.clientPort());
     servers.add(
         start(

@@ -47,10 +47,21 @@ public record SnapshotCommand(CommandContext context) {
   @Command(description = "Verify a backup and summarize its contents.")
   void status(
       @Parameters(paramLabel = "<file>") Path file,
+      @Option(
+              names = "--incarnation",
+              description = "Print only the ID of the incarnation that wrote it.")
+          boolean printsIncarnation,
       @Option(names = "--timeout", hidden = true) @Nullable Duration ignoredLockTimeout)
       throws IOException {
     requireRegularFile(file);
     BackupSummary summary = BackupVerifier.verify(file, DigestPolicy.CHECKED_IF_PRESENT);
+    if (printsIncarnation) { // the summary has to match etcdutl's
+      if (summary.incarnation().isEmpty()) {
+        throw new CommandException(file + " names no incarnation");
+      }
+      context.println(summary.incarnation());
+      return;
+    }
     context
         .printer()
         .print(

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.common.FileOperations;
 import io.kvorum.e2e.Processes;
+import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.Tmpfs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -95,6 +97,31 @@ class WrongVolumeIT {
       Files.delete(record);
       assertKeys(cluster, 0);
       assertThat(record).exists();
+    }
+  }
+
+  @Test
+  void emptyClusterForcedBesideBackups_rotatesItsOwn_keepsTheRealOne() throws Exception {
+    Path backups = directory.resolve("backups");
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .size(1)
+            .flags("--snapshot-dir=" + backups, "--snapshot-keep=1")
+            .start()) {
+      ClusterMember member = cluster.member(0);
+      await("a backup").until(() -> member.countLogLines("saved backup") == 1);
+      writeAndDetach(cluster);
+      Path real = FileOperations.list(backups).getFirst();
+      member.start();
+      assertThat(member.process().awaitExit(TIMEOUT)).isEqualTo(1);
+
+      member.start("--force-bootstrap", "--snapshot-interval=1s");
+      await("a rotation").until(() -> member.countLogLines("saved backup") >= 3);
+
+      List<String> status = ServerKind.restoreCommand();
+      status.set(status.indexOf("restore"), "status");
+      status.addAll(List.of(real.toString(), "--incarnation"));
+      assertThat(real.toString()).endsWith("-" + Processes.run(status).strip() + ".db");
     }
   }
 

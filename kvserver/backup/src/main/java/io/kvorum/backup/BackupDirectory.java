@@ -1,7 +1,9 @@
 package io.kvorum.backup;
 
 import io.kvorum.common.FileOperations;
+import io.kvorum.common.Invariant;
 import io.kvorum.common.PrivateFiles;
+import io.kvorum.raft.recovery.Incarnation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,28 +20,33 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Manages one member's backups in a directory.
+/// Manages the backups of one member and incarnation in a directory.
 ///
-/// Files are named after the member, the UTC time and the latest revision, as in
-/// `n1-20261222T011935Z-4711.db`. Several members can share a directory. Files with other names are
-/// never touched.
+/// Files are named after the member, the UTC time, the latest revision and the incarnation, as in
+/// `n1-20261222T011935Z-4711-5f1c9e0a7b3d2c48.db`. Several members can share a directory. Other
+/// files are never touched, because a newer backup of another incarnation does not supersede them.
 public final class BackupDirectory {
   private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmssX", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  private static final String NAME_SUFFIX = "-([0-9]{8}T[0-9]{6}Z)-[0-9]+\\.db";
+  private static final String TIME_AND_REVISION = "-([0-9]{8}T[0-9]{6}Z)-[0-9]+-";
 
   private final Path directory;
   private final String member;
+  private final Incarnation incarnation;
   private final int retentionCount;
   private final Pattern namePattern;
 
   /// @param retentionCount the number of backups to retain
-  public BackupDirectory(Path directory, String member, int retentionCount) {
+  public BackupDirectory(
+      Path directory, String member, Incarnation incarnation, int retentionCount) {
+    Invariant.check(incarnation.isCommitted(), "the incarnation has no ID");
+    this.incarnation = incarnation;
     this.directory = directory;
     this.member = member.replaceAll("[^A-Za-z0-9._-]", "_");
     this.retentionCount = retentionCount;
-    this.namePattern = Pattern.compile(Pattern.quote(this.member) + NAME_SUFFIX);
+    this.namePattern =
+        Pattern.compile(Pattern.quote(this.member) + TIME_AND_REVISION + incarnation + "\\.db");
   }
 
   /// A complete backup.
@@ -49,7 +56,9 @@ public final class BackupDirectory {
   public static boolean hasBackups(Path directory) throws IOException {
     return FileOperations.isDirectory(directory)
         && FileOperations.list(directory).stream()
-            .anyMatch(file -> file.getFileName().toString().matches(".+" + NAME_SUFFIX));
+            .anyMatch(
+                file ->
+                    file.getFileName().toString().matches(".+" + TIME_AND_REVISION + ".+\\.db"));
   }
 
   /// Returns the temporary path for an in-progress backup. On return, the directory exists and the
@@ -64,7 +73,9 @@ public final class BackupDirectory {
   /// Renames a completed backup to its final name and deletes the oldest backups beyond the
   /// retention count.
   Backup commit(Path tempFile, Instant writtenAt, long revision) throws IOException {
-    String name = "%s-%s-%d.db".formatted(member, TIMESTAMP_FORMAT.format(writtenAt), revision);
+    String name =
+        "%s-%s-%d-%s.db"
+            .formatted(member, TIMESTAMP_FORMAT.format(writtenAt), revision, incarnation);
     Path file = Files.move(tempFile, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     FileOperations.syncDirectory(directory);
     List<Backup> existing =

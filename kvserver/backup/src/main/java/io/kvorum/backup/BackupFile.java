@@ -28,6 +28,9 @@ import java.util.zip.CRC32C;
 /// The contents are untrusted: for any input, a read either succeeds or throws
 /// [CorruptBackupException].
 public final class BackupFile implements AutoCloseable {
+  /// A row of the `meta` bucket that etcd ignores.
+  static final String INCARNATION_KEY = "kvorumIncarnation";
+
   private static final int DIGEST_BYTES = 32;
   private static final int SECTOR_BYTES = 512; // the size without the digest is a multiple of this
   private static final int CHUNK_BYTES = 256 << 10;
@@ -257,6 +260,11 @@ public final class BackupFile implements AutoCloseable {
   /// Returns the storage version, such as `3.7.0`; empty in files from old releases.
   String storageVersion() throws CorruptBackupException {
     return new String(value(Bucket.META, "storageVersion"), StandardCharsets.ISO_8859_1);
+  }
+
+  /// Returns the ID of the incarnation that wrote the file, or an empty string if it names none.
+  String incarnation() throws CorruptBackupException {
+    return new String(value(Bucket.META, INCARNATION_KEY), StandardCharsets.ISO_8859_1);
   }
 
   /// Returns a non-zero fingerprint of the state restored from this file (decision 45). It excludes

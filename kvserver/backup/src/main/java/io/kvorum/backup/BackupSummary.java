@@ -9,4 +9,6 @@ package io.kvorum.backup;
 /// @param hash the CRC-32C of all bucket names, keys and values, as printed by `etcdutl snapshot
 ///   status`
 /// @param version the storage version, such as `3.7.0`; empty in files from old releases
-public record BackupSummary(long revision, long keys, long bytes, int hash, String version) {}
+/// @param incarnation the ID of the incarnation that wrote it; empty if it names none
+public record BackupSummary(
+    long revision, long keys, long bytes, int hash, String version, String incarnation) {}

@@ -45,7 +45,12 @@ public final class BackupVerifier {
       }
     }
     return new BackupSummary(
-        revision, keyCount, file.bytes(), (int) hash.getValue(), file.storageVersion());
+        revision,
+        keyCount,
+        file.bytes(),
+        (int) hash.getValue(),
+        file.storageVersion(),
+        file.incarnation());
   }
 
   /// Counts live keys without storing them. Up to the compacted revision, there is one row per key.

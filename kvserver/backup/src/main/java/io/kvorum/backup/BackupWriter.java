@@ -151,6 +151,9 @@ final class BackupWriter {
     rows.put(utf8("consistent_index"), bigEndian(metadata.appliedIndex()));
     rows.put(utf8("term"), bigEndian(metadata.appliedTerm()));
     rows.put(utf8("confState"), utf8(confStateJson()));
+    if (cluster.incarnation().isCommitted()) {
+      rows.put(utf8(BackupFile.INCARNATION_KEY), utf8(cluster.incarnation().toString()));
+    }
     if (metadata.compactedRevision() >= 0) {
       ByteString compacted = revisionKey(new Revision(metadata.compactedRevision(), 0), false);
       rows.put(utf8("scheduledCompactRev"), compacted);

@@ -2,6 +2,7 @@ package io.kvorum.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.ManualClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ class BackupSchedulerTest {
   private BackupScheduler newScheduler(Path backupDirectory) {
     return new BackupScheduler(
         HOUR,
-        new BackupDirectory(backupDirectory, "n1", 3),
+        new BackupDirectory(backupDirectory, "n1", new Incarnation(0, 0xa), 3),
         this::write,
         this::check,
         background::add,
@@ -55,7 +56,7 @@ class BackupSchedulerTest {
     if (injectedError.equals("damaged")) {
       throw new IOException(injectedError);
     }
-    return new BackupSummary(revision, 1, Files.size(file), 0, "3.7.0");
+    return new BackupSummary(revision, 1, Files.size(file), 0, "3.7.0", "");
   }
 
   /// Advances the clock and runs the work that is due.
@@ -82,7 +83,9 @@ class BackupSchedulerTest {
     tick(backups, Duration.ofMinutes(1));
 
     assertThat(names())
-        .containsExactly("n1-20261222T011935Z-4711.db", "n1-20261222T021935Z-4800.db");
+        .containsExactly(
+            "n1-20261222T011935Z-4711-000000000000000a.db",
+            "n1-20261222T021935Z-4800-000000000000000a.db");
     assertThat(directory.resolve(names().getLast())).hasContent("revision 4800");
     assertThat(backups.latest().orElseThrow().writtenAt()).isEqualTo(now);
   }
@@ -102,18 +105,41 @@ class BackupSchedulerTest {
   }
 
   @Test
+  void backupOfAnotherIncarnation_rotationAndFullDisk_isNeitherCountedNorDeleted()
+      throws IOException {
+    Path other =
+        Files.write(directory.resolve("n1-20261222T011900Z-9-000000000000000b.db"), new byte[100]);
+    BackupScheduler backups = newScheduler(directory);
+
+    tick(backups, Duration.ZERO);
+    assertThat(names()).hasSize(2);
+    for (int i = 0; i < 4; i++) {
+      tick(backups, HOUR);
+    }
+    diskBytes = 100;
+    tick(backups, HOUR);
+
+    assertThat(backups.isFailing()).isTrue();
+    assertThat(other).exists();
+  }
+
+  @Test
   void futureDatedFile_afterClockCorrection_isIgnored() throws IOException {
-    Files.createFile(directory.resolve("n1-20361222T000000Z-1.db"));
+    Files.createFile(directory.resolve("n1-20361222T000000Z-1-000000000000000a.db"));
 
     tick(newScheduler(directory), Duration.ZERO);
 
-    assertThat(names()).contains("n1-20261222T011935Z-4711.db");
+    assertThat(names()).contains("n1-20261222T011935Z-4711-000000000000000a.db");
   }
 
   @Test
   void retentionExceeded_onlyOwnOldestBackupsAreDeleted() throws IOException {
     List<String> foreign =
-        List.of("n1-20261222T000000Z-1.db.old", "n1-20269999T000000Z-1.db", "n2-1.db", "notes.txt");
+        List.of(
+            "n1-20261222T000000Z-1-000000000000000a.db.old",
+            "n1-20269999T000000Z-1-000000000000000a.db",
+            "n2-1.db",
+            "notes.txt");
     for (String name : foreign) {
       Files.createFile(directory.resolve(name));
     }
@@ -124,7 +150,10 @@ class BackupSchedulerTest {
     }
 
     assertThat(names()).hasSize(3 + foreign.size()).containsAll(foreign);
-    assertThat(names()).contains("n1-20261222T061935Z-4711.db", "n1-20261222T041935Z-4711.db");
+    assertThat(names())
+        .contains(
+            "n1-20261222T061935Z-4711-000000000000000a.db",
+            "n1-20261222T041935Z-4711-000000000000000a.db");
   }
 
   @Test
@@ -144,7 +173,7 @@ class BackupSchedulerTest {
     assertThat(wasFailing).isTrue();
     assertThat(backups.isFailing()).isFalse();
     assertThat(backups.failures()).isEqualTo(2);
-    assertThat(names()).containsExactly("n1-20261222T012935Z-4711.db");
+    assertThat(names()).containsExactly("n1-20261222T012935Z-4711-000000000000000a.db");
   }
 
   @Test
@@ -170,7 +199,9 @@ class BackupSchedulerTest {
   void hardLinkedBackup_deletedByRetention_leavesTheCopyIntact(@TempDir Path archive)
       throws IOException {
     int bytes = 8 << 20;
-    Path old = Files.write(directory.resolve("n1-20261221T000000Z-1.db"), new byte[bytes]);
+    Path old =
+        Files.write(
+            directory.resolve("n1-20261221T000000Z-1-000000000000000a.db"), new byte[bytes]);
     Path copy = Files.createLink(archive.resolve("weekly.db"), old);
     BackupScheduler backups = newScheduler(directory);
 
@@ -185,7 +216,7 @@ class BackupSchedulerTest {
   @Test
   void retentionFilledByFutureDatedFiles_backupsWritten_replaceThoseFiles() throws IOException {
     for (int year = 2036; year < 2039; year++) {
-      Files.createFile(directory.resolve("n1-" + year + "1222T000000Z-1.db"));
+      Files.createFile(directory.resolve("n1-" + year + "1222T000000Z-1-000000000000000a.db"));
     }
     BackupScheduler backups = newScheduler(directory);
 
@@ -194,9 +225,9 @@ class BackupSchedulerTest {
 
     assertThat(names())
         .containsExactly(
-            "n1-20261222T011935Z-4711.db",
-            "n1-20261222T021935Z-4711.db",
-            "n1-20381222T000000Z-1.db");
+            "n1-20261222T011935Z-4711-000000000000000a.db",
+            "n1-20261222T021935Z-4711-000000000000000a.db",
+            "n1-20381222T000000Z-1-000000000000000a.db");
     assertThat(backups.failures()).isZero();
   }
 
@@ -210,7 +241,9 @@ class BackupSchedulerTest {
     }
 
     assertThat(names())
-        .containsExactly("n1-20261222T031935Z-4711.db", "n1-20261222T041935Z-4711.db");
+        .containsExactly(
+            "n1-20261222T031935Z-4711-000000000000000a.db",
+            "n1-20261222T041935Z-4711-000000000000000a.db");
     assertThat(backups.failures()).isZero();
   }
 
