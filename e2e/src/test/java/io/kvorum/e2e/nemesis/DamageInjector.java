@@ -266,9 +266,19 @@ final class DamageInjector {
     victims.forEach(ClusterMember::kill);
   }
 
+  private static boolean areWaiting(List<ClusterMember> members) throws InterruptedException {
+    for (ClusterMember member : members) {
+      if (!member.isRunning() || member.process().isHealthy()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /// Damages a stopped member, and returns the step that undoes only that.
   private Damage.Step damageReversibly(ClusterMember victim) throws IOException {
     MemberFiles files = MemberFiles.of(victim);
+    files.deleteQuarantined();
     Path member = victim.dataDirectory().resolve("member");
     int kind = random.nextInt(MemberLogs.repairs(victim) < DamageTracker.MAX_REPAIRS ? 3 : 2);
     if (kind == 0) {
