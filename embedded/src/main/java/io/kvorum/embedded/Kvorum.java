@@ -158,6 +158,9 @@ public interface Kvorum extends AutoCloseable {
     /// They form the cluster only when all of them are running with empty data directories. A
     /// member that has lost its data therefore waits for the others, and then replaces its former
     /// self, as with `--auto-replace`.
+    ///
+    /// Members that have [joined][#join] are not on the list. If they are down while all initial
+    /// members are empty, only the `formation-record` [setting][#set] prevents a second cluster.
     Builder initialMembers(Map<String, URI> peerUrls);
 
     /// Makes a new durable member join the cluster that serves clients at `endpoints`, whose

@@ -114,7 +114,7 @@ abstract class CorruptFileScenarios {
         .singleElement()
         .asString()
         .containsPattern("\"error\":\"[^\"]*" + errorPattern)
-        .contains("\"remedy\":\"remove this member");
+        .containsPattern("\"remedy\":\"[^\"]*remove this member");
   }
 
   @Test

@@ -259,10 +259,7 @@ final class DamageInjector {
     }
     eventually("the victims to keep waiting")
         .during(SAFE_STOP_TIME)
-        .until(
-            () ->
-                victims.stream()
-                    .allMatch(victim -> victim.isRunning() && !victim.process().isHealthy()));
+        .until(() -> areWaiting(victims));
     victims.forEach(ClusterMember::kill);
   }
 

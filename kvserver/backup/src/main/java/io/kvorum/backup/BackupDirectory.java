@@ -29,7 +29,7 @@ public final class BackupDirectory {
   private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmssX", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  private static final String TIME_AND_REVISION = "-([0-9]{8}T[0-9]{6}Z)-[0-9]+-";
+  private static final String TIME_AND_REVISION = "-([0-9]{8}T[0-9]{6}Z)-[0-9]+";
 
   private final Path directory;
   private final String member;
@@ -46,7 +46,8 @@ public final class BackupDirectory {
     this.member = member.replaceAll("[^A-Za-z0-9._-]", "_");
     this.retentionCount = retentionCount;
     this.namePattern =
-        Pattern.compile(Pattern.quote(this.member) + TIME_AND_REVISION + incarnation + "\\.db");
+        Pattern.compile(
+            Pattern.quote(this.member) + TIME_AND_REVISION + "-" + incarnation + "\\.db");
   }
 
   /// A complete backup.
@@ -58,7 +59,7 @@ public final class BackupDirectory {
         && FileOperations.list(directory).stream()
             .anyMatch(
                 file ->
-                    file.getFileName().toString().matches(".+" + TIME_AND_REVISION + ".+\\.db"));
+                    file.getFileName().toString().matches(".+" + TIME_AND_REVISION + ".*\\.db"));
   }
 
   /// Returns the temporary path for an in-progress backup. On return, the directory exists and the

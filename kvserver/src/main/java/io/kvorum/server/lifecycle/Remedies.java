@@ -4,12 +4,18 @@ package io.kvorum.server.lifecycle;
 /// doing, so each remedy states its condition, and none deletes anything (decision 62).
 public final class Remedies {
   private static final String REJOIN =
-      "move its data and log directories away, remove this member from the cluster if it is listed, and add it again";
+      "stop this member, move its data and log directories away, remove this member from the"
+          + " cluster if it is listed, add it again, and start it";
+
+  private static final String FORCE =
+      "--force-new-cluster (which is ignored if its last start had that flag too)";
 
   /// For a cluster that may have lost its quorum.
   public static final String RECOVER_QUORUM =
       "if the quorum is lost for good, stop all members and start the one with the most recent data"
-          + " with --force-new-cluster, or restore a backup";
+          + " that is readable with "
+          + FORCE
+          + ", or restore a backup";
 
   /// For a member that has lost data.
   public static final String REPLACE_MEMBER =
@@ -19,7 +25,9 @@ public final class Remedies {
   public static final String CHOOSE_DATA =
       "its data has not been changed. If the other members are serving the data that you want, "
           + REJOIN
-          + ". To keep this member's data instead, stop the others, and either put their original volumes back or start this member with --force-new-cluster";
+          + ". To keep this member's data instead, stop the others, and either put their original volumes back"
+          + " or, if this member's files are readable, start it with "
+          + FORCE;
 
   private Remedies() {}
 }

@@ -318,7 +318,9 @@ public final class PeerLinks implements AutoCloseable {
   /// Delivers a Raft message, unless it shows that the histories have forked since the handshake.
   /// The next handshake then decides that.
   void deliver(Envelope envelope) {
-    if (envelope.message() instanceof AppendEntries append && history().conflictsWith(append)) {
+    if (envelope.message() instanceof AppendEntries append
+        && history().conflictsWith(append)
+        && envelope.term() >= history().last().entry().term() /* not just a deposed leader */) {
       String reason = "the peer's log conflicts with applied entries";
       Optional.ofNullable(incoming.get(envelope.from())).ifPresent(from -> from.close(reason));
       Optional.ofNullable(links.get(envelope.from())).ifPresent(link -> link.reconnect(reason));

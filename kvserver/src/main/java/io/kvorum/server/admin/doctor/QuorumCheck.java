@@ -6,6 +6,7 @@ import static io.kvorum.server.admin.doctor.Phrases.subjects;
 import io.kvorum.proto.admin.Finding.Severity;
 import io.kvorum.proto.admin.MemberHealth.Role;
 import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.server.lifecycle.Remedies;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,6 +16,9 @@ import java.util.List;
 /// A member cannot distinguish peers that are down from peers that it is cut off from. It therefore
 /// declares the quorum lost only if the unreachable voters could not form one without it.
 final class QuorumCheck {
+  private static final String LAST_RESORT =
+      "and check /readyz on any that run but do not connect. Only " + Remedies.RECOVER_QUORUM + ".";
+
   private final String observer;
   private final int voters;
   private final int quorum;
@@ -124,15 +128,14 @@ final class QuorumCheck {
                   + observer
                   + ".",
               "Run `kvorum ctl doctor` with the --endpoints of another member. If that member has a"
-                  + " quorum, repair the network. Otherwise, restart the members that are down. Only"
-                  + " if they are permanently lost, start one survivor with --force-new-cluster.");
+                  + " quorum, repair the network. Otherwise, restart the members that are down, "
+                  + LAST_RESORT);
       case LOST ->
           findings.add(
               Severity.CRITICAL,
               availability + " Writes and linearizable reads fail until a quorum is available.",
-              "Restart the members that are down, and repair stalled disks and the network. Only if"
-                  + " the members are permanently lost, start one survivor with"
-                  + " --force-new-cluster.");
+              "Restart the members that are down, repair stalled disks and the network, "
+                  + LAST_RESORT);
     }
     return findings;
   }
