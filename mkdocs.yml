@@ -62,6 +62,7 @@ nav:
       - operate/install.md
       - operate/sizing.md
       - operate/clusters.md
+      - operate/kubernetes.md
       - operate/tls.md
       - Authentication: operate/auth.md
       - operate/backup.md

@@ -19,6 +19,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -51,10 +52,11 @@ type objects struct {
 	services map[string]*corev1.Service
 	budget   *policyv1.PodDisruptionBudget
 	removal  *batchv1.Job
+	records  []*corev1.ConfigMap
 	monitor  *serviceMonitor
 }
 
-// installed fakes the lookup template function for a cluster that contains a single object.
+// installed fakes the lookup template function for a cluster that contains a StatefulSet, and the record of the recovery "past".
 type installed struct {
 	dynamic.NamespaceableResourceInterface
 	set *appsv1.StatefulSet
@@ -66,7 +68,10 @@ func (i installed) GetClientFor(string, string) (dynamic.NamespaceableResourceIn
 
 func (i installed) Namespace(string) dynamic.ResourceInterface { return i }
 
-func (i installed) Get(context.Context, string, metav1.GetOptions, ...string) (*unstructured.Unstructured, error) {
+func (i installed) Get(_ context.Context, name string, _ metav1.GetOptions, _ ...string) (*unstructured.Unstructured, error) {
+	if name != i.set.Name && name != "blue-kvorum-recovered-past" {
+		return nil, errors.NewNotFound(corev1.Resource("configmaps"), name)
+	}
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(i.set)
 	return &unstructured.Unstructured{Object: fields}, err
 }
@@ -120,6 +125,8 @@ func (o *objects) add(t *testing.T, file, document string) {
 		o.budget = object
 	case *batchv1.Job:
 		o.removal = object
+	case *corev1.ConfigMap:
+		o.records = append(o.records, object)
 	}
 }
 
@@ -139,6 +146,7 @@ func TestObjects(t *testing.T) {
 		"TLS":             {"clientTlsSecret": "from-clients", "peerTlsSecret": "from-peers"},
 		"users":           {"rootSecret": "admin"},
 		"no backups":      {"backups": values{"size": ""}},
+		"recovery":        recovery("first", "blue-kvorum-1", "data"),
 		"extras": {
 			"extraFlags":        []any{"--auto-compaction-retention=8h"},
 			"extraEnv":          []any{values{"name": "KVORUM_JAVA_OPTS", "value": "-Xmx1g"}},
@@ -213,6 +221,10 @@ func TestGrowingRestartsNobody(t *testing.T) {
 
 func TestRejectedValues(t *testing.T) {
 	seven := mustRender(t, values{"replicas": 7}).set
+	stopped := mustRender(t, values{"replicas": 0}).set
+	stopping := stopped.DeepCopy()
+	stopping.Status.Replicas = 1
+	recovered := mustRender(t, recovery("past", "blue-kvorum-1", "data")).set
 	withoutBackups := mustRender(t, values{"backups": values{"size": ""}}).set
 	for _, example := range []struct {
 		before *appsv1.StatefulSet
@@ -220,7 +232,19 @@ func TestRejectedValues(t *testing.T) {
 		reason string
 	}{
 		{nil, values{"replicas": 2}, "2 replicas are fewer than the 3 initial members"},
-		{nil, values{"replicas": 3, "initialMembers": 1}, "fewer than 3 initial members cannot grow"},
+		{nil, values{"replicas": 3, "initialMembers": 1}, ""},
+		{nil, values{"extraFlags": []any{"--force-new-cluster"}}, "set recovery.pod instead"},
+		{nil, values{"extraFlags": []any{"-force-new-cluster=true"}}, "set recovery.pod instead"},
+		{nil, values{"extraEnv": []any{values{"name": "ETCD_FORCE_NEW_CLUSTER", "value": "1"}}}, "set recovery.pod instead"},
+		{nil, recovery("", "blue-kvorum-1", "data"), "recovery.id must"},
+		{nil, recovery("next", "kvorum-1", "data"), "recovery.pod must"},
+		{nil, recovery("next", "blue-kvorum-1", ""), "recovery.source must"},
+		{stopped, recovery("next", "blue-kvorum-1", "data"), ""},
+		{stopping, recovery("next", "blue-kvorum-1", "data"), "all pods are stopped"},
+		{recovered, recovery("next", "blue-kvorum-1", "data"), "all pods are stopped"},
+		{recovered, recovery("past", "blue-kvorum-1", "/backup.db"), "already complete"},
+		{recovered, recovery("past", "blue-kvorum-1", "data"), ""},
+		{seven, values{"replicas": 0}, ""},
 		{seven, values{"replicas": 3}, "3 of 7 members are no majority"},
 		{seven, values{"replicas": 7, "initialMembers": 5}, "the cluster was bootstrapped with 3 members, not 5"},
 		{seven, values{"replicas": 7, "peerTlsSecret": "new"}, "peerTlsSecret cannot be added to or removed from a running cluster"},
@@ -250,7 +274,7 @@ func TestStart(t *testing.T) {
 		said := run(t, container, "HOSTNAME="+pod)
 
 		host := pod + ".blue-kvorum-peers.prod.svc"
-		same(t, "command", said, "kvorum server --name="+pod+" --data-dir=data --auto-replace --listen-metrics-urls=http://0.0.0.0:2381"+
+		same(t, "command", said[strings.Index(said, "kvorum server"):], "kvorum server --name="+pod+" --data-dir=data --auto-replace --listen-metrics-urls=http://0.0.0.0:2381"+
 			" --listen-client-urls=http://0.0.0.0:2379 --advertise-client-urls=http://"+host+":2379"+
 			" --listen-peer-urls=http://0.0.0.0:2380 --initial-advertise-peer-urls=http://"+host+":2380"+backups+want+" --max-txn-ops=7\n")
 	}
@@ -283,7 +307,9 @@ func TestCertificates(t *testing.T) {
 		}
 		variables := map[string]string{}
 		for _, variable := range pod.Containers[0].Env {
-			variables[variable.Name] = variable.Value
+			if variable.ValueFrom == nil {
+				variables[variable.Name] = variable.Value
+			}
 			for _, mount := range pod.Containers[0].VolumeMounts {
 				if file, isInside := strings.CutPrefix(variable.Value, mount.MountPath+"/"); isInside {
 					variables[variable.Name] = secrets[mount.Name] + ": " + file
@@ -313,8 +339,9 @@ func TestRootSecret(t *testing.T) {
 	for _, pod := range []corev1.PodSpec{found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec} {
 		variables := map[string]string{}
 		for _, variable := range pod.Containers[0].Env {
-			secret := variable.ValueFrom.SecretKeyRef
-			variables[variable.Name] = secret.Name + ": " + secret.Key
+			if secret := variable.ValueFrom.SecretKeyRef; secret != nil {
+				variables[variable.Name] = secret.Name + ": " + secret.Key
+			}
 		}
 
 		same(t, "variables", variables, map[string]string{
@@ -331,7 +358,7 @@ func TestRemoval(t *testing.T) {
 
 	said := run(t, container, "MEMBERS="+list(0, 4, 1, 10, 3, 2)+"\nff, started, guest, http://guest-7.prod.svc:2380, , false")
 
-	const member = "kvorum ctl --endpoints=http://blue-kvorum.prod.svc:2379 member"
+	const member = "kvorum ctl --endpoints=http://blue-kvorum.prod.svc:2379 --command-timeout=30s member"
 	want := ""
 	for _, ordinal := range []int{4, 10, 3} {
 		probe := fmt.Sprintf("timeout 5 bash -c : </dev/tcp/blue-kvorum-%d.blue-kvorum-peers.prod.svc/2379\n", ordinal)
@@ -355,33 +382,42 @@ func list(ordinals ...int) string {
 	return strings.Join(lines, "\n")
 }
 
-// programs are stubs that print their arguments. A pod responds to the first probe only.
+// programs are stubs that print their arguments. A pod responds to the first probe only, and any longer wait ends the script.
 var programs = map[string]string{
 	"kvorum": `case "$*" in
-  *"member list") echo "$MEMBERS" ;;
+  *"member list") [ -n "$MEMBERS" ] && echo "$MEMBERS" ;;
+  "snapshot save"*) cp data/member/identity "$3" ;;
+  "snapshot restore"*) mkdir -p "${4#*=}/member" && echo "restored $(cat "$3")" >"${4#*=}/member/identity" ;;
   *) echo kvorum "$@" ;;
 esac`,
-	"timeout": `echo timeout "$@"
+	"timeout": `case "$4" in */blue-kvorum.prod.svc/*) exit ;; esac
+echo timeout "$@"
 asked=asked-$(echo "$4" | tr -c 'a-z0-9\n' -)
 [ ! -e "$asked" ] && touch "$asked"`,
-	"sleep": "",
+	"sleep": `[ "$1" = 1 ] || kill $PPID`,
 }
 
 // run runs the container's command, and returns the output of the programs above.
 func run(t *testing.T, container corev1.Container, environment ...string) string {
+	t.Helper()
+	said, err := runIn(t, t.TempDir(), container, environment...)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, said)
+	}
+	return said
+}
+
+func runIn(t *testing.T, volume string, container corev1.Container, environment ...string) (string, error) {
 	t.Helper()
 	path := t.TempDir()
 	for name, script := range programs {
 		check(t, os.WriteFile(filepath.Join(path, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700))
 	}
 	command := exec.Command(container.Command[0], append(container.Command[1:], container.Args...)...)
-	command.Dir = t.TempDir()
+	command.Dir = volume
 	command.Env = append(environment, "PATH="+path+":"+os.Getenv("PATH"))
 	said, err := command.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, said)
-	}
-	return string(said)
+	return string(said), err
 }
 
 func same(t *testing.T, what string, got, want any) {

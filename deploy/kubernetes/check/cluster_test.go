@@ -21,7 +21,7 @@ const maxPods = 4
 
 // cluster stands in for Kubernetes, and runs the chart's unmodified scripts with the launcher in $KVORUM. A pod is a process with its
 // own loopback address, which a hosts file maps to its name. As with the headless service, names resolve whether or not a pod is
-// ready. The service for clients always routes to pod 0.
+// ready. The service for clients always routes to pod 0. The formation is never recorded, as if Helm had skipped the hooks.
 type cluster struct {
 	t         *testing.T
 	directory string
@@ -50,6 +50,8 @@ func install(t *testing.T, subnet int) *cluster {
 	}
 	check(t, os.WriteFile(c.path("hosts"), []byte(hosts), 0o600))
 	check(t, os.WriteFile(c.path("kvorum"), []byte("#!/bin/bash\nexec \"$KVORUM\" \"${@//0.0.0.0/$POD_IP}\"\n"), 0o700))
+	// Bash does not read the hosts file. Its probes reach the service, and no pod.
+	check(t, os.WriteFile(c.path("timeout"), []byte("#!/bin/bash\n[[ $4 == */blue-kvorum.prod.svc/* ]]\n"), 0o700))
 	t.Cleanup(func() {
 		for pod := range c.pods {
 			c.kill(pod)
@@ -105,7 +107,7 @@ func TestScalingAndRemoval(t *testing.T) {
 	t.Log("the cluster is scaled up, down and up again")
 	c.start(3)
 	c.awaitReady(3)
-	c.wipe(3)
+	c.kill(3)
 	c.run(mustRender(t, values{}).removal.Spec.Template.Spec.Containers[0].Command...)
 	same(t, "number of members", len(c.members()), 3)
 	c.start(3)
@@ -172,7 +174,9 @@ func (c *cluster) start(pods ...int) {
 		command := c.command(slices.Concat(c.template.Command, c.template.Args)...)
 		command.Env = append(command.Env, fmt.Sprint("HOSTNAME=blue-kvorum-", pod), "POD_IP="+c.address(pod))
 		for _, variable := range c.template.Env {
-			command.Env = append(command.Env, variable.Name+"="+secret[variable.ValueFrom.SecretKeyRef.Key])
+			if reference := variable.ValueFrom.SecretKeyRef; reference != nil {
+				command.Env = append(command.Env, variable.Name+"="+secret[reference.Key])
+			}
 		}
 		check(c.t, os.MkdirAll(c.volume(pod), 0o700))
 		log, err := os.Create(c.volume(pod) + ".log")

@@ -1,7 +1,8 @@
-# The number of members. A quorum must survive a scale-down: remove at most two of five members at a time.
+# The number of members. A quorum must survive a scale-down: remove at most two of five members at a time. 0 stops all members,
+# and removes none. Volumes are never deleted.
 replicas: 3
 
-# The number of members that bootstrap the cluster. Never change it after installation. With fewer than 3, the cluster cannot grow.
+# The number of members that bootstrap the cluster. Never change it after installation.
 initialMembers: 3
 
 image: kvorum:0.1.0
@@ -22,11 +23,22 @@ storage:
 # Each member writes periodic backups to a dedicated volume. A backup is about as large as the store. These sizes suffice for stores
 # of up to 2 GiB, the default quota. An empty size disables backups and the volume.
 #
-# Kubernetes cannot add this volume to a running cluster: see "Backups on Kubernetes" in docs/operate/backup.md.
+# Kubernetes cannot add this volume to a running cluster: see "Backups" in docs/operate/kubernetes.md.
 backups:
   size: 16Gi
   interval: 4h
   keep: 6
+
+# Rebuilds the cluster from one pod, after quorum loss or from a backup. Follow docs/operate/kubernetes.md.
+recovery:
+  # A new name for each recovery. Each takes effect once, so these values can stay set.
+  id: ""
+  # The pod that starts the new cluster. The others join it.
+  pod: ""
+  # "data" for that pod's data directory, or the path of a backup in that pod.
+  source: ""
+  # Flags for `kvorum snapshot restore`. These make clients reload what they have cached.
+  flags: [--bump-revision=1000000000, --mark-compacted]
 
 # Secrets that enable client and peer TLS. They contain tls.crt, tls.key and ca.crt, as written by cert-manager. docs/operate/tls.md
 # lists the names that the certificates must cover. Peer TLS cannot be enabled later.

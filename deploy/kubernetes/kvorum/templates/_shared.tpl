@@ -16,6 +16,19 @@
 {{ empty . | ternary "http" "https" }}
 {{- end }}
 
+{{- /* The names of the ConfigMaps in records.yaml. */}}
+{{- define "kvorum.formationRecord" -}}
+{{ include "kvorum.name" . }}-formed
+{{- end }}
+
+{{- define "kvorum.recoveryRecord" -}}
+{{ include "kvorum.name" . }}-recovered-{{ .Values.recovery.id }}
+{{- end }}
+
+{{- define "kvorum.recovery" -}}
+{{ with .Values.recovery }}{{ .id }} from {{ .pod }}:{{ .source }}{{ end }}
+{{- end }}
+
 {{- /* The labels that select the pods of the members. */}}
 {{- define "kvorum.labels" -}}
 app.kubernetes.io/name: kvorum
@@ -80,7 +93,6 @@ securityContext:
 {{- end }}
 
 {{- define "kvorum.container" -}}
-name: kvorum
 image: {{ .Values.image }}
 resources: {{ toJson .Values.resources }}
 securityContext:

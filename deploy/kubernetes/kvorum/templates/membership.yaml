@@ -1,33 +1,41 @@
 {{- $name := include "kvorum.name" . }}
 {{- $endpoint := include "kvorum.url" . }}
 {{- $credentials := include "kvorum.credentials" . | fromYaml }}
-# Removes the members whose pods were deleted by a scale-down. Otherwise they would still count toward the quorum.
+{{- if int .Values.replicas }}
+# Waits until the cluster serves. It then removes the members whose pods were deleted by a scale-down, which would still count
+# toward the quorum.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-removal
+  name: {{ $name }}-membership
+  labels: {{- include "kvorum.labels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: post-upgrade,post-rollback
+    helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
+  activeDeadlineSeconds: 3600
   template:
     spec:
       {{- include "kvorum.pod" . | nindent 6 }}
       restartPolicy: OnFailure
       containers:
-        - {{- include "kvorum.container" . | nindent 10 }}
+        - name: kvorum
+          {{- include "kvorum.container" . | nindent 10 }}
           command:
             - bash
             - -c
             - |
               set -euo pipefail
-              kvorum ctl --endpoints={{ $endpoint }} member list | while IFS=', ' read -r id _ _ url _; do
+              member() { kvorum ctl --endpoints={{ $endpoint }} --command-timeout=30s member "$@"; }
+              until members=$(member list); do sleep 2; done
+              while IFS=', ' read -r id _ _ url _; do
                 [[ $url =~ ^https?://({{ $name }}-([0-9]+)\..*):2380$ ]] && ((BASH_REMATCH[2] >= {{ int .Values.replicas }})) || continue
                 while timeout 5 bash -c ": </dev/tcp/${BASH_REMATCH[1]}/2379" 2>/dev/null; do sleep 1; done
                 # A removed member's peer URL cannot join again. Release it first, so that the cluster can be scaled back up.
-                kvorum ctl --endpoints={{ $endpoint }} member update "$id" --peer-urls="${url%%.*}.removed.invalid:2380"
-                kvorum ctl --endpoints={{ $endpoint }} member remove "$id"
-              done
+                member update "$id" --peer-urls="${url%%.*}.removed.invalid:2380"
+                member remove "$id"
+              done <<<"$members"
           env: {{ toJson $credentials.env }}
           volumeMounts: {{ toJson $credentials.mounts }}
       volumes: {{ toJson $credentials.volumes }}
+{{- end }}

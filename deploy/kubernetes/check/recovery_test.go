@@ -1,0 +1,109 @@
+package chart
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+func recovery(id, pod, source string) values {
+	return values{"recovery": values{"id": id, "pod": pod, "source": source}}
+}
+
+func TestScalingToZeroRemovesNothing(t *testing.T) {
+	found := mustRender(t, values{"replicas": 0})
+
+	if found.removal != nil || found.records != nil || found.set.Spec.PersistentVolumeClaimRetentionPolicy != nil {
+		t.Errorf("there are hooks, or volumes are not retained: %v", found)
+	}
+}
+
+func TestPodsReadTheRecords(t *testing.T) {
+	installed, recovered := mustRender(t, values{}), mustRender(t, recovery("first", "blue-kvorum-1", "data"))
+	for record, container := range map[*corev1.ConfigMap]corev1.Container{
+		installed.records[0]: installed.set.Spec.Template.Spec.Containers[0],
+		recovered.records[1]: recovered.set.Spec.Template.Spec.InitContainers[0],
+	} {
+		reference := container.Env[0].ValueFrom.ConfigMapKeyRef
+		same(t, "name", reference.Name, record.Name)
+		same(t, "value", record.Data[reference.Key], "true")
+	}
+}
+
+func TestClusterFormsOnce(t *testing.T) {
+	container := mustRender(t, values{}).set.Spec.Template.Spec.Containers[0]
+
+	said := run(t, container, "HOSTNAME=blue-kvorum-0", "FORMED=true")
+
+	if strings.Contains(said, "--initial-cluster") || !strings.Contains(said, "--join") {
+		t.Error(said)
+	}
+}
+
+// volume maps the names of data directories to their contents.
+type volume = map[string]string
+
+func TestDataDirectories(t *testing.T) {
+	pod := mustRender(t, recovery("first", "blue-kvorum-1", "data")).set.Spec.Template.Spec
+	recovers, starts := pod.InitContainers[0], pod.Containers[0]
+	old, quarantined := volume{"data": "old"}, volume{"data-TIME": "old"}
+	restored := volume{"data": "restored old", "data-TIME": "old"}
+	full := volume{"data": "old", "data-a": "a", "data-b": "b", "data-c": "c"}
+	for name, example := range map[string]struct {
+		container         corev1.Container
+		ordinal, variable string
+		before, after     volume
+		proceeds          bool
+	}{
+		"survivor":             {recovers, "1", "MEMBERS=", old, restored, true},
+		"interrupted survivor": {recovers, "1", "MEMBERS=", volume{"recovery-first.new": "new"}, volume{"data": "new"}, true},
+		"empty survivor":       {recovers, "1", "MEMBERS=", volume{}, volume{}, false},
+		"recorded recovery":    {recovers, "1", "RECOVERED=true", old, old, false},
+		"cluster not stopped":  {recovers, "1", "MEMBERS=" + list(0, 1, 2), old, old, true},
+		"before the survivor":  {recovers, "0", "MEMBERS=", old, old, false},
+		"after the survivor":   {recovers, "0", "MEMBERS=" + list(1), old, quarantined, true},
+		"scaled up again":      {starts, "3", "MEMBERS=" + list(0, 30, 2), old, quarantined, true},
+		"still a member":       {starts, "3", "MEMBERS=" + list(0, 3), old, old, true},
+		"no quorum":            {starts, "3", "MEMBERS=", old, old, true},
+		"too many copies":      {starts, "3", "MEMBERS=" + list(0), full, full, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := writeVolume(t, example.before)
+
+			for range 2 { // a restart changes nothing
+				said, err := runIn(t, root, example.container, "HOSTNAME=blue-kvorum-"+example.ordinal, example.variable)
+
+				same(t, "success after "+said, err == nil, example.proceeds)
+				same(t, "volume", readVolume(t, root), example.after)
+			}
+		})
+	}
+}
+
+func writeVolume(t *testing.T, directories volume) string {
+	root := t.TempDir()
+	for name, content := range directories {
+		check(t, os.MkdirAll(filepath.Join(root, name, "member"), 0o700))
+		check(t, os.WriteFile(filepath.Join(root, name, "member/identity"), []byte(content), 0o600))
+	}
+	return root
+}
+
+func readVolume(t *testing.T, root string) volume {
+	entries, err := os.ReadDir(root)
+	check(t, err)
+	directories := volume{}
+	for _, entry := range entries {
+		name := entry.Name()
+		if content, err := os.ReadFile(filepath.Join(root, name, "member/identity")); err == nil {
+			if strings.HasSuffix(name, "Z") {
+				name = "data-TIME"
+			}
+			directories[name] = strings.TrimSpace(string(content))
+		}
+	}
+	return directories
+}

@@ -1,0 +1,48 @@
+{{- /* Rejects values that would endanger the cluster. It renders nothing. */}}
+{{- $name := include "kvorum.name" . }}
+{{- $replicas := int .Values.replicas }}
+{{- $initialMembers := int .Values.initialMembers }}
+{{- $peers := include "kvorum.scheme" .Values.peerTlsSecret }}
+{{- $recovery := .Values.recovery }}
+
+{{- if and $replicas (lt $replicas $initialMembers) }}
+{{- fail (printf "%d replicas are fewer than the %d initial members" $replicas $initialMembers) }}
+{{- end }}
+{{- if regexMatch `"(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)` (toJson (list .Values.extraFlags .Values.extraEnv)) }}
+{{- fail "--force-new-cluster would turn every pod into a cluster of its own: set recovery.pod instead, as docs/operate/kubernetes.md describes" }}
+{{- end }}
+
+{{- if or $recovery.id $recovery.pod $recovery.source }}
+{{- if not (regexMatch "^[a-z][-a-z0-9]*[a-z0-9]$" (toString $recovery.id)) }}
+{{- fail "recovery.id must be a name of lowercase letters, digits and hyphens, such as incident-7" }}
+{{- end }}
+{{- if not (regexMatch (printf "^%s-(0|[1-9][0-9]*)$" $name) (toString $recovery.pod)) }}
+{{- fail (printf "recovery.pod must name a pod, such as %s-0" $name) }}
+{{- end }}
+{{- if not (regexMatch "^(data|/[^']+)$" (toString $recovery.source)) }}
+{{- fail "recovery.source must be \"data\" or the absolute path of a backup" }}
+{{- end }}
+{{- end }}
+
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if ne .metadata.annotations.initialMembers (toString $initialMembers) }}
+{{- fail (printf "the cluster was bootstrapped with %s members, not %d: set initialMembers=%s" .metadata.annotations.initialMembers $initialMembers .metadata.annotations.initialMembers) }}
+{{- end }}
+{{- if ne (default "http" .metadata.annotations.peers) $peers }}
+{{- fail "peerTlsSecret cannot be added to or removed from a running cluster: the members would no longer reach each other" }}
+{{- end }}
+{{- if and $replicas (le (mul 2 $replicas) .spec.replicas) }}
+{{- fail (printf "%d of %d members are no majority: remove fewer at once" $replicas .spec.replicas) }}
+{{- end }}
+{{- if and $recovery.id (ne (default "" .metadata.annotations.recovery) (include "kvorum.recovery" $)) }}
+{{- if lookup "v1" "ConfigMap" $.Release.Namespace (include "kvorum.recoveryRecord" $) }}
+{{- fail (printf "the recovery %s is already complete: choose another recovery.id" $recovery.id) }}
+{{- end }}
+{{- if or .spec.replicas .status.replicas }}
+{{- fail "a recovery requires that all pods are stopped: first upgrade with replicas=0, and wait until they are gone" }}
+{{- end }}
+{{- end }}
+{{- if and $.Values.backups.size (lt (len .spec.volumeClaimTemplates) 2) }}
+{{- fail (printf "Kubernetes cannot add the disk for backups to a running cluster: set backups.size=\"\", or first run kubectl delete statefulset -n %s %s --cascade=orphan" $.Release.Namespace $name) }}
+{{- end }}
+{{- end }}
