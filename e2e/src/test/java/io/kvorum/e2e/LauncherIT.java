@@ -166,9 +166,8 @@ class LauncherIT {
   @ValueSource(strings = {"flock", "perl"})
   void threeLaunchers_startedConcurrentlyInFreshCheckout_oneBuildsAndAllServe(String locksWith)
       throws Exception {
-    if (locksWith.equals("flock")) {
-      exposeTool("flock");
-    }
+    OptionalProgram.onPath(locksWith, "install it").require();
+    exposeTool(locksWith);
     List<BufferedReader> outputs = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       outputs.add(launch("server", "--name=n" + i).inputReader());
@@ -193,6 +192,7 @@ class LauncherIT {
 
   @Test
   void launcherKilledDuringBuild_nextBuildsAfterOrphanedMavenExits() throws Exception {
+    OptionalProgram.onPath("flock", "install it").require();
     exposeTool("flock");
     Process builder = launch("server");
     builder.inputReader().readLine();
