@@ -46,7 +46,7 @@ public final class FileOperations {
     return path.toFile().getTotalSpace();
   }
 
-  /// Like [Files#isDirectory], but throws if the answer is unknown.
+  /// Like [Files#isDirectory], but throws if that is unknown.
   public static boolean isDirectory(Path path) throws IOException {
     try {
       return Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
@@ -55,7 +55,7 @@ public final class FileOperations {
     }
   }
 
-  /// Like [Files#exists], but throws if the answer is unknown.
+  /// Like [Files#exists], but throws if that is unknown.
   public static boolean exists(Path path) throws IOException {
     try {
       path.getFileSystem().provider().checkAccess(path);
