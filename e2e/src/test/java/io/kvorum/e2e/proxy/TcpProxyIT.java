@@ -25,10 +25,11 @@ class TcpProxyIT {
 
   private final ServerSocket echo = unbound();
   private final TcpProxy proxy = start();
+  private final Thread acceptor = Thread.ofVirtual().unstarted(this::acceptAll);
 
   @BeforeEach
   void serve() {
-    Thread.ofVirtual().start(this::acceptAll);
+    acceptor.start();
   }
 
   @AfterEach
@@ -130,6 +131,7 @@ class TcpProxyIT {
   @Test
   void noBackend_connectionIsReset() throws Exception {
     echo.close();
+    acceptor.join(); // the port stays open until the blocked accept has returned
 
     try (Socket client = connect()) {
       assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketException.class);
