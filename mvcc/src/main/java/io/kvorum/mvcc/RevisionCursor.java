@@ -45,6 +45,12 @@ public final class RevisionCursor implements AutoCloseable {
     }
   }
 
+  /// Returns the compacted revision as of when the cursor was opened. The changes at that revision
+  /// may have lost their previous key-values.
+  public long compactedRevision() {
+    return txn.pinnedState().state().compactedRevision();
+  }
+
   /// Returns the next change, or empty at the end.
   public Optional<Change> next() {
     try {

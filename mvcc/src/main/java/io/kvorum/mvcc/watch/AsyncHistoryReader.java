@@ -132,7 +132,7 @@ final class AsyncHistoryReader {
     workers.execute(
         () -> {
           switch (historySource.open(pass.revision(), pass.prevKvMode())) {
-            case HistorySource.OpenResult.Changes(var next, var close) -> {
+            case HistorySource.OpenResult.Changes(var next, var close, var unused) -> {
               for (Optional<Change> change = next.get();
                   change.isPresent() && !closed;
                   change = next.get()) {
@@ -157,6 +157,10 @@ final class AsyncHistoryReader {
   sealed interface OpenResult {
     record Opened(ChunkedEventReader events) implements OpenResult {}
 
+    /// The revision is now the compacted one, so the previous key-values that the sizing pass has
+    /// counted may be gone.
+    record SizeOutdated() implements OpenResult {}
+
     /// The revision has been compacted.
     record Compacted(long compactedRevision) implements OpenResult {}
   }
@@ -178,6 +182,11 @@ final class AsyncHistoryReader {
     workers.execute(
         () -> {
           switch (historySource.open(match.revision(), prevKvMode)) {
+            case HistorySource.OpenResult.Changes changes
+                when changes.isCompactedRevision() && prevKvMode == PrevKvMode.INCLUDE -> {
+              changes.close().run();
+              dispatch(new OpenResult.SizeOutdated(), loop, callback);
+            }
             case HistorySource.OpenResult.Changes changes -> {
               ChunkedEventReader events =
                   new ChunkedEventReader(

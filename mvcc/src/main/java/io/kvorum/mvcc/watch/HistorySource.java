@@ -36,7 +36,9 @@ interface HistorySource {
     /// concurrently, and must be closed promptly. Not thread-safe.
     ///
     /// @param next returns the next change, or empty at the end
-    record Changes(Supplier<Optional<Change>> next, Runnable close) implements OpenResult {}
+    /// @param isCompactedRevision if true, the changes may have lost their previous key-values
+    record Changes(Supplier<Optional<Change>> next, Runnable close, boolean isCompactedRevision)
+        implements OpenResult {}
 
     /// The revision has been compacted.
     record Compacted(long compactedRevision) implements OpenResult {}

@@ -142,11 +142,13 @@ final class LargeRevisionHandler {
         sizingResult,
         limits.chunkBytes(),
         loop,
-        result -> onOpened(group, sizingResult.watcher(), result),
+        result -> onOpened(group, sizingResult, result),
         this::onDeliveryComplete);
   }
 
-  private void onOpened(WatcherGroup group, Watcher watcher, AsyncHistoryReader.OpenResult result) {
+  private void onOpened(
+      WatcherGroup group, Result.Streamed match, AsyncHistoryReader.OpenResult result) {
+    Watcher watcher = match.watcher();
     WatchStream stream = group.stream();
     switch (result) {
       case AsyncHistoryReader.OpenResult.Opened(ChunkedEventReader events) -> {
@@ -155,6 +157,10 @@ final class LargeRevisionHandler {
         } else {
           events.close();
         }
+      }
+      case AsyncHistoryReader.OpenResult.SizeOutdated() -> {
+        onDeliveryComplete();
+        watcher.omitPrevKvsAt(match.revision());
       }
       case AsyncHistoryReader.OpenResult.Compacted(long compactedRevision) -> {
         onDeliveryComplete();

@@ -26,7 +26,8 @@ record MvccHistorySource(MvccStore store) implements HistorySource {
   public OpenResult open(long revision, PrevKvMode prevKvMode) {
     try {
       RevisionCursor changes = store.openRevisionCursor(revision, prevKvMode);
-      return new OpenResult.Changes(changes::next, changes::close);
+      return new OpenResult.Changes(
+          changes::next, changes::close, revision == changes.compactedRevision());
     } catch (RevisionOutOfRangeException e) {
       return new OpenResult.Compacted(extractCompactedRevision(e));
     }

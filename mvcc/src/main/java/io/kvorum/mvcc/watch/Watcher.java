@@ -25,8 +25,8 @@ final class Watcher {
   private long minRevision;
   private boolean notifiedSinceTick;
 
-  /// The compacted revision if the watcher starts there, and otherwise 0.
-  private final long compactedStartRevision;
+  /// The compacted revision whose events are sent without previous key-values, or 0.
+  private volatile long revisionWithoutPrevKvs;
 
   /// The sizing result for the upcoming large revision, if this watcher's events must be streamed.
   private Optional<SizingPass.Result.Streamed> streamedMatch = Optional.empty();
@@ -55,7 +55,7 @@ final class Watcher {
             id, options.contains(Option.PREV_KV), options.contains(Option.FRAGMENT));
     this.minRevision = minRevision;
     this.minProgressRevision = minProgressRevision;
-    this.compactedStartRevision = minRevision == compactedRevision ? minRevision : 0;
+    this.revisionWithoutPrevKvs = minRevision == compactedRevision ? minRevision : 0;
   }
 
   WatchStream stream() {
@@ -77,14 +77,14 @@ final class Watcher {
   /// Returns the delivery options for the events at `revision`. As in etcd, those at the compacted
   /// revision have no previous key-values. Thread-safe.
   WatchMessage.Recipient recipientAt(long revision) {
-    return revision == compactedStartRevision
+    return revision == revisionWithoutPrevKvs
         ? new WatchMessage.Recipient(id(), false, recipient.allowFragments())
         : recipient;
   }
 
   /// Returns `event` as this watcher receives it; see [#recipientAt]. Thread-safe.
   WatchEvent visiblePart(WatchEvent event, long revision) {
-    return revision == compactedStartRevision && recipient.withPrevKv()
+    return revision == revisionWithoutPrevKvs && recipient.withPrevKv()
         ? event.withoutPrevious()
         : event;
   }
@@ -113,6 +113,12 @@ final class Watcher {
 
   void setStreamedMatch(SizingPass.Result.Streamed match) {
     streamedMatch = Optional.of(match);
+  }
+
+  /// Omits the previous key-values at `revision`, which therefore has to be sized again.
+  void omitPrevKvsAt(long revision) {
+    revisionWithoutPrevKvs = revision;
+    streamedMatch = Optional.empty();
   }
 
   /// Suppresses all events below `revision`.

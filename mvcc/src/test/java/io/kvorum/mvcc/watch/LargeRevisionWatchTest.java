@@ -138,6 +138,27 @@ class LargeRevisionWatchTest {
   }
 
   @Test
+  void prevKvsDroppedAfterTheSizingPass_watcher_getsAllEventsWithoutThem() {
+    putAll();
+    stream(RecordingSink.UNBOUNDED)
+        .create(
+            watch("k", "l", new CreateWatchRequest.Start.Now(), CreateWatchRequest.Option.PREV_KV));
+    putAll();
+    while (member.history.totalOpens() == 0) {
+      assertThat(TaskQueue.runRound(member.loop, member.workers)).isTrue();
+    }
+
+    member.compact(3);
+    member.history.stripPrevKvs();
+    member.settle();
+
+    assertThat(events(sinks.getFirst()))
+        .singleElement()
+        .satisfies(message -> assertThat(message.events()).hasSize(KEYS));
+    assertThat(member.history.openCount()).isZero();
+  }
+
+  @Test
   void progressAndCancelWhileEventsAreSent_areServedAfterThem() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
     stream.create(watchAllKeys());

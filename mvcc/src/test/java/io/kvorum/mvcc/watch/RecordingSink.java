@@ -68,6 +68,10 @@ final class RecordingSink implements WatchSink {
       chunked.events().next(more -> read(chunked, more));
       return;
     }
+    boolean withPrevKv = chunked.recipient().withPrevKv();
+    Assertions.assertThat(sent.stream().mapToLong(event -> event.elementSize(withPrevKv)).sum())
+        .as("the size that was announced")
+        .isEqualTo(chunked.events().serializedSize());
     chunked.events().close();
     sending = null;
     record(new WatchMessage.Events(chunked.recipient(), chunked.revision(), sent));

@@ -80,6 +80,15 @@ final class SimulatedHistory implements HistorySource {
     compacted = revision;
   }
 
+  /// Drops the previous key-values at the compacted revision, as the store does with large ones.
+  void stripPrevKvs() {
+    List<Change> stripped =
+        at(compacted).changes().stream()
+            .map(change -> new Change(change.kind(), change.keyValue(), Optional.empty()))
+            .toList();
+    revisions.set((int) compacted - 2, new ChangeSet(compacted, stripped));
+  }
+
   long compactedRevision() {
     return compacted;
   }
@@ -126,7 +135,8 @@ final class SimulatedHistory implements HistorySource {
     Iterator<Change> changes = at(revision).changes().iterator();
     return new OpenResult.Changes(
         () -> changes.hasNext() ? Optional.of(changes.next()) : Optional.empty(),
-        () -> openCount--);
+        () -> openCount--,
+        revision == compacted);
   }
 
   /// How often a large revision was opened.

@@ -39,17 +39,18 @@ final class WatcherModel {
           .isLessThanOrEqualTo(history.currentRevision());
       for (WatchEvent expected : expectedAt(cursor)) {
         assertThat(received).as("revision %s is not split", cursor).isLessThan(events.size());
-        assertThat(events.get(received))
+        WatchEvent event = events.get(received);
+        assertThat(message.recipient().withPrevKv() ? event : event.withoutPrevious())
             .isEqualTo(
-                withPrevKv && cursor == compactedAtCreation
-                    ? expected.withoutPrevious()
-                    : expected);
+                message.recipient().withPrevKv() && cursor != compactedAtCreation
+                    ? expected
+                    : expected.withoutPrevious());
         received++;
       }
       cursor++;
     }
     assertThat(message.revision()).isGreaterThanOrEqualTo(cursor - 1);
-    if (cursor - 1 != compactedAtCreation) {
+    if (cursor - 1 > history.compactedRevision()) { // as in etcd, a compaction can take them away
       assertThat(message.recipient().withPrevKv()).isEqualTo(withPrevKv);
     }
   }
