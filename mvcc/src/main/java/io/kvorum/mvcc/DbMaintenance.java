@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +44,7 @@ final class DbMaintenance implements AutoCloseable {
   private static final int MAX_BATCH_ROWS = 1000;
   private static final long MAX_BATCH_BYTES = 4L << 20;
 
-  /// The maximum size of the previous values that one revision's events can retain across a file
-  /// rewrite.
+  /// The size up to which the events at the compacted revision keep their previous values.
   private static final long MAX_PREV_VALUE_BYTES = 1L << 20;
 
   private static final byte[] MIN_KEY = {};
@@ -137,7 +137,12 @@ final class DbMaintenance implements AutoCloseable {
                   StateRecord durableState = flush(db, state);
                   db.removeHistoryBelow(durableState.compactedRevision());
                   if (hasLargePrevValues(durableState)) {
-                    stripPrevValues(0, durableState, future);
+                    stripPrevValues(
+                        durableState.compactedRevision(),
+                        0,
+                        replaced -> true,
+                        future,
+                        () -> rewriteAfterCommit(future));
                   } else {
                     rewriteAfterCommit(future);
                   }
@@ -147,41 +152,45 @@ final class DbMaintenance implements AutoCloseable {
 
   /// Returns whether the previous values in the events at the compacted revision exceed the size
   /// limit. These events are retained for watchers that start at that revision.
-  private boolean hasLargePrevValues(StateRecord durableState) {
-    List<HistoryEntry> first = readEvents(durableState.compactedRevision(), 0, 1);
+  private boolean hasLargePrevValues(StateRecord state) {
+    List<HistoryEntry> first = readEvents(state.compactedRevision(), 0, 1);
     return !first.isEmpty()
-        && durableState.compactedHistoryBytes() - first.getFirst().cumulativeSize()
-            > MAX_PREV_VALUE_BYTES;
+        && state.compactedHistoryBytes() - first.getFirst().cumulativeSize() > MAX_PREV_VALUE_BYTES;
   }
 
-  /// Strips the previous values from the events at the compacted revision, starting at sub revision
-  /// `subRevision`, then rewrites all files.
+  /// Strips the old records that match `filter` from the events at the compacted `revision`,
+  /// starting at sub revision `subRevision`, then runs `next`.
   private void stripPrevValues(
-      int subRevision, StateRecord durableState, CompletableFuture<Void> future) {
-    List<HistoryEntry> events =
-        readEvents(durableState.compactedRevision(), subRevision, MAX_BATCH_ROWS);
+      long revision,
+      int subRevision,
+      Predicate<StoredRecord> filter,
+      CompletableFuture<Void> future,
+      Runnable next) {
+    List<HistoryEntry> events = readEvents(revision, subRevision, MAX_BATCH_ROWS);
     if (events.isEmpty()) {
-      rewriteAfterCommit(future);
+      next.run();
       return;
     }
-    Task task = new Task(view -> events.forEach(event -> stripPrevValue(event, view.rows)));
+    Task task = new Task(view -> events.forEach(event -> stripPrevValue(event, filter, view.rows)));
     runAfter(
         task.completion(),
         future,
-        () -> stripPrevValues(subRevision + events.size(), durableState, future));
+        () -> stripPrevValues(revision, subRevision + events.size(), filter, future, next));
     purgeQueue.offer(task);
   }
 
-  private static void stripPrevValue(HistoryEntry event, StateBatch rows) {
+  private static void stripPrevValue(
+      HistoryEntry event, Predicate<StoredRecord> filter, StateBatch rows) {
+    StoredRecord oldRecord = event.oldRecord();
+    if (oldRecord == null || !filter.test(oldRecord)) {
+      return;
+    }
     byte[] key = KeyLayout.historyKey(event.mainRevision(), event.subRevision());
     rows.put(ColumnFamily.HISTORY, key, event.encodeWithoutOldRecord());
-    StoredRecord oldRecord = event.oldRecord();
+    ValueRef ref = oldRecord.valueRef();
     // A value that was written in the same revision still belongs to an earlier event.
-    if (oldRecord != null && oldRecord.modRevision() < event.mainRevision()) {
-      ValueRef ref = oldRecord.valueRef();
-      if (ref != null) {
-        ValueTable.remove(rows, ref);
-      }
+    if (ref != null && oldRecord.modRevision() < event.mainRevision()) {
+      ValueTable.remove(rows, ref);
     }
   }
 
@@ -331,18 +340,31 @@ final class DbMaintenance implements AutoCloseable {
     withCurrentDb(
         (db, latest) -> {
           // Using the latest revision leaves nothing to do for compactions queued behind this one.
-          if (!ValueTable.purge(db, latest.compactedRevision())) {
+          boolean hasPurged = ValueTable.purge(db, latest.compactedRevision());
+          if (hasLargePrevValues(latest)) {
+            // A delete followed by a compaction is the remedy for a full disk. Small values stay,
+            // because rewriting their rows would take space instead of freeing it.
+            stripPrevValues(
+                latest.compactedRevision(),
+                0,
+                replaced -> replaced.valueRef() != null,
+                future,
+                () -> dropBlobFiles(durableState, future));
+          } else if (hasPurged) {
+            dropBlobFiles(durableState, future);
+          } else {
             purgeTombstones(durableState, future);
-            return;
           }
-          runAfterCommit(
-              future,
-              () -> {
-                withCurrentDb(
-                    (latestDb, state) -> BlobGarbageCollector.dropUnreferencedFiles(latestDb));
-                scheduleBlobCollection();
-                purgeTombstones(durableState, future);
-              });
+        });
+  }
+
+  private void dropBlobFiles(StateRecord durableState, CompletableFuture<Void> future) {
+    runAfterCommit(
+        future,
+        () -> {
+          withCurrentDb((db, ignored) -> BlobGarbageCollector.dropUnreferencedFiles(db));
+          scheduleBlobCollection();
+          purgeTombstones(durableState, future);
         });
   }
 

@@ -136,6 +136,19 @@ class LargeValueTest {
   }
 
   @Test
+  void everythingDeleted_compactedAtThatRevision_freesTheBlobFiles() {
+    putAll(1);
+    store.write(txn -> txn.deleteRange(KeyRange.all()));
+    store.compact(store.store().currentRevision());
+
+    store.compactPhysically();
+
+    assertThat(store.store().fileBytes()).isLessThan(VALUE_BYTES);
+    assertThat(store.history(store.store().currentRevision()).changes().getFirst().changes())
+        .hasSize(KEYS);
+  }
+
+  @Test
   void oneSurvivorPerFile_compacted_isRelocated() {
     int files = 8;
     for (int file = 0; file < files; file++) {
