@@ -177,7 +177,6 @@ class LockAndElectionIT {
     awaitKeys(kv, "shared/1");
   }
 
-  /// Makes a call that is canceled with the context.
   @Test
   void callCanceled_whileKeyIsBeingWritten_stillDeletesIt() throws Exception {
     var _ = locks.lock(lock(1));
@@ -192,6 +191,24 @@ class LockAndElectionIT {
     }
   }
 
+  @Test
+  void retryOfAWaitingCall_bothAreCanceled_leavesNoKey() throws Exception {
+    var _ = locks.lock(lock(1));
+
+    for (int i = 0; i < 50; i++) {
+      Context.CancellableContext first = startLockCall(lock(2));
+      awaitKeys(kv, "shared/1", "shared/2");
+      Context.CancellableContext retry = startLockCall(lock(2));
+      var _ = queue();
+      retry.cancel(null);
+      first.cancel(null);
+      var _ = kv.put(PutRequest.newBuilder().setKey(NAME).build());
+
+      awaitKeys(kv, "shared/1");
+    }
+  }
+
+  /// Makes a call that is canceled with the context.
   private Context.CancellableContext startLockCall(LockRequest request) {
     Context.CancellableContext call = Context.current().withCancellation();
     call.run(

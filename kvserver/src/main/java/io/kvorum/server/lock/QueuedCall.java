@@ -137,14 +137,31 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
   }
 
   private void dequeue() {
-    Optional<Entry> current = entry.filter(candidate -> candidate.isNew() || hasWaited);
-    if (current.isPresent()) {
-      // The caller may have lost permission to delete the key, but others are waiting on it.
-      Txn deletion = current.get().deleteTxn();
-      requestSequencer.submit(
-          ignored -> store.internalTxn(deletion), response -> {}, failure -> {});
-    } else {
+    if (entry.isEmpty()) {
       requestSequencer.stop();
+    } else if (entry.get().isNew() || hasWaited) {
+      delete(entry.get());
+    } else {
+      deleteIfWaiting(entry.get());
     }
+  }
+
+  /// This call has taken over the key, so the call that created it can no longer delete it.
+  private void deleteIfWaiting(Entry current) {
+    requestSequencer.submit(
+        ignored -> store.get(QueuedKey.firstKeyRequest(current.key().name())),
+        holder -> {
+          if (holder.getKvsCount() > 0
+              && holder.getKvs(0).getCreateRevision() < current.key().createRevision()) {
+            delete(current);
+          }
+        },
+        failure -> {});
+  }
+
+  /// The caller may have lost permission to delete the key, but others are waiting on it.
+  private void delete(Entry current) {
+    Txn deletion = current.deleteTxn();
+    requestSequencer.submit(ignored -> store.internalTxn(deletion), response -> {}, failure -> {});
   }
 }
