@@ -19,6 +19,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Manages the backups of one member and incarnation in a directory.
 ///
@@ -26,10 +28,11 @@ import java.util.regex.Pattern;
 /// `n1-20261222T011935Z-4711-5f1c9e0a7b3d2c48.db`. Several members can share a directory. Other
 /// files are never touched, because a newer backup of another incarnation does not supersede them.
 public final class BackupDirectory {
+  private static final Logger log = LoggerFactory.getLogger(BackupDirectory.class);
   private static final DateTimeFormatter TIMESTAMP_FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmssX", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  private static final String TIME_AND_REVISION = "-([0-9]{8}T[0-9]{6}Z)-[0-9]+";
+  private static final String TIME_AND_REVISION = "-([0-9]{8}T[0-9]{6}Z)-([0-9]{1,18})";
 
   private final Path directory;
   private final String member;
@@ -78,6 +81,7 @@ public final class BackupDirectory {
         "%s-%s-%d-%s.db"
             .formatted(member, TIMESTAMP_FORMAT.format(writtenAt), revision, incarnation);
     Path file = Files.move(tempFile, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    keepBackupsAfter(revision);
     FileOperations.syncDirectory(directory);
     List<Backup> existing =
         listBackups(writtenAt).stream().filter(old -> !old.file().equals(file)).toList();
@@ -85,6 +89,22 @@ public final class BackupDirectory {
       Files.deleteIfExists(old.file());
     }
     return new Backup(file, writtenAt, Files.size(file));
+  }
+
+  /// Takes the backups of a later revision out of the rotation. The store has been rolled back, so
+  /// they may be the last copy of some writes.
+  private void keepBackupsAfter(long revision) throws IOException {
+    for (Path file : FileOperations.list(directory)) {
+      String name = file.getFileName().toString();
+      Matcher matcher = namePattern.matcher(name);
+      if (matcher.matches() && Long.parseLong(matcher.group(2)) > revision) {
+        Path kept = Files.move(file, directory.resolve(name.replaceFirst("\\.db$", "-kept.db")));
+        log.atWarn()
+            .addKeyValue("path", kept)
+            .addKeyValue("revision", revision)
+            .log("keeping a backup that is ahead of the store");
+      }
+    }
   }
 
   /// Tries to free `bytes` by deleting the oldest backups, but never the latest one. If that would

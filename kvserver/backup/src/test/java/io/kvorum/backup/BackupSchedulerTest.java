@@ -124,6 +124,19 @@ class BackupSchedulerTest {
   }
 
   @Test
+  void storeIsRolledBack_rotation_keepsTheBackupThatIsAheadOfIt() throws IOException {
+    BackupScheduler backups = newScheduler(directory);
+    tick(backups, Duration.ZERO);
+
+    for (revision = 4700; revision < 4730; revision += 5) {
+      tick(backups, HOUR);
+    }
+
+    assertThat(directory.resolve("n1-20261222T011935Z-4711-000000000000000a-kept.db"))
+        .hasContent("revision 4711");
+  }
+
+  @Test
   void futureDatedFile_afterClockCorrection_isIgnored() throws IOException {
     Files.createFile(directory.resolve("n1-20361222T000000Z-1-000000000000000a.db"));
 
