@@ -386,7 +386,8 @@ func list(ordinals ...int) string {
 var programs = map[string]string{
 	"kvorum": `case "$*" in
   *"member list") [ -n "$MEMBERS" ] && echo "$MEMBERS" ;;
-  "snapshot save"*) cp data/member/identity "$3" ;;
+  "snapshot save"*) cp "${4#*=}/member/identity" "$3" ;;
+  *"doctor -w json") echo "{\"incarnation\": \"${INCARNATION:-1d}\"}" ;;
   "snapshot restore"*) mkdir -p "${4#*=}/member" && echo "restored $(cat "$3")" >"${4#*=}/member/identity" ;;
   *) echo kvorum "$@" ;;
 esac`,

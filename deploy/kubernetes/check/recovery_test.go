@@ -49,14 +49,15 @@ type volume = map[string]string
 func TestDataDirectories(t *testing.T) {
 	pod := mustRender(t, recovery("first", "blue-kvorum-1", "data")).set.Spec.Template.Spec
 	recovers, starts := pod.InitContainers[0], pod.Containers[0]
+	retries := mustRender(t, recovery("second", "blue-kvorum-1", "data-1")).set.Spec.Template.Spec.InitContainers[0]
 	old, quarantined := volume{"data": "old"}, volume{"data-TIME": "old"}
 	restored := volume{"data": "restored old", "data-TIME": "old"}
 	full := volume{"data": "old", "data-a": "a", "data-b": "b", "data-c": "c"}
 	for name, example := range map[string]struct {
-		container         corev1.Container
-		ordinal, variable string
-		before, after     volume
-		proceeds          bool
+		container          corev1.Container
+		ordinal, variables string
+		before, after      volume
+		proceeds           bool
 	}{
 		"survivor":             {recovers, "1", "MEMBERS=", old, restored, true},
 		"interrupted survivor": {recovers, "1", "MEMBERS=", volume{"recovery-first.new": "new"}, volume{"data": "new"}, true},
@@ -68,13 +69,15 @@ func TestDataDirectories(t *testing.T) {
 		"scaled up again":      {starts, "3", "MEMBERS=" + list(0, 30, 2), old, quarantined, true},
 		"still a member":       {starts, "3", "MEMBERS=" + list(0, 3), old, old, true},
 		"no quorum":            {starts, "3", "MEMBERS=", old, old, true},
+		"another incarnation":  {starts, "3", "MEMBERS=" + list(0) + "&INCARNATION=2e", old, old, true},
+		"earlier directory":    {retries, "1", "MEMBERS=", volume{"data": "wrong", "data-1": "old"}, volume{"data": "restored old", "data-1": "old", "data-TIME": "wrong"}, true},
 		"too many copies":      {starts, "3", "MEMBERS=" + list(0), full, full, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root := writeVolume(t, example.before)
 
 			for range 2 { // a restart changes nothing
-				said, err := runIn(t, root, example.container, "HOSTNAME=blue-kvorum-"+example.ordinal, example.variable)
+				said, err := runIn(t, root, example.container, strings.Split("HOSTNAME=blue-kvorum-"+example.ordinal+"&"+example.variables, "&")...)
 
 				same(t, "success after "+said, err == nil, example.proceeds)
 				same(t, "volume", readVolume(t, root), example.after)
@@ -88,6 +91,7 @@ func writeVolume(t *testing.T, directories volume) string {
 	for name, content := range directories {
 		check(t, os.MkdirAll(filepath.Join(root, name, "member"), 0o700))
 		check(t, os.WriteFile(filepath.Join(root, name, "member/identity"), []byte(content), 0o600))
+		check(t, os.WriteFile(filepath.Join(root, name, "member/incarnation"), []byte("0 1d\n"), 0o600))
 	}
 	return root
 }

@@ -35,7 +35,7 @@ recovery:
   id: ""
   # The pod that starts the new cluster. The others join it.
   pod: ""
-  # "data" for that pod's data directory, or the path of a backup in that pod.
+  # "data" for that pod's data directory, "data-TIME" for one of its earlier ones, or the path of a backup in that pod.
   source: ""
   # Flags for `kvorum snapshot restore`. These make clients reload what they have cached.
   flags: [--bump-revision=1000000000, --mark-compacted]

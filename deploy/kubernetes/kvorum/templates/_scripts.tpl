@@ -34,9 +34,9 @@ source={{ squote .Values.recovery.source }}
 restore() {
   rm -rf recovery.tmp
   mkdir recovery.tmp
-  if [[ $source == data ]]; then
+  if [[ $source == data* ]]; then
+    kvorum snapshot save recovery.tmp/backup.db --data-dir="$source"
     source=recovery.tmp/backup.db
-    kvorum snapshot save $source --data-dir=data
   fi
   await "the backup $source" test -e "$source"
   kvorum snapshot restore "$source" --data-dir=recovery.tmp/data --name="$HOSTNAME" --initial-cluster="$HOSTNAME=$peer_url" \
@@ -73,8 +73,14 @@ sync .
 
 is_initial() { ((${HOSTNAME##*-} < {{ len $initialCluster }})); }
 
-# A scale-down leaves the directory of a removed member, which cannot rejoin.
-if ! is_initial && [[ -e data/member/identity ]] && list_members && ! is_listed; then
+is_own_incarnation() {
+  local id
+  read -r _ id <data/member/incarnation &&
+    [[ $(kvorum ctl --endpoints={{ include "kvorum.url" . }} --command-timeout=30s doctor -w json) == *'"'$id'"'* ]]
+}
+
+# A scale-down leaves the directory of a removed member, which cannot rejoin. A cluster of another incarnation has no say.
+if ! is_initial && [[ -e data/member/identity ]] && list_members && ! is_listed && is_own_incarnation; then
   quarantine
 fi
 

@@ -19,8 +19,8 @@
 {{- if not (regexMatch (printf "^%s-(0|[1-9][0-9]*)$" $name) (toString $recovery.pod)) }}
 {{- fail (printf "recovery.pod must name a pod, such as %s-0" $name) }}
 {{- end }}
-{{- if not (regexMatch "^(data|/[^']+)$" (toString $recovery.source)) }}
-{{- fail "recovery.source must be \"data\" or the absolute path of a backup" }}
+{{- if not (regexMatch "^(data(-[0-9A-Z]+)?|/[^']+)$" (toString $recovery.source)) }}
+{{- fail "recovery.source must be \"data\", \"data-TIME\" or the absolute path of a backup" }}
 {{- end }}
 {{- end }}
 

@@ -72,6 +72,7 @@ public final class Doctor {
         .setHeader(context.headers().at(context.store().currentRevision()))
         .addAllLeaderChanges(reporter.leaderChanges(cluster, nowMillis))
         .setTimeMillis(nowMillis)
+        .setIncarnation(context.clusterState().get().incarnation().toString())
         .build();
   }
 }
