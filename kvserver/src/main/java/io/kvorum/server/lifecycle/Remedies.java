@@ -5,7 +5,7 @@ package io.kvorum.server.lifecycle;
 public final class Remedies {
   private static final String REJOIN =
       "stop this member, move its data and log directories away, remove this member from the"
-          + " cluster if it is listed, add it again, and start it";
+          + " cluster if it is listed, and start it with --join=URL of a serving member in place of its --initial-cluster flags";
 
   private static final String FORCE =
       "--force-new-cluster (which is ignored if its last start had that flag too)";
