@@ -67,12 +67,14 @@ final class DamageTracker {
   /// Waits until the damage has been remedied and the cluster is whole.
   ///
   /// @param supervise restarts the processes that have exited
-  Remedy awaitRecovery(Damage damage, Damage.Step supervise) throws IOException {
+  Remedy awaitRecovery(FaultKind kind, Damage damage, Damage.Step supervise) throws IOException {
     Optional<ClusterMember> victim = damage.victim();
     try {
       return awaitRecovery(victim, damage.evidence(), supervise);
     } catch (ConditionTimeoutException timeout) {
-      if (victim.isEmpty() || 2 * witnesses(victim) > cluster.members().size()) {
+      if (!kind.needsRepair()
+          || victim.isEmpty()
+          || 2 * witnesses(victim) > cluster.members().size()) {
         throw timeout;
       }
       victim.get().wipe();

@@ -137,7 +137,7 @@ final class Nemesis {
       heal(List.of(inject(other)), victim);
     }
     damage.release().run();
-    Remedy remedy = tracker.awaitRecovery(damage, () -> startAll(List.of(), victim));
+    Remedy remedy = tracker.awaitRecovery(kind, damage, () -> startAll(List.of(), victim));
     Duration timeToHeal = Duration.ofNanos(System.nanoTime() - startNanos);
     note(kind + " " + remedy);
     recoveries.add(new Recovery(kind, remedy, hitsLeader, isOverlapped, timeToHeal));

@@ -46,7 +46,9 @@ final class RepairChecker {
   /// A process has concluded from the hashes that its state must be repaired.
   void onOutvoted(MemberProcess process) {
     SimulationFailureException.check(
-        !process.state().isCorrect() || !undetectable.isEmpty(),
+        !process.state().isCorrect()
+            || world.running().stream()
+                .anyMatch(peer -> undetectable.contains(peer.state().divergence())),
         "raft-I28",
         "%s gives up a correct state",
         process);
