@@ -87,6 +87,37 @@ class IncarnationIT {
   }
 
   @Test
+  void clusterStartedOnOldVolumes_realDisksReturnOneByOne_serveTheirData() throws Exception {
+    for (ClusterMember member : cluster.members()) {
+      saveVolume(member);
+    }
+    put(n1, 50);
+    cluster.members().forEach(member -> assertKeys(member, 70));
+    cluster.stop();
+    for (ClusterMember member : cluster.members()) {
+      Directories.copy(member.dataDirectory(), member.directory().resolve("real"));
+      restoreVolume(member);
+    }
+    cluster.start();
+    keys = 20;
+    cluster.members().forEach(this::awaitPeersKnow);
+
+    for (ClusterMember member : cluster.members()) {
+      member.kill();
+      Directories.copy(member.directory().resolve("real"), member.dataDirectory());
+      member.start();
+      if (!member.equals(n3)) {
+        awaitDiagnosis(member, "forked history", "original volumes");
+      }
+    }
+
+    for (ClusterMember member : cluster.members()) {
+      assertKeys(member, 70);
+      assertNeverRecovered(member);
+    }
+  }
+
+  @Test
   void twoMembersRestored_thirdBootsWithItsOldDirectory_hasNoSay() throws Exception {
     cluster.stop();
     Path backup = backUp(n1);
@@ -189,7 +220,9 @@ class IncarnationIT {
     // Without pre-vote, it waits for its whole timeout, so the others campaign first.
     n1.start("--auto-replace=false", "--pre-vote=false", "--election-timeout=20000");
     awaitDiagnosis(n1, "no leader");
+    long connections = n2.countLogLines("connected to peer");
     n2.start("--election-timeout=1000");
+    await("a connection to n1").until(() -> n2.countLogLines("connected to peer") > connections);
     n3.start("--election-timeout=1000");
 
     n3.awaitHealthy();

@@ -188,7 +188,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
                 member -> cluster.get().isRemoved(member),
                 this::onMessageReceived,
                 rpc::onMessage,
-                path -> serveHttp(path, config, knownPeers, cluster.get()))
+                path -> serveHttp(path, config, knownPeers, cluster.get(), history.get()))
             .withSnapshots(snapshots)
             .withVoters(
                 () ->
@@ -203,22 +203,27 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   }
 
   private Optional<String> serveHttp(
-      String path, MemberConfig config, KnownPeers knownPeers, ClusterState cluster) {
+      String path,
+      MemberConfig config,
+      KnownPeers knownPeers,
+      ClusterState cluster,
+      TermHistory history) {
     return switch (path) {
       case "/members" -> Optional.of(MemberListJson.write(cluster.membership().getMembersList()));
       case "/version" -> Optional.of(VersionJson.forPeers(config.get(ETCD_VERSION), cluster));
       case PeerReports.PATH, PeerReports.MEMBER_PATH ->
-          Optional.of(PeerReports.encode(report(knownPeers, cluster)));
+          Optional.of(PeerReports.encode(report(knownPeers, cluster, history)));
       default -> Optional.empty();
     };
   }
 
-  private PeerReport report(KnownPeers knownPeers, ClusterState cluster) {
+  private PeerReport report(KnownPeers knownPeers, ClusterState cluster, TermHistory history) {
     RaftStatus status = raft.status();
     return PeerReports.newBuilder(clusterId, cluster.incarnation(), status.self(), knownPeers)
         .setState(PeerReport.State.RUNNING)
         .setLeaderId(status.leader().map(MemberId::value).orElse(0L))
-        .setAppliedIndex(status.appliedIndex())
+        .setAppliedIndex(history.lastIndex())
+        .setTermStarts(history.encodeStarts())
         .setMembership(cluster.membership())
         .build();
   }

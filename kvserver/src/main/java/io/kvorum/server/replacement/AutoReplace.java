@@ -5,6 +5,7 @@ import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
@@ -32,9 +33,11 @@ import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.replacement.LocalMember.Origin;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -108,7 +111,11 @@ public final class AutoReplace {
       Consumer<Throwable> onStale) {
     var directory = new LocalMember.Usable(store, bootEpoch, /* hasOtherVoters= */ false);
     return new StalenessMonitor(
-            config, () -> localMember(config.identity(), directory), members, rejections, onStale)
+            config,
+            () -> localMember(config.identity(), directory, () -> EntryId.NONE),
+            members,
+            rejections,
+            onStale)
         .start();
   }
 
@@ -157,7 +164,8 @@ public final class AutoReplace {
         lastMembers().stream()
             .anyMatch(member -> !member.getLearner() && member.getId() != store.memberId().value());
     var usable = new LocalMember.Usable(store, directory.bootEpoch(store), hasOtherVoters);
-    LocalMember local = localMember(config.identity(), usable);
+    LocalMember local =
+        localMember(config.identity(), usable, lastCommitted(directory, Optional.of(store)));
     PeerReport report =
         PeerReports.newBuilder(
                 store.clusterId(),
@@ -188,7 +196,9 @@ public final class AutoReplace {
     }
     logStale(reason);
     lifecycle.on(new LifecycleEvent.DirectoryStale());
-    LocalMember local = localMember(identity, new LocalMember.Stale(readableIdentity(directory)));
+    Optional<StoreIdentity> store = readableIdentity(directory);
+    LocalMember local =
+        localMember(identity, new LocalMember.Stale(store), lastCommitted(directory, store));
     PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
     StartupDecision outcome = poll(directory.pin(), local, seeds, report).outcome();
     Invariant.check(
@@ -228,7 +238,7 @@ public final class AutoReplace {
         DataDirectory.pin(config.identity().dataDirectory(), config.identity().logDirectory());
     Identity identity = Bootstrapper.discover(config.identity());
     Origin origin = origin(identity);
-    LocalMember local = localMember(identity, new LocalMember.Empty(origin));
+    LocalMember local = localMember(identity, new LocalMember.Empty(origin), () -> EntryId.NONE);
     PeerReport report = PeerReport.newBuilder().setState(State.EMPTY).build();
     StartupLoop.Result result = poll(pin, local, seeds(identity), report);
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
@@ -264,12 +274,30 @@ public final class AutoReplace {
     return BootstrapInfo.forNewCluster(identity.name(), cluster.members(), cluster.token());
   }
 
-  private static LocalMember localMember(Identity identity, LocalMember.Directory directory) {
+  private static LocalMember localMember(
+      Identity identity, LocalMember.Directory directory, Supplier<EntryId> lastCommitted) {
     return new LocalMember(
         identity.name(),
         peerUrls(identity),
         directory,
-        IncarnationFile.read(identity.dataDirectory(), identity.logDirectory()));
+        IncarnationFile.read(identity.dataDirectory(), identity.logDirectory()),
+        lastCommitted);
+  }
+
+  /// Returns a supplier that reads the log at most once.
+  private static Supplier<EntryId> lastCommitted(
+      LockedDirectory directory, Optional<StoreIdentity> store) {
+    AtomicReference<Optional<EntryId>> known = new AtomicReference<>(Optional.empty());
+    return () -> {
+      try {
+        if (known.get().isEmpty() && store.isPresent()) {
+          known.set(Optional.of(directory.lastCommitted(store.get())));
+        }
+        return known.get().orElse(EntryId.NONE);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    };
   }
 
   /// The cluster knows an initial member by its URLs in the initial cluster, which can be aliases

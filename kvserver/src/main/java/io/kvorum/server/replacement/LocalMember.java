@@ -1,16 +1,24 @@
 package io.kvorum.server.replacement;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.data.StoreIdentity;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /// What a starting member knows about itself.
 ///
 /// @param peerUrls sorted
 /// @param incarnation that of the directory; [Incarnation#NONE] if it is empty, or does not say
+/// @param lastCommitted supplies the last entry that the directory knows to be committed, or
+///   [EntryId#NONE]. It reads the log, so it is asked only if the directory is in doubt
 record LocalMember(
-    String name, List<String> peerUrls, Directory directory, Incarnation incarnation) {
+    String name,
+    List<String> peerUrls,
+    Directory directory,
+    Incarnation incarnation,
+    Supplier<EntryId> lastCommitted) {
   LocalMember {
     peerUrls = List.copyOf(peerUrls);
   }

@@ -138,7 +138,8 @@ final class StartupLoop {
         local.name(),
         local.peerUrls(),
         new LocalMember.Empty(empty.origin(), objection),
-        local.incarnation());
+        local.incarnation(),
+        local.lastCommitted());
   }
 
   /// A member that has no room for its files must not give up its ID either.

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 ///
 /// * An empty directory gets an ID only if nobody can have relied on that ID before (raft-M12).
 /// * A directory is quarantined only after its own incarnation of the cluster has replaced its
-///   member.
+///   member, and has every entry that the directory knows to be committed.
 /// * A running member stops only if the cluster has a quorum without it.
 ///
 /// Whether a member may be replaced is up to the leader (raft-M16).
@@ -53,6 +53,11 @@ final class StartupPolicy {
 
   /// Long enough for the other members to start up and elect a leader, if they can.
   private static final int SETTLING_ELECTION_TIMEOUTS = 10;
+
+  private static final Wait FORKED =
+      new Wait(
+          "an operator, because its peers have a forked history, which lacks entries that this member has committed; "
+              + Remedies.CHOOSE_DATA);
 
   private final LocalMember local;
   private final ClusterView unfiltered;
@@ -109,7 +114,7 @@ final class StartupPolicy {
     }
     // The handshake has the advanced epoch, and so misses a directory that is one start behind.
     if (recordsOf(self.value()).anyMatch(known -> known.getBootEpoch() > directory.bootEpoch())) {
-      return new MarkRolledBack();
+      return isForked() ? FORKED : new MarkRolledBack();
     }
     boolean isAnySilent =
         unfiltered.seeds().stream().anyMatch(urls -> unfiltered.reportFrom(urls).isEmpty());
@@ -139,13 +144,33 @@ final class StartupPolicy {
       return new Wait(
           "the peers to agree, because they are in different clusters or incarnations; stop those that have the wrong data");
     }
+    if (isForked()) {
+      return FORKED;
+    }
     Optional<Member> former = findByUrls().or(this::findByName);
     if (former.isEmpty()) {
       return isEmptyAnd(Origin.JOIN)
           ? new Join()
           : new Wait("an operator to add this member, because the cluster does not have it");
     }
-    return findConflict(former.get()).orElseGet(() -> succeed(former.get()));
+    StartupDecision next = findConflict(former.get()).orElseGet(() -> succeed(former.get()));
+    long committedIndex = local.lastCommitted().get().index();
+    return (next instanceof Replace || next instanceof Quarantine)
+            && view.latest().get().getAppliedIndex() < committedIndex
+        ? new Wait(
+            "its peers to apply entry "
+                + committedIndex
+                + ", which it has committed; "
+                + Remedies.CHOOSE_DATA)
+        : next;
+  }
+
+  /// The peers remember a later start of this member if they were all started on old copies of
+  /// their volumes. It is then not this directory that has been rolled back.
+  private boolean isForked() {
+    return view.running()
+        .flatMap(report -> PeerReports.historyOf(report).stream())
+        .anyMatch(history -> history.excludes(local.lastCommitted().get()));
   }
 
   private StartupDecision decideWithoutCluster() {

@@ -33,6 +33,8 @@ final class LifecycleOracles {
 
   private final Map<Incarnation, Long> acknowledgedBy = new HashMap<>();
   private final Set<SimulatedDisk> opened = new LinkedHashSet<>();
+  private final Set<SimulatedDisk> clones = new LinkedHashSet<>();
+  private final Set<Long> clonedClusters = new TreeSet<>();
   private long acknowledged;
   private long quarantined;
 
@@ -76,8 +78,13 @@ final class LifecycleOracles {
     return forkedClusters.contains(disk.log.state.cluster());
   }
 
-  /// Running a copy of a directory makes the original a stale copy too.
-  void onOpen(SimulatedDisk disk) {
+  /// Running a copy of a directory makes the original a stale copy too, unless it runs at the other
+  /// site, where the original's peers never see it.
+  void onOpen(SimulatedDisk disk, int site) {
+    if (site != 0) {
+      clones.add(disk);
+      return;
+    }
     opened.add(disk);
     opened.stream()
         .filter(other -> !other.equals(disk) && other.identity.equals(disk.identity))
@@ -88,15 +95,15 @@ final class LifecycleOracles {
   /// each lacks what the other has promised.
   void onConnected(long cluster, SimulatedDisk disk) {
     Set<SimulatedDisk> disks = participants.computeIfAbsent(cluster, key -> new LinkedHashSet<>());
-    if (cluster != 0 && disks.add(disk)) {
+    if (cluster != 0 && !clones.contains(disk) && disks.add(disk)) {
       List<SimulatedDisk> ofMember =
           disks.stream().filter(other -> other.id().equals(disk.id())).toList();
       ofMember.forEach(other -> other.isFaulted |= ofMember.size() > 1);
     }
   }
 
-  void onCommit(SimulatedLog log) {
-    if (log.state.cluster() != 0) {
+  void onCommit(SimulatedLog log, int site) {
+    if (log.state.cluster() != 0 && site == 0) {
       committed.merge(
           log.state.cluster(), log, (old, next) -> next.index() > old.index() ? next : old);
     }
@@ -115,7 +122,7 @@ final class LifecycleOracles {
             .flatMap(voter -> voter.seen.stream())
             .anyMatch(seen -> seen.state.cluster() == cluster && !leader.log.startsWith(seen));
     if (site != 0) {
-      exempt(forkedClusters, cluster, Event.CLONED_QUORUM);
+      exempt(clonedClusters, cluster, Event.CLONED_QUORUM);
     } else if (latest != null && !leader.log.startsWith(latest) && !isWitnessed) {
       exempt(forkedClusters, cluster, Event.UNWITNESSED_ROLLBACK);
     }
@@ -143,6 +150,7 @@ final class LifecycleOracles {
         acknowledgedBy.merge(incarnation, bit, (all, one) -> all | one) & ~state.writes();
     if (missing != 0
         && !forkedClusters.contains(state.cluster())
+        && !clonedClusters.contains(state.cluster())
         && !world.isReverted(Fix.INCARNATIONS)) {
       throw new Violation(
           4,
@@ -164,7 +172,7 @@ final class LifecycleOracles {
     if (!disk.isFaulted
         && disk.log.state.writes() != 0
         && !wasRestoredInPlace
-        && !isForked(disk)
+        && !clones.contains(disk)
         && (latest == null || !latest.state.isRemoved(disk.id()))) {
       throw new Violation(3, "the intact " + disk + " " + action);
     }

@@ -151,7 +151,7 @@ final class SimulatedOperator {
                 }));
     disk.applied = disk.log;
     disk.isStale = false;
-    world.oracles.onCommit(disk.log);
+    world.oracles.onCommit(disk.log, server.site);
     server.open(disk);
   }
 

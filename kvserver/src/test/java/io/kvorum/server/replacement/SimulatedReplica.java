@@ -253,7 +253,7 @@ final class SimulatedReplica {
       return;
     }
     apply(disk.log.index());
-    world.oracles.onCommit(disk.applied);
+    world.oracles.onCommit(disk.applied, server.site);
     for (SimulatedReplica peer : peers) {
       MemberId id = peer.disk.id();
       if (!disk.applied.voters.contains(id)

@@ -6,6 +6,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.server.replacement.LifecycleSimulation.Fix;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,14 +77,18 @@ final class SimulatedServer {
           name,
           List.of(name),
           new LocalMember.Empty(LocalMember.Origin.NEW_CLUSTER),
-          Incarnation.NONE);
+          Incarnation.NONE,
+          () -> EntryId.NONE);
     }
     LocalMember.Directory directory =
         disk.isStale
             ? new LocalMember.Stale(Optional.of(disk.identity))
             : new LocalMember.Usable(
                 disk.identity, disk.bootEpoch, replica == null && disk.applied.voters.size() > 1);
-    return new LocalMember(name, List.of(name), directory, world.incarnationOf(disk));
+    EntryId lastCommitted =
+        replica == null && !world.isReverted(Fix.FORK_DETECTION) ? disk.applied.id : EntryId.NONE;
+    return new LocalMember(
+        name, List.of(name), directory, world.incarnationOf(disk), () -> lastCommitted);
   }
 
   private ClusterView poll() {
@@ -126,6 +131,7 @@ final class SimulatedServer {
         .setState(PeerReport.State.RUNNING)
         .setLeaderId(replica.leader == null ? 0 : replica.leader.disk.id().value())
         .setAppliedIndex(own.applied.index())
+        .setTermStarts(own.applied.history.encodeStarts())
         .setMembership(own.state().membership())
         .build();
   }
@@ -182,7 +188,7 @@ final class SimulatedServer {
     disk = opened;
     isUp = true;
     replica = new SimulatedReplica(world, this, opened);
-    world.oracles.onOpen(opened);
+    world.oracles.onOpen(opened, site);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.kvorum.server.replacement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.data.StoreIdentity;
@@ -57,6 +58,7 @@ class StartupPolicyTest {
   private final NavigableMap<String, PeerReport.Builder> reports = new TreeMap<>();
   private Membership membership = cluster(started(A, "a")).build();
   private boolean isContacted;
+  private EntryId lastCommitted = EntryId.NONE;
   private Incarnation ownIncarnation = INCARNATION;
 
   @Test
@@ -421,7 +423,8 @@ class StartupPolicyTest {
         "a",
         List.of("http://a"),
         directory,
-        directory instanceof Empty ? Incarnation.NONE : ownIncarnation);
+        directory instanceof Empty ? Incarnation.NONE : ownIncarnation,
+        () -> lastCommitted);
   }
 
   private ClusterView view() {

@@ -3,6 +3,7 @@ package io.kvorum.raft.log;
 import io.kvorum.common.Invariant;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
+import io.kvorum.raft.LogTerms;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.UnusableLogException.Reason;
 import java.io.IOException;
@@ -70,6 +71,14 @@ final class LogRecovery {
     }
     return new Result(
         headers, scan, hardState, findUsableSnapshot(scan.contents(), storeAppliedIndex));
+  }
+
+  /// Returns the last entry that is known to be committed, without changing any file.
+  EntryId readLastCommitted() throws IOException {
+    LogContents contents = LogScan.scanAll(files, readHeaders()).contents();
+    long index = validate(contents, contents.previous().index()).commitIndex();
+    return new EntryId(
+        new LogTerms(contents.previous(), contents.termStarts()).termAt(index), index);
   }
 
   /// Deletes all temporary files. That must include the spares: an interrupted rollover may have

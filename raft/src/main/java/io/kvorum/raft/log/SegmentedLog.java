@@ -101,6 +101,12 @@ public final class SegmentedLog implements LogStore {
     return new BootEpoch(files, identity.logId()).read();
   }
 
+  /// Returns the last entry that a closed log knows to be committed. Reads the whole log, and
+  /// changes nothing.
+  public static EntryId readLastCommitted(LogFiles files, LogIdentity identity) throws IOException {
+    return new LogRecovery(files, identity, LogOptions.defaults(() -> 0)).readLastCommitted();
+  }
+
   /// Returns whether the files `names` provably hold no entries, because they are at most what
   /// [#create] writes for `identity`, and that log has never been opened.
   public static boolean isUnused(LogFiles files, List<String> names, LogIdentity identity)

@@ -83,6 +83,13 @@ public record TermHistory(List<Position> starts, long lastIndex) {
     return false;
   }
 
+  /// Returns whether `committed` is not part of this history, and never will be.
+  public boolean excludes(EntryId committed) {
+    return committed.index() > lastIndex
+        ? committed.term() < last().entry().term()
+        : conflictsWith(Position.of(committed));
+  }
+
   /// Returns whether the leader that sent `append` has other entries than those applied here.
   public boolean conflictsWith(AppendEntries append) {
     return conflictsWith(Position.of(append.previous()))

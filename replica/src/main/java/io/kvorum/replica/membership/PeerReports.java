@@ -1,10 +1,13 @@
 package io.kvorum.replica.membership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.proto.peer.PeerReport;
+import java.nio.BufferUnderflowException;
 import java.util.Base64;
 import java.util.Optional;
 
@@ -57,6 +60,16 @@ public final class PeerReports {
       return Optional.of(
           PeerReport.parseFrom(Base64.getDecoder().decode(body.substring(1, body.length() - 1))));
     } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+      return Optional.empty();
+    }
+  }
+
+  /// Returns the history of a running member, or empty if the report has no valid one.
+  public static Optional<TermHistory> historyOf(PeerReport report) {
+    try {
+      return Optional.of(TermHistory.decode(report.getTermStarts(), report.getAppliedIndex()))
+          .filter(history -> !history.starts().isEmpty());
+    } catch (BufferUnderflowException | InvariantViolationException e) {
       return Optional.empty();
     }
   }
