@@ -132,7 +132,8 @@ final class DbDirectory {
         Reason.UNREADABLE, "cannot use " + directory + ": " + ErrorMessages.of(e), e);
   }
 
-  static StoreOpenException toOpenException(Path directory, RocksDBException e) {
+  static StoreOpenException toOpenException(Path directory, RocksDBException error) {
+    RocksDBException e = DbAlias.removeFrom(error);
     String message = String.valueOf(e.getMessage());
     Reason reason = Reason.UNREADABLE;
     if (message.contains("LOCK")) {

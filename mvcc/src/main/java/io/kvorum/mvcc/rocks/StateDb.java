@@ -114,7 +114,9 @@ public final class StateDb implements AutoCloseable {
     RocksDB db;
     try {
       DbDirectory.checkFormat(directory);
-      db = RocksDB.open(config.options(), directory.toString(), config.families(), handles);
+      Path alias = DbAlias.create(directory);
+      db = RocksDB.open(config.options(), alias.toString(), config.families(), handles);
+      DbAlias.deleteAll(directory, alias);
     } catch (RocksDBException e) {
       config.close();
       throw DbDirectory.toOpenException(directory, e);
@@ -144,7 +146,7 @@ public final class StateDb implements AutoCloseable {
 
   /// Reports a failure and returns the exception to throw.
   public StorageException reportFailure(StorageException failure) {
-    StorageException withPath = failure.withDirectory(db.getName());
+    StorageException withPath = failure.withDirectory(location.toString());
     failureLatch.report(withPath);
     return withPath;
   }
@@ -412,7 +414,7 @@ public final class StateDb implements AutoCloseable {
   }
 
   long usableDiskBytes() {
-    return FileOperations.usableBytes(Path.of(db.getName()));
+    return FileOperations.usableBytes(location);
   }
 
   /// Returns the number of blob files in the current version.
@@ -444,7 +446,8 @@ public final class StateDb implements AutoCloseable {
     return releaseFuture.thenRunAsync(this::closeHandles, executor);
   }
 
-  /// RocksDB creates and deletes its files by path, even if that now leads to another database.
+  /// The [DbAlias] does not help if the other directory is a copy that was made while this was
+  /// open.
   private boolean isDisplaced() {
     return pin.findChange().isPresent() && Files.exists(location);
   }
@@ -475,7 +478,10 @@ public final class StateDb implements AutoCloseable {
     for (ColumnFamilyHandle handle : handles) {
       handle.close();
     }
-    db.close();
+    if (db.isOwningHandle()) {
+      db.close();
+      DbAlias.deleteAll(location, location);
+    }
     writeOptions.close();
     config.close();
   }

@@ -44,7 +44,8 @@ public final class StorageException extends RuntimeException {
     return new StorageException(Kind.CORRUPTION, String.format(Locale.ROOT, format, arguments));
   }
 
-  static StorageException of(String action, RocksDBException cause) {
+  static StorageException of(String action, RocksDBException error) {
+    RocksDBException cause = DbAlias.removeFrom(error);
     return new StorageException(kindOf(cause), action + ": " + cause.getMessage(), cause);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +37,26 @@ class StateDbTest {
       assertUnusable("db", Reason.LOCKED);
       assertThat(first.fileBytes()).isNotNegative();
     }
+  }
+
+  @Test
+  void anotherDatabaseTakesItsPlace_backgroundFlush_failsWithoutTouchingIt() throws Exception {
+    Path path = temporary.resolve("db");
+    open("db").close();
+    List<Path> files = FileOperations.list(path);
+    Path real = Files.move(path, temporary.resolve("real"));
+
+    try (StateDb db = open("db");
+        WriteBatch batch = new WriteBatch()) {
+      Files.move(path, temporary.resolve("wrong"));
+      Files.move(real, path);
+      batch.put(db.handle(ColumnFamily.LATEST), new byte[1], new byte[1 << 20]);
+
+      assertThatThrownBy(() -> IntStream.range(0, 300).forEach(i -> db.write(batch)))
+          .isInstanceOf(StorageException.class);
+    }
+
+    assertThat(FileOperations.list(path)).isEqualTo(files);
   }
 
   @Test
