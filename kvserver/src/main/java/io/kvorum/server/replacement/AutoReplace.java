@@ -5,8 +5,8 @@ import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
-import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -112,7 +112,7 @@ public final class AutoReplace {
     var directory = new LocalMember.Usable(store, bootEpoch, /* hasOtherVoters= */ false);
     return new StalenessMonitor(
             config,
-            () -> localMember(config.identity(), directory, () -> EntryId.NONE),
+            () -> localMember(config.identity(), directory, () -> Position.NONE),
             members,
             rejections,
             onStale)
@@ -238,7 +238,7 @@ public final class AutoReplace {
         DataDirectory.pin(config.identity().dataDirectory(), config.identity().logDirectory());
     Identity identity = Bootstrapper.discover(config.identity());
     Origin origin = origin(identity);
-    LocalMember local = localMember(identity, new LocalMember.Empty(origin), () -> EntryId.NONE);
+    LocalMember local = localMember(identity, new LocalMember.Empty(origin), () -> Position.NONE);
     PeerReport report = PeerReport.newBuilder().setState(State.EMPTY).build();
     StartupLoop.Result result = poll(pin, local, seeds(identity), report);
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
@@ -275,7 +275,7 @@ public final class AutoReplace {
   }
 
   private static LocalMember localMember(
-      Identity identity, LocalMember.Directory directory, Supplier<EntryId> lastCommitted) {
+      Identity identity, LocalMember.Directory directory, Supplier<Position> lastCommitted) {
     return new LocalMember(
         identity.name(),
         peerUrls(identity),
@@ -285,15 +285,15 @@ public final class AutoReplace {
   }
 
   /// Returns a supplier that reads the log at most once.
-  private static Supplier<EntryId> lastCommitted(
+  private static Supplier<Position> lastCommitted(
       LockedDirectory directory, Optional<StoreIdentity> store) {
-    AtomicReference<Optional<EntryId>> known = new AtomicReference<>(Optional.empty());
+    AtomicReference<Optional<Position>> known = new AtomicReference<>(Optional.empty());
     return () -> {
       try {
         if (known.get().isEmpty() && store.isPresent()) {
           known.set(Optional.of(directory.lastCommitted(store.get())));
         }
-        return known.get().orElse(EntryId.NONE);
+        return known.get().orElse(Position.NONE);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

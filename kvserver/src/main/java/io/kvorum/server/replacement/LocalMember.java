@@ -1,7 +1,7 @@
 package io.kvorum.server.replacement;
 
-import io.kvorum.raft.EntryId;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.StoreIdentity;
 import java.util.List;
 import java.util.Optional;
@@ -12,13 +12,13 @@ import java.util.function.Supplier;
 /// @param peerUrls sorted
 /// @param incarnation that of the directory; [Incarnation#NONE] if it is empty, or does not say
 /// @param lastCommitted supplies the last entry that the directory knows to be committed, or
-///   [EntryId#NONE]. It reads the log, so it is asked only if the directory is in doubt
+///   [Position#NONE]. It reads the log, so it is asked only if the directory is in doubt
 record LocalMember(
     String name,
     List<String> peerUrls,
     Directory directory,
     Incarnation incarnation,
-    Supplier<EntryId> lastCommitted) {
+    Supplier<Position> lastCommitted) {
   LocalMember {
     peerUrls = List.copyOf(peerUrls);
   }

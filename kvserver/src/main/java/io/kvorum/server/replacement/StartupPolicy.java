@@ -154,7 +154,7 @@ final class StartupPolicy {
           : new Wait("an operator to add this member, because the cluster does not have it");
     }
     StartupDecision next = findConflict(former.get()).orElseGet(() -> succeed(former.get()));
-    long committedIndex = local.lastCommitted().get().index();
+    long committedIndex = local.lastCommitted().get().entry().index();
     return (next instanceof Replace || next instanceof Quarantine)
             && view.latest().get().getAppliedIndex() < committedIndex
         ? new Wait(

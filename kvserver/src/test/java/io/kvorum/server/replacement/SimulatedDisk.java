@@ -2,6 +2,7 @@ package io.kvorum.server.replacement;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.KnownPeers.KnownPeer;
+import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.StoreIdentity;
 import java.util.Map;
 import java.util.TreeMap;
@@ -41,6 +42,12 @@ final class SimulatedDisk {
 
   SimulatedLog.State state() {
     return applied.state;
+  }
+
+  /// Returns what the log alone can tell.
+  Position lastCommitted() {
+    boolean hasWholeTerm = applied.upTo(compactedIndex).id.term() != applied.id.term();
+    return hasWholeTerm ? applied.history.last() : Position.of(applied.id);
   }
 
   SimulatedDisk copy() {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.server.replacement.LifecycleSimulation.Fix;
 import java.time.Duration;
@@ -78,15 +79,17 @@ final class SimulatedServer {
           List.of(name),
           new LocalMember.Empty(LocalMember.Origin.NEW_CLUSTER),
           Incarnation.NONE,
-          () -> EntryId.NONE);
+          () -> Position.NONE);
     }
     LocalMember.Directory directory =
         disk.isStale
             ? new LocalMember.Stale(Optional.of(disk.identity))
             : new LocalMember.Usable(
                 disk.identity, disk.bootEpoch, replica == null && disk.applied.voters.size() > 1);
-    EntryId lastCommitted =
-        replica == null && !world.isReverted(Fix.FORK_DETECTION) ? disk.applied.id : EntryId.NONE;
+    Position lastCommitted =
+        replica == null && !world.isReverted(Fix.FORK_DETECTION)
+            ? disk.lastCommitted()
+            : Position.NONE;
     return new LocalMember(
         name, List.of(name), directory, world.incarnationOf(disk), () -> lastCommitted);
   }

@@ -2,9 +2,9 @@ package io.kvorum.server.replacement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
@@ -58,7 +58,6 @@ class StartupPolicyTest {
   private final NavigableMap<String, PeerReport.Builder> reports = new TreeMap<>();
   private Membership membership = cluster(started(A, "a")).build();
   private boolean isContacted;
-  private EntryId lastCommitted = EntryId.NONE;
   private Incarnation ownIncarnation = INCARNATION;
 
   @Test
@@ -424,7 +423,7 @@ class StartupPolicyTest {
         List.of("http://a"),
         directory,
         directory instanceof Empty ? Incarnation.NONE : ownIncarnation,
-        () -> lastCommitted);
+        () -> Position.NONE);
   }
 
   private ClusterView view() {

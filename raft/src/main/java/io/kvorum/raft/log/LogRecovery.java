@@ -6,6 +6,7 @@ import io.kvorum.raft.HardState;
 import io.kvorum.raft.LogTerms;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.UnusableLogException.Reason;
+import io.kvorum.raft.recovery.TermHistory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -73,12 +74,26 @@ final class LogRecovery {
         headers, scan, hardState, findUsableSnapshot(scan.contents(), storeAppliedIndex));
   }
 
-  /// Returns the last entry that is known to be committed, without changing any file.
-  EntryId readLastCommitted() throws IOException {
-    LogContents contents = LogScan.scanAll(files, readHeaders()).contents();
+  /// Returns the last entry that is known to be committed, without changing any file. It has no
+  /// checksum if the beginning of its term has been compacted.
+  TermHistory.Position readLastCommitted() throws IOException {
+    LogScan scan = LogScan.scanAll(files, readHeaders());
+    LogContents contents = scan.contents();
+    dropEntryAfterUnknownTerm(contents);
     long index = validate(contents, contents.previous().index()).commitIndex();
-    return new EntryId(
-        new LogTerms(contents.previous(), contents.termStarts()).termAt(index), index);
+    long term = new LogTerms(contents.previous(), contents.termStarts()).termAt(index);
+
+    scan.index().publish(contents.firstIndex(), index);
+    TermHistory history = TermHistory.EMPTY;
+    for (EntryId start : contents.termStarts()) {
+      if (start.term() == term) {
+        for (long next = start.index(); next <= index && history.last().checksum() == 0; next++) {
+          EntryReader reader = new EntryReader(files, scan.index().view());
+          history = history.append(reader.read(next, next + 1, Long.MAX_VALUE).getFirst());
+        }
+      }
+    }
+    return new TermHistory.Position(new EntryId(term, index), history.last().checksum());
   }
 
   /// Deletes all temporary files. That must include the spares: an interrupted rollover may have

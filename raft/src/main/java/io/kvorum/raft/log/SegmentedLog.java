@@ -9,6 +9,7 @@ import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.log.LogFiles.DirectoryLock;
 import io.kvorum.raft.log.LogRecord.SnapshotMode;
+import io.kvorum.raft.recovery.TermHistory.Position;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -103,7 +104,8 @@ public final class SegmentedLog implements LogStore {
 
   /// Returns the last entry that a closed log knows to be committed. Reads the whole log, and
   /// changes nothing.
-  public static EntryId readLastCommitted(LogFiles files, LogIdentity identity) throws IOException {
+  public static Position readLastCommitted(LogFiles files, LogIdentity identity)
+      throws IOException {
     return new LogRecovery(files, identity, LogOptions.defaults(() -> 0)).readLastCommitted();
   }
 

@@ -27,6 +27,8 @@ public record TermHistory(List<Position> starts, long lastIndex) {
   ///
   /// @param checksum that of the first command in its term, or 0 if there was none or it is unknown
   public record Position(EntryId entry, int checksum) {
+    public static final Position NONE = of(EntryId.NONE);
+
     public static Position of(EntryId entry) {
       return new Position(entry, 0);
     }
@@ -84,10 +86,10 @@ public record TermHistory(List<Position> starts, long lastIndex) {
   }
 
   /// Returns whether `committed` is not part of this history, and never will be.
-  public boolean excludes(EntryId committed) {
-    return committed.index() > lastIndex
-        ? committed.term() < last().entry().term()
-        : conflictsWith(Position.of(committed));
+  public boolean excludes(Position committed) {
+    return committed.entry().index() > lastIndex
+        ? committed.entry().term() < last().entry().term()
+        : conflictsWith(committed);
   }
 
   /// Returns whether the leader that sent `append` has other entries than those applied here.

@@ -3,12 +3,12 @@ package io.kvorum.replica.data;
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
-import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.log.UnusableLogException;
 import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.raft.recovery.TermHistory.Position;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -72,14 +72,14 @@ public final class LockedDirectory implements AutoCloseable {
     return SegmentedLog.readBootEpoch(DirectoryFiles.openDirectory(wal), identity.toLogIdentity());
   }
 
-  /// Returns the last entry that the log knows to be committed, or [EntryId#NONE] if the log is
+  /// Returns the last entry that the log knows to be committed, or [Position#NONE] if the log is
   /// lost or damaged. Reads the whole log.
-  public EntryId lastCommitted(StoreIdentity identity) throws IOException {
+  public Position lastCommitted(StoreIdentity identity) throws IOException {
     try {
       return SegmentedLog.readLastCommitted(
           DirectoryFiles.openDirectory(wal), identity.toLogIdentity());
     } catch (UnusableLogException e) {
-      return EntryId.NONE;
+      return Position.NONE;
     }
   }
 
