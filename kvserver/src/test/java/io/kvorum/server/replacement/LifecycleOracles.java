@@ -1,5 +1,7 @@
 package io.kvorum.server.replacement;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.server.replacement.LifecycleSimulation.Event;
 import io.kvorum.server.replacement.LifecycleSimulation.Fix;
@@ -68,14 +70,17 @@ final class LifecycleOracles {
     for (SimulatedServer server : world.servers) {
       SimulatedDisk disk = server.disk;
       if (disk != null) {
-        writes |= (isProtectedOnly && isForked(disk) ? disk.applied : disk.log).state.writes();
+        writes |=
+            (isProtectedOnly && isForked(disk, server.site) ? disk.applied : disk.log)
+                .state.writes();
       }
     }
     return writes;
   }
 
-  private boolean isForked(SimulatedDisk disk) {
-    return forkedClusters.contains(disk.log.state.cluster());
+  private boolean isForked(SimulatedDisk disk, int site) {
+    long cluster = disk.log.state.cluster();
+    return forkedClusters.contains(cluster) || (site != 0 && clonedClusters.contains(cluster));
   }
 
   /// Running a copy of a directory makes the original a stale copy too, unless it runs at the other
@@ -89,6 +94,20 @@ final class LifecycleOracles {
     opened.stream()
         .filter(other -> !other.equals(disk) && other.identity.equals(disk.identity))
         .forEach(other -> other.isFaulted = true);
+  }
+
+  /// A clone that moves to the first site remembers the other clones, so their originals are now
+  /// stale copies.
+  void onAttach(SimulatedDisk disk, int site) {
+    if (site == 0 && clones.contains(disk)) {
+      world.count(Event.RETURNED_CLONE);
+      clonedClusters.add(disk.log.state.cluster());
+      for (SimulatedDisk original : opened) {
+        original.isFaulted |=
+            disk.knownPeers.containsKey(original.id())
+                && clones.stream().anyMatch(clone -> clone.identity.equals(original.identity));
+      }
+    }
   }
 
   /// A member that has taken part in one cluster with two directories was wiped in between, and
@@ -246,6 +265,23 @@ final class LifecycleOracles {
           }
         });
     return clusters;
+  }
+
+  /// Returns whether CORRUPT is active, every diverged member has left the cluster, and there is no
+  /// quorum without overwriting a member that is too far behind.
+  boolean isDisputeUndecided(long cluster) {
+    SimulatedLog latest = requireNonNull(committed.get(cluster));
+    List<SimulatedDisk> voters =
+        world
+            .replicas()
+            .map(replica -> replica.disk)
+            .filter(disk -> disk.state().cluster() == cluster && latest.voters.contains(disk.id()))
+            .toList();
+    long compactedIndex = voters.stream().mapToLong(disk -> disk.compactedIndex).max().orElse(0);
+    return latest.state.hasAlarm()
+        && voters.stream().allMatch(disk -> disk.divergence == 0)
+        && voters.stream().filter(disk -> disk.log.index() >= compactedIndex).count()
+            <= latest.voters.size() / 2;
   }
 
   private boolean hasIntactMajority(SimulatedLog log) {

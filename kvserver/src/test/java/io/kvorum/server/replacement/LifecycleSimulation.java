@@ -30,7 +30,7 @@ final class LifecycleSimulation {
     APPLIED_BY_PEERS
   }
 
-  /// What is counted. The last four are the undetectable cases.
+  /// What is counted. The last six are the undetectable cases.
   enum Event {
     WRITE,
     SNAPSHOT,
@@ -41,8 +41,10 @@ final class LifecycleSimulation {
     MAJORITY_SERVED,
     UNWITNESSED_ROLLBACK,
     CLONED_QUORUM,
+    RETURNED_CLONE,
     UNWITNESSED_DIVERGENCE,
-    UNANIMOUS_DIVERGENCE
+    UNANIMOUS_DIVERGENCE,
+    UNDECIDED_DISPUTE
   }
 
   final SplittableRandom random;
@@ -139,6 +141,10 @@ final class LifecycleSimulation {
         }
 
         if (second == RECOVERY_SECONDS) {
+          if (oracles.isDisputeUndecided(cluster)) {
+            count(Event.UNDECIDED_DISPUTE);
+            break;
+          }
           throw new LifecycleOracles.Violation(
               2, "cluster " + cluster + " does not serve: " + site(0));
         }

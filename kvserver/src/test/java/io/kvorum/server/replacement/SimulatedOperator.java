@@ -126,6 +126,9 @@ final class SimulatedOperator {
     }
     server.kill();
     server.disk = disk;
+    if (disk != null) {
+      world.oracles.onAttach(disk, server.site);
+    }
   }
 
   private void force(SimulatedServer server, SimulatedDisk disk) {
@@ -176,22 +179,26 @@ final class SimulatedOperator {
                                 .setLearner(true))));
   }
 
-  /// Follows the remedy for CORRUPT: removes a wrong voter, or else disarms the alarm.
+  /// Follows the remedy for CORRUPT: removes a voter that cannot be started, or else a wrong one,
+  /// or else disarms the alarm.
   void resolveAlarm(SimulatedReplica leader) {
     if (leader.canReconfigure() && leader.disk.state().hasAlarm()) {
       Set<MemberId> voters = leader.disk.applied.voters;
-      world
-          .replicas()
-          .map(replica -> replica.disk)
-          .filter(
-              disk ->
-                  disk.divergence != 0
-                      && voters.contains(disk.id())
-                      && voters.size() > 1
-                      && disk.state().cluster() == leader.disk.state().cluster())
+      List<SimulatedDisk> running =
+          world
+              .replicas()
+              .map(replica -> replica.disk)
+              .filter(disk -> disk.state().incarnation().matches(leader.disk.state().incarnation()))
+              .toList();
+      Stream<MemberId> down =
+          voters.stream().filter(id -> running.stream().noneMatch(disk -> disk.id().equals(id)));
+      Stream<MemberId> wrong =
+          running.stream().filter(disk -> disk.divergence != 0).map(SimulatedDisk::id);
+      Stream.concat(down, wrong)
+          .filter(id -> voters.contains(id) && voters.size() > 1)
           .findFirst()
           .ifPresentOrElse(
-              wrong -> leader.propose(state -> state.remove(wrong.id())),
+              id -> leader.propose(state -> state.remove(id)),
               () -> leader.propose(state -> state.withAlarm(false)));
     }
   }

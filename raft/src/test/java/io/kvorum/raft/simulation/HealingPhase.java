@@ -71,11 +71,6 @@ final class HealingPhase {
 
   private List<MemberId> findUnhealed() {
     Configuration latest = world.checkers().memberships().latest();
-    // Only an operator leaves an explicit joint configuration, and it blocks all other changes.
-    boolean canReplace =
-        world.profile().replacesMembers()
-            && world.canAddHost()
-            && (!latest.isJoint() || latest.autoLeave());
     // A copy is no witness, so only an operator can repair a member that the others cannot outvote.
     boolean canRepair =
         2
@@ -84,6 +79,18 @@ final class HealingPhase {
                     .filter(host -> host.isHealthy() && !host.isCopy())
                     .count()
             > latest.voters().size();
+    // Voters are replaced one at a time.
+    boolean isReplacementStuck =
+        !canRepair
+            && latest.members().stream()
+                .filter(world.checkers().replacements()::isStandIn)
+                .anyMatch(member -> world.host(member).needsRepair);
+    // Only an operator leaves an explicit joint configuration, and it blocks all other changes.
+    boolean canReplace =
+        world.profile().replacesMembers()
+            && world.canAddHost()
+            && (!latest.isJoint() || latest.autoLeave())
+            && !isReplacementStuck;
     return latest.members().stream()
         .filter(
             member -> {
