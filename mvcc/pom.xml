@@ -72,6 +72,9 @@
             <configuration>
               <includes>
                 <include>**/StoreCorruptor.class</include>
+                <include>**/MemoryEngine*.class</include>
+                <include>**/MemoryRows*.class</include>
+                <include>**/RowTree*.class</include>
               </includes>
             </configuration>
           </execution>

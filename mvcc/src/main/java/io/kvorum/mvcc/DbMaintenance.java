@@ -3,7 +3,6 @@ package io.kvorum.mvcc;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.common.Threads;
 import io.kvorum.mvcc.PurgeQueue.Task;
-import io.kvorum.mvcc.rocks.BlobGarbageCollector;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryEntry;
@@ -82,7 +81,7 @@ final class DbMaintenance implements AutoCloseable {
   /// Polled so that an idle store detects a failed compaction before its next write.
   private void checkBackgroundErrors() {
     runGuarded(
-        () -> withCurrentDb((db, ignored) -> db.checkBackgroundErrors()),
+        () -> withCurrentDb((db, ignored) -> db.engine().checkBackgroundErrors()),
         new CompletableFuture<>());
   }
 
@@ -201,8 +200,8 @@ final class DbMaintenance implements AutoCloseable {
           try {
             withCurrentDb(
                 (db, ignored) -> {
-                  db.checkSpaceForRewrite(); // the preceding steps can take a long time
-                  db.compactAll();
+                  db.engine().checkSpaceForRewrite(); // the preceding steps can take a long time
+                  db.engine().compactAll();
                 });
             future.complete(null);
           } catch (InsufficientSpaceException e) {
@@ -288,7 +287,7 @@ final class DbMaintenance implements AutoCloseable {
   /// Flushes the database and returns `state`, which is now durable.
   @CanIgnoreReturnValue
   private StateRecord flush(StateDb db, StateRecord state) {
-    db.flush();
+    db.engine().flush();
     durableIndex = Math.max(durableIndex, state.appliedIndex());
     for (LongConsumer listener : durableListeners) {
       listener.accept(durableIndex);
@@ -314,7 +313,7 @@ final class DbMaintenance implements AutoCloseable {
     blobCollectionScheduled = false;
     withCurrentDb(
         (db, ignored) -> {
-          if (!closing && BlobGarbageCollector.step(db)) {
+          if (!closing && db.engine().collectGarbage()) {
             scheduleBlobCollection();
           }
         });
@@ -362,7 +361,7 @@ final class DbMaintenance implements AutoCloseable {
     runAfterCommit(
         future,
         () -> {
-          withCurrentDb((db, ignored) -> BlobGarbageCollector.dropUnreferencedFiles(db));
+          withCurrentDb((db, ignored) -> db.engine().dropUnreferencedValues());
           scheduleBlobCollection();
           purgeTombstones(durableState, future);
         });

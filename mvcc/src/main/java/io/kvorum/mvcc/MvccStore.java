@@ -218,7 +218,7 @@ public final class MvccStore implements AutoCloseable {
 
   /// Returns the size of this member's SST and blob files.
   public long fileBytes() {
-    return withPinnedState(pinnedState -> pinnedState.database().fileBytes());
+    return withPinnedState(pinnedState -> pinnedState.database().engine().fileBytes());
   }
 
   /// Returns the number of live keys.
@@ -453,7 +453,7 @@ public final class MvccStore implements AutoCloseable {
   /// @throws InsufficientSpaceException if it does not
   public void checkSpaceForDefragmentation() {
     try (ReadTxn txn = read()) {
-      txn.pinnedState().database().checkSpaceForRewrite();
+      txn.pinnedState().database().engine().checkSpaceForRewrite();
     } catch (IllegalStateException e) {
       if (!closed) {
         throw e;

@@ -437,7 +437,7 @@ class CompactionTest {
   /// Moves the history into an SST file below level 0, since only those files can be dropped.
   private void pushHistoryBelowLevel0() {
     store.store().flush();
-    store.store().database().compactAll();
+    store.store().database().engine().compactAll();
   }
 
   private static void assertCompacted(ThrowingCallable read) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.rocks.BlobGarbageCollector;
+import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.ValueTable;
@@ -82,13 +82,13 @@ class LargeValueTest {
     List<Consumer<StateDb>> allSteps =
         List.of(
             db -> store.compact(compacted),
-            StateDb::flush,
+            db -> db.engine().flush(),
             db -> db.dropHistoryFilesBelow(compacted),
             db -> ValueTable.purge(db, compacted - 3),
-            StateDb::flush,
+            db -> db.engine().flush(),
             db -> ValueTable.purge(db, compacted),
-            BlobGarbageCollector::dropUnreferencedFiles,
-            StateDb::compactAll);
+            db -> db.engine().dropUnreferencedValues(),
+            db -> db.engine().compactAll());
 
     allSteps.subList(0, steps).forEach(step -> step.accept(store.store().database()));
     store.crash();
@@ -111,7 +111,7 @@ class LargeValueTest {
   void spilledDelete_neverReplayed_doesNotReleaseLiveValues() {
     putAll(1);
     store.store().newBatch().beginWrite().deleteRange(KeyRange.all());
-    store.store().database().flush();
+    store.store().database().engine().flush();
     store.crash();
 
     store.put("other", "1");
@@ -168,14 +168,17 @@ class LargeValueTest {
   }
 
   @Test
-  void manyFlushes_oneValueEach_smallFilesAreMerged() {
+  void manyFlushes_oneValueEach_smallFilesAreMerged() throws IOException {
     for (int key = 0; key < 80; key++) {
       put(key, 1);
       store.store().flush();
     }
     awaitBlobCollection();
 
-    assertThat(store.store().database().blobFileCount()).isLessThan(70);
+    store.restart(); // deletes the obsolete files
+    assertThat(FileOperations.list(directory.resolve("db")))
+        .filteredOn(file -> file.toString().endsWith(".blob"))
+        .hasSizeLessThan(70);
     assertThat(values(0)).hasSize(80).contains(value(0, 1));
   }
 

@@ -200,7 +200,7 @@ final class ModelMember implements AutoCloseable {
   /// files can be dropped.
   void compactPhysically() {
     store.flush();
-    store.database().compactAll();
+    store.database().engine().compactAll();
     var done = store.compactPhysically(store.compactedRevision());
     while (!done.isDone()) {
       store.newBatch().commit(store.appliedIndex(), 3);

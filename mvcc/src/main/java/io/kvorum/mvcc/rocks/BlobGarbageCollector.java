@@ -7,7 +7,7 @@ import org.rocksdb.MutableColumnFamilyOptions;
 ///
 /// RocksDB's own policy relocates the oldest quarter of the values in every compaction, whether or
 /// not there is any garbage. It is therefore enabled only for the duration of a step.
-public final class BlobGarbageCollector {
+final class BlobGarbageCollector {
   /// Garbage is tolerated up to this share of the blob files, which bounds the amortized cost to
   /// two relocated bytes for each byte reclaimed.
   private static final double MAX_GARBAGE_RATIO = 1.0 / 3;
@@ -32,20 +32,20 @@ public final class BlobGarbageCollector {
   /// Compacts the rows that point into the blob files, but not the values themselves. This is how
   /// RocksDB learns which values have been deleted. Files without survivors are then dropped. Does
   /// nothing if the disk has no room for a copy of those rows.
-  public static void dropUnreferencedFiles(StateDb db) {
+  static void dropUnreferencedFiles(RocksEngine db) {
     if (spareBytes(db) > 0) {
       db.compact(ColumnFamily.VALUE);
     }
   }
 
   /// Returns the free space that remains while the rows that point into the blob files are copied.
-  private static long spareBytes(StateDb db) {
+  private static long spareBytes(RocksEngine db) {
     return db.usableDiskBytes() - db.property(ColumnFamily.VALUE, "rocksdb.live-sst-files-size");
   }
 
   /// Collects the oldest files if there is too much garbage or there are too many files. Returns
   /// whether it did, in which case another step may be needed.
-  public static boolean step(StateDb db) {
+  static boolean step(RocksEngine db) {
     long files = db.blobFileCount();
     long bytes = db.property(ColumnFamily.VALUE, "rocksdb.live-blob-file-size");
     if (garbageBytes(db) <= Math.max(MIN_GARBAGE_BYTES, bytes * MAX_GARBAGE_RATIO)
@@ -64,18 +64,18 @@ public final class BlobGarbageCollector {
   }
 
   /// Collects all garbage by rewriting every value.
-  static void collectAll(StateDb db) {
+  static void collectAll(RocksEngine db) {
     if (garbageBytes(db) > 0) {
       relocate(db, 1);
     }
   }
 
-  private static long garbageBytes(StateDb db) {
+  private static long garbageBytes(RocksEngine db) {
     return db.property(ColumnFamily.VALUE, "rocksdb.live-blob-file-garbage-size");
   }
 
   /// Rewrites the values in the oldest `fileRatio` of the blob files.
-  private static void relocate(StateDb db, double fileRatio) {
+  private static void relocate(RocksEngine db, double fileRatio) {
     db.setOptions(
         ColumnFamily.VALUE,
         MutableColumnFamilyOptions.builder()

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -22,5 +23,12 @@ public final class FailureLatch {
 
   public Optional<Throwable> failure() {
     return Optional.ofNullable(firstFailure.getNow(null));
+  }
+
+  /// Reports a failure of the database in `directory`, and returns the exception to throw.
+  StorageException report(StorageException failure, Path directory) {
+    StorageException withPath = failure.withDirectory(directory.toString());
+    report(withPath);
+    return withPath;
   }
 }

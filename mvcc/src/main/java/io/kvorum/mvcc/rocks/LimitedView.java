@@ -1,39 +1,31 @@
 package io.kvorum.mvcc.rocks;
 
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 
 /// A view of a pinned state that throws [ReadLimit.ExceededException] once its cumulative reads
 /// exceed the limit. Not thread-safe.
 final class LimitedView implements StateView {
-  private final StateDb db;
-  private final Function<ColumnFamily, ReadOptions> options;
+  private final StorageEngine.Snapshot snapshot;
   private final ReadLimit limit;
   private int rowsRead;
   private long bytesRead;
 
-  /// @param options selects the snapshot and read tier; the caller retains ownership
-  LimitedView(StateDb db, Function<ColumnFamily, ReadOptions> options, ReadLimit limit) {
-    this.db = db;
-    this.options = options;
+  LimitedView(StorageEngine.Snapshot snapshot, ReadLimit limit) {
+    this.snapshot = snapshot;
     this.limit = limit;
   }
 
   @Override
   public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
     countRow();
-    byte[] value = db.get(columnFamily, key, options.apply(columnFamily));
+    byte[] value = snapshot.get(columnFamily, key, limit.tier());
     return value == null ? null : countBytes(value);
   }
 
   @Override
   public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
     countRow();
-    ReadOptions scanOptions =
-        new ReadOptions(options.apply(columnFamily))
-            .setMaxSkippableInternalKeys(limit.tombstonesPerRow());
-    return new Cursor(db.scan(columnFamily, from, end, null, scanOptions));
+    return new Cursor(snapshot.scan(columnFamily, from, end, limit));
   }
 
   private void countRow() {

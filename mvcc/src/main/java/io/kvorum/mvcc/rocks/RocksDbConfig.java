@@ -15,6 +15,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
 import org.rocksdb.InfoLogLevel;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileManager;
@@ -194,6 +195,13 @@ final class RocksDbConfig implements AutoCloseable {
         .setWriteBufferSize(memtableBytes)
         .setNumLevels(LEVELS)
         .setCompressionPerLevel(compressionPerLevel);
+  }
+
+  /// Returns options for reading large values. RocksDB's portable build computes blob checksums in
+  /// software, which would take a third of the time, and [ValueTable#get] verifies each value
+  /// anyway.
+  static ReadOptions newValueOptions() {
+    return new ReadOptions().setVerifyChecksums(false);
   }
 
   long cachedBytes() {

@@ -2,41 +2,28 @@ package io.kvorum.mvcc.rocks;
 
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.ReadTier;
-import org.rocksdb.Snapshot;
 
-/// A RocksDB snapshot taken at a batch boundary. Safe for concurrent reads until its owner closes
-/// it. Dropping history files bypasses snapshots, so their rows can still disappear from this view
+/// A snapshot taken at a batch boundary. Safe for concurrent reads until its owner closes it.
+/// Dropping history files bypasses snapshots, so their rows can still disappear from this view
 /// (mvcc-R1, mvcc-R2).
 public final class SnapshotView implements StateView, AutoCloseable {
   private final StateDb db;
-  private final Snapshot snapshot;
-  private final ReadOptions readOptions;
-  private final ReadOptions valueOptions;
-  private final ReadOptions cacheOnlyOptions;
+  private final StorageEngine.Snapshot snapshot;
 
-  SnapshotView(StateDb db, Snapshot snapshot) {
+  SnapshotView(StateDb db) {
     db.retain();
     this.db = db;
-    this.snapshot = snapshot;
-    this.readOptions = new ReadOptions().setSnapshot(snapshot);
-    this.valueOptions = ValueTable.newReadOptions().setSnapshot(snapshot);
-    this.cacheOnlyOptions = new ReadOptions(readOptions).setReadTier(ReadTier.BLOCK_CACHE_TIER);
+    this.snapshot = db.engine().newSnapshot();
   }
 
   @Override
   public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
-    return db.get(columnFamily, key, optionsFor(columnFamily));
-  }
-
-  private ReadOptions optionsFor(ColumnFamily columnFamily) {
-    return columnFamily == ColumnFamily.VALUE ? valueOptions : readOptions;
+    return snapshot.get(columnFamily, key, ReadLimit.Tier.DISK);
   }
 
   @Override
   public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
-    return db.scan(columnFamily, from, end, snapshot);
+    return snapshot.scan(columnFamily, from, end);
   }
 
   /// Returns a view of the same snapshot whose scans do not fill the block cache, for large reads.
@@ -50,7 +37,7 @@ public final class SnapshotView implements StateView, AutoCloseable {
 
       @Override
       public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
-        return db.scanWithoutCacheFill(columnFamily, from, end, snapshot);
+        return snapshot.scanWithoutCacheFill(columnFamily, from, end);
       }
     };
   }
@@ -58,10 +45,7 @@ public final class SnapshotView implements StateView, AutoCloseable {
   /// Returns a single-threaded view of the same snapshot that enforces `limit`. Valid until this
   /// view is closed.
   public StateView withLimit(ReadLimit limit) {
-    return new LimitedView(
-        db,
-        limit.tier() == ReadLimit.Tier.MEMORY ? any -> cacheOnlyOptions : this::optionsFor,
-        limit);
+    return new LimitedView(snapshot, limit);
   }
 
   /// Opens the entries of one main revision for a potentially long read; see [RevisionEntries]. The
@@ -70,8 +54,8 @@ public final class SnapshotView implements StateView, AutoCloseable {
     byte[] from = KeyLayout.historyKey(mainRevision, 0);
     byte[] end = KeyLayout.historyKey(mainRevision + 1, 0);
     return new RevisionEntries(
-        db.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end, snapshot),
-        db.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end, snapshot),
+        snapshot.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end),
+        snapshot.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end),
         mainRevision);
   }
 
@@ -81,7 +65,7 @@ public final class SnapshotView implements StateView, AutoCloseable {
       long firstRevision, long endRevision, int endSubRevision) {
     byte[] end = KeyLayout.historyKey(endRevision, endSubRevision);
     return new ReverseHistoryIterator(
-        db.scanWithoutCacheFill(ColumnFamily.HISTORY, end, end, snapshot),
+        snapshot.scanWithoutCacheFill(ColumnFamily.HISTORY, end, end),
         firstRevision,
         endRevision,
         endSubRevision);
@@ -99,10 +83,7 @@ public final class SnapshotView implements StateView, AutoCloseable {
 
   @Override
   public void close() {
-    readOptions.close();
-    valueOptions.close();
-    cacheOnlyOptions.close();
-    db.releaseSnapshot(snapshot);
+    snapshot.close();
     db.release();
   }
 }

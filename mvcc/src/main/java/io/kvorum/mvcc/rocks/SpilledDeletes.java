@@ -2,8 +2,6 @@ package io.kvorum.mvcc.rocks;
 
 import java.util.Arrays;
 import java.util.Map;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 
 /// Deletes keys and lease attachments ahead of a batch's atomic write, when they no longer fit in
 /// memory (mvcc-W4). Confined to the `apply` thread.
@@ -30,24 +28,22 @@ public final class SpilledDeletes {
       db.checkpointLock().beginBatch();
       active = true;
     }
-    try (WriteBatch batch = new WriteBatch()) {
-      batch.put(db.handle(ColumnFamily.META), MARKER_KEY, MARKER_VALUE);
+    try (StorageEngine.Batch batch = db.engine().newBatch()) {
+      batch.put(ColumnFamily.META, MARKER_KEY, MARKER_VALUE);
       for (Map.Entry<byte[], byte[]> range : ranges.asMap().entrySet()) {
         if (canUndo(columnFamily, range.getValue())) {
-          batch.deleteRange(db.handle(columnFamily), range.getKey(), range.getValue());
+          batch.deleteRange(columnFamily, range.getKey(), range.getValue());
         }
       }
       ranges.removeIf(end -> canUndo(columnFamily, end));
       for (int row = rows.size() - 1; row >= 0; row--) {
         if (StateBatch.isRemoved(rows.value(row)) && canUndo(columnFamily, rows.key(row))) {
-          batch.delete(db.handle(columnFamily), rows.key(row));
+          batch.delete(columnFamily, rows.key(row));
           rows.removeRange(row, row + 1);
         }
       }
       db.write(batch);
-      return batch.getDataSize();
-    } catch (RocksDBException e) {
-      throw StorageException.of("build write batch", e);
+      return batch.sizeBytes();
     }
   }
 
@@ -88,43 +84,38 @@ public final class SpilledDeletes {
   /// Restores the rows deleted by a batch that did not commit, if there was one. Can be repeated
   /// after a crash, because the marker is removed last.
   public static void undo(StateDb db) {
-    if (db.get(ColumnFamily.META, MARKER_KEY) == null) {
+    if (db.engine().get(ColumnFamily.META, MARKER_KEY) == null) {
       return;
     }
     long revision;
     try (SnapshotView view = db.newSnapshotView()) {
       revision = MetaTable.state(view).currentRevision();
     }
-    try (WriteBatch batch = new WriteBatch();
+    try (StorageEngine.Batch batch = db.engine().newBatch();
         RowCursor rows =
-            db.scan(ColumnFamily.HISTORY, KeyLayout.historyKey(revision + 1, 0), null, null)) {
+            db.engine().scan(ColumnFamily.HISTORY, KeyLayout.historyKey(revision + 1, 0), null)) {
       for (; rows.isValid(); rows.next()) {
         HistoryEntry entry = HistoryEntry.parse(rows.key(), rows.value());
         StoredRecord replaced = entry.oldRecord();
         if (replaced != null && replaced.isLive() && replaced.modRevision() <= revision) {
-          restore(db, batch, entry.key(), replaced);
+          restore(batch, entry.key(), replaced);
         }
-        if (batch.getDataSize() >= MAX_UNDO_BATCH_BYTES) {
+        if (batch.sizeBytes() >= MAX_UNDO_BATCH_BYTES) {
           db.write(batch);
           batch.clear();
         }
       }
-      batch.delete(db.handle(ColumnFamily.META), MARKER_KEY);
+      batch.delete(ColumnFamily.META, MARKER_KEY);
       db.write(batch);
-    } catch (RocksDBException e) {
-      throw StorageException.of("build write batch", e);
     }
   }
 
-  private static void restore(StateDb db, WriteBatch batch, byte[] key, StoredRecord record)
-      throws RocksDBException {
+  private static void restore(StorageEngine.Batch batch, byte[] key, StoredRecord record) {
     batch.put(
-        db.handle(ColumnFamily.LATEST),
-        key,
-        Arrays.copyOfRange(record.bytes(), record.from(), record.to()));
+        ColumnFamily.LATEST, key, Arrays.copyOfRange(record.bytes(), record.from(), record.to()));
     if (record.lease() != 0) {
       batch.put(
-          db.handle(ColumnFamily.LEASE),
+          ColumnFamily.LEASE,
           KeyLayout.attachmentKey(record.lease(), key),
           LeaseTable.ATTACHMENT_VALUE);
     }

@@ -11,8 +11,6 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 
 /// The pending writes for the current batch of log entries, overlaid on the database to form the
 /// applier's view (spec/mvcc.md §4). Confined to the `apply` thread and reused across batches.
@@ -46,7 +44,7 @@ public final class StateBatch implements StateView, AutoCloseable {
   // spilled.
   private final NavigableSet<byte[]> unspillableKeys = new TreeSet<>(Arrays::compareUnsigned);
   private final List<RowRange> deletedRanges = new ArrayList<>();
-  private final WriteBatch writeBatch = new WriteBatch();
+  private final StorageEngine.Batch writeBatch;
   private final BackgroundWriter spills = new BackgroundWriter();
   private final SpilledDeletes spilledDeletes;
   private long changedBytes;
@@ -64,6 +62,7 @@ public final class StateBatch implements StateView, AutoCloseable {
   public StateBatch(StateDb db, int minRangeDeleteKeys) {
     db.retain();
     this.db = db;
+    this.writeBatch = db.engine().newBatch();
     this.spilledDeletes = new SpilledDeletes(db);
     this.minRangeDeleteKeys = minRangeDeleteKeys;
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
@@ -74,11 +73,11 @@ public final class StateBatch implements StateView, AutoCloseable {
 
   /// Returns the database, after waiting for any in-flight spill that could affect this column
   /// family.
-  private StateDb dbAfterSpills(ColumnFamily columnFamily) {
+  private StorageEngine dbAfterSpills(ColumnFamily columnFamily) {
     if (isSpillable(columnFamily)) {
       spills.await();
     }
-    return db;
+    return db.engine();
   }
 
   private static boolean isSpillable(ColumnFamily columnFamily) {
@@ -114,12 +113,12 @@ public final class StateBatch implements StateView, AutoCloseable {
   @Override
   public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
     if (!KeyLayout.isBefore(from, end)) {
-      return db.scan(columnFamily, from, from, null);
+      return db.engine().scan(columnFamily, from, from);
     }
     PendingRows overlay = pending(columnFamily);
     int first = overlay.ceiling(from);
     int last = end == null ? overlay.size() : overlay.ceiling(end);
-    DbCursor all = dbAfterSpills(columnFamily).scan(columnFamily, from, end, null);
+    DbCursor all = dbAfterSpills(columnFamily).scan(columnFamily, from, end);
     RangeTombstones tombstones = rangeTombstones(columnFamily);
     RowCursor stored =
         tombstones.overlaps(from, end) ? new RangeSkippingCursor(all, tombstones) : all;
@@ -274,12 +273,12 @@ public final class StateBatch implements StateView, AutoCloseable {
   }
 
   private long write(PendingRows history, PendingRows values, PendingRows tombstones) {
-    try (WriteBatch batch = new WriteBatch()) {
+    try (StorageEngine.Batch batch = db.engine().newBatch()) {
       addToBatch(history, ColumnFamily.HISTORY, batch);
       addToBatch(values, ColumnFamily.VALUE, batch);
       addToBatch(tombstones, ColumnFamily.DELETED, batch);
       db.write(batch);
-      return batch.getDataSize();
+      return batch.sizeBytes();
     }
   }
 
@@ -301,7 +300,7 @@ public final class StateBatch implements StateView, AutoCloseable {
     if (rows.isEmpty()) {
       return;
     }
-    try (DbCursor stored = db.scan(columnFamily, rows.key(0), null, null)) {
+    try (DbCursor stored = db.engine().scan(columnFamily, rows.key(0), null)) {
       rangeTombstones(columnFamily).coalesce(rows, stored, minRangeDeleteKeys);
     }
   }
@@ -323,31 +322,24 @@ public final class StateBatch implements StateView, AutoCloseable {
   }
 
   private void addToBatch(RangeTombstones ranges, ColumnFamily columnFamily) {
-    try {
-      for (Map.Entry<byte[], byte[]> range : ranges.asMap().entrySet()) {
-        writeBatch.deleteRange(db.handle(columnFamily), range.getKey(), range.getValue());
-      }
-    } catch (RocksDBException e) {
-      throw StorageException.of("build write batch", e);
+    for (Map.Entry<byte[], byte[]> range : ranges.asMap().entrySet()) {
+      writeBatch.deleteRange(columnFamily, range.getKey(), range.getValue());
     }
   }
 
-  private void addToBatch(PendingRows rows, ColumnFamily columnFamily, WriteBatch writeBatch) {
-    try {
-      for (int row = 0; row < rows.size(); row++) {
-        if (isRemoved(rows.value(row))) {
-          writeBatch.delete(db.handle(columnFamily), rows.key(row));
-        } else {
-          writeBatch.put(db.handle(columnFamily), rows.key(row), rows.value(row));
-        }
+  private void addToBatch(
+      PendingRows rows, ColumnFamily columnFamily, StorageEngine.Batch writeBatch) {
+    for (int row = 0; row < rows.size(); row++) {
+      if (isRemoved(rows.value(row))) {
+        writeBatch.delete(columnFamily, rows.key(row));
+      } else {
+        writeBatch.put(columnFamily, rows.key(row), rows.value(row));
       }
-    } catch (RocksDBException e) {
-      throw StorageException.of("build write batch", e);
     }
   }
 
   private long commitWriteBatch() {
-    long bytes = writeBatch.getDataSize();
+    long bytes = writeBatch.sizeBytes();
     db.write(writeBatch);
     writeBatch.clear();
     return bytes;
@@ -369,11 +361,11 @@ public final class StateBatch implements StateView, AutoCloseable {
   }
 
   private void removeSpilled(byte[] from, byte[] end) {
-    try (RowCursor spills = db.scan(ColumnFamily.HISTORY, from, end, null)) {
+    try (RowCursor spills = db.engine().scan(ColumnFamily.HISTORY, from, end)) {
       while (spills.isValid()) {
         HistoryEntry entry = HistoryEntry.parse(spills.key(), spills.value());
         remove(ColumnFamily.HISTORY, spills.key());
-        byte[] tombstone = db.get(ColumnFamily.DELETED, entry.key());
+        byte[] tombstone = db.engine().get(ColumnFamily.DELETED, entry.key());
         if (tombstone != null
             && StoredRecord.parse(tombstone).modRevision() >= entry.mainRevision()) {
           remove(ColumnFamily.DELETED, entry.key());

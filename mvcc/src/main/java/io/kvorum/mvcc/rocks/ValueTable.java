@@ -3,9 +3,6 @@ package io.kvorum.mvcc.rocks;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 
 /// Accessors for the `value` column family, which stores each large value once (spec/mvcc.md §10).
 /// RocksDB keeps these values in compressed blob files; see [BlobGarbageCollector].
@@ -25,7 +22,7 @@ public final class ValueTable {
   private static final byte VALUE = 0;
   private static final byte RELEASE_MARKER = 1;
   private static final int MARKER_ID_OFFSET = 1 + Long.BYTES;
-  private static final int MAX_BATCH_ROWS = 2000;
+  private static final int MAX_BATCH_BYTES = 32 << 10;
   private static final byte[] EMPTY = {};
 
   private ValueTable() {}
@@ -57,12 +54,6 @@ public final class ValueTable {
     return value;
   }
 
-  /// Returns options for reading values. RocksDB's portable build computes blob checksums in
-  /// software, which would take a third of the time, and [#get] verifies each value anyway.
-  static ReadOptions newReadOptions() {
-    return new ReadOptions().setVerifyChecksums(false);
-  }
-
   /// Records that main revision `revision` overwrote or deleted a value.
   public static void release(StateBatch rows, ValueRef ref, long revision) {
     rows.put(ColumnFamily.VALUE, markerKey(revision, ref.id()), EMPTY);
@@ -78,22 +69,20 @@ public final class ValueTable {
   /// these rows again, and with readers, whose snapshots retain them (mvcc-V2).
   public static boolean purge(StateDb db, long compactedRevision) {
     byte[] end = markerKey(Math.max(0, compactedRevision), 0);
-    try (RowCursor markers = db.scan(ColumnFamily.VALUE, markerKey(0, 0), end, null);
-        WriteBatch batch = new WriteBatch()) {
+    try (RowCursor markers = db.engine().scan(ColumnFamily.VALUE, markerKey(0, 0), end);
+        StorageEngine.Batch batch = db.engine().newBatch()) {
       boolean found = markers.isValid();
       while (markers.isValid()) {
-        for (; markers.isValid() && batch.count() < MAX_BATCH_ROWS; markers.next()) {
+        for (; markers.isValid() && batch.sizeBytes() < MAX_BATCH_BYTES; markers.next()) {
           byte[] marker = markers.key();
           long id = KeyLayout.getFixed64(marker, MARKER_ID_OFFSET);
-          batch.delete(db.handle(ColumnFamily.VALUE), valueKey(id));
-          batch.delete(db.handle(ColumnFamily.VALUE), marker);
+          batch.delete(ColumnFamily.VALUE, valueKey(id));
+          batch.delete(ColumnFamily.VALUE, marker);
         }
         db.write(batch);
         batch.clear();
       }
       return found;
-    } catch (RocksDBException e) {
-      throw db.reportFailure(StorageException.of("build write batch", e));
     }
   }
 
@@ -102,7 +91,7 @@ public final class ValueTable {
   public static void removeUncommittedMarkers(StateDb db, long currentRevision) {
     byte[] from = markerKey(currentRevision + 1, 0);
     byte[] end = {RELEASE_MARKER + 1};
-    try (RowCursor markers = db.scan(ColumnFamily.VALUE, from, end, null)) {
+    try (RowCursor markers = db.engine().scan(ColumnFamily.VALUE, from, end)) {
       if (markers.isValid()) {
         db.removeRange(ColumnFamily.VALUE, from, end);
       }

@@ -11,7 +11,8 @@
 /// package may depend only on RocksDB and `io.kvorum.common`.
 ///
 /// Start with [io.kvorum.mvcc.rocks.ColumnFamily], then [io.kvorum.mvcc.rocks.StoredRecord],
-/// [io.kvorum.mvcc.rocks.HistoryEntry] and [io.kvorum.mvcc.rocks.StateDb].
+/// [io.kvorum.mvcc.rocks.HistoryEntry], [io.kvorum.mvcc.rocks.StateDb] and
+/// [io.kvorum.mvcc.rocks.StorageEngine].
 @NullMarked
 package io.kvorum.mvcc.rocks;
 

@@ -26,7 +26,6 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
 
 class StateDbTest {
   @TempDir private Path temporary;
@@ -35,7 +34,7 @@ class StateDbTest {
   void directoryAlreadyOpen_opened_isLocked() {
     try (StateDb first = open("db")) {
       assertUnusable("db", Reason.LOCKED);
-      assertThat(first.fileBytes()).isNotNegative();
+      assertThat(first.engine().fileBytes()).isNotNegative();
     }
   }
 
@@ -47,10 +46,10 @@ class StateDbTest {
     Path real = Files.move(path, temporary.resolve("real"));
 
     try (StateDb db = open("db");
-        WriteBatch batch = new WriteBatch()) {
+        StorageEngine.Batch batch = db.engine().newBatch()) {
       Files.move(path, temporary.resolve("wrong"));
       Files.move(real, path);
-      batch.put(db.handle(ColumnFamily.LATEST), new byte[1], new byte[1 << 20]);
+      batch.put(ColumnFamily.LATEST, new byte[1], new byte[1 << 20]);
 
       assertThatThrownBy(() -> IntStream.range(0, 300).forEach(i -> db.write(batch)))
           .isInstanceOf(StorageException.class);
@@ -172,20 +171,23 @@ class StateDbTest {
   void largeBloomFilter_read_staysInTheBlockCache() throws RocksDBException {
     int keys = 1_000_000;
     try (StateDb db = open("db");
-        WriteBatch batch = new WriteBatch()) {
+        StorageEngine.Batch batch = db.engine().newBatch()) {
       for (int i = 0; i < keys; i++) {
-        batch.put(
-            db.handle(ColumnFamily.LATEST), ByteBuffer.allocate(4).putInt(i).array(), new byte[0]);
+        batch.put(ColumnFamily.LATEST, ByteBuffer.allocate(4).putInt(i).array(), new byte[0]);
       }
       db.write(batch);
-      db.compactAll();
+      db.engine().compactAll();
     }
 
     try (StateDb db = open("db")) {
-      assertThat(db.get(ColumnFamily.LATEST, new byte[4])).isEmpty();
+      assertThat(db.engine().get(ColumnFamily.LATEST, new byte[4])).isEmpty();
 
-      long pinnedBytes = db.property(ColumnFamily.LATEST, "rocksdb.block-cache-pinned-usage");
-      assertThat(db.cachedBytes() - pinnedBytes).as("at least a byte per key").isGreaterThan(keys);
+      long pinnedBytes =
+          ((RocksEngine) db.engine())
+              .property(ColumnFamily.LATEST, "rocksdb.block-cache-pinned-usage");
+      assertThat(((RocksEngine) db.engine()).cachedBytes() - pinnedBytes)
+          .as("at least a byte per key")
+          .isGreaterThan(keys);
     }
   }
 
@@ -201,7 +203,7 @@ class StateDbTest {
     }
 
     try (StateDb copy = open("copy")) {
-      assertThat(copy.get(ColumnFamily.LATEST, new byte[] {'a'})).containsExactly(1);
+      assertThat(copy.engine().get(ColumnFamily.LATEST, new byte[] {'a'})).containsExactly(1);
     }
   }
 
@@ -218,7 +220,7 @@ class StateDbTest {
         assertThat(System.nanoTime()).isLessThan(deadlineNanos);
         Thread.onSpinWait();
       }
-      assertThat(db.fileBytes()).isZero();
+      assertThat(db.engine().fileBytes()).isZero();
     }
   }
 
@@ -230,15 +232,15 @@ class StateDbTest {
         batch.put(ColumnFamily.LATEST, new byte[] {(byte) key}, new byte[64 << 10]);
       }
       batch.write(StateRecord.EMPTY);
-      db.flush();
+      db.engine().flush();
     }
 
     try (StateDb db = open("db");
         SnapshotView view = db.newSnapshotView()) {
       assertThat(rowCount(view.withoutCacheFill())).isEqualTo(64);
-      long once = db.cachedBytes();
+      long once = ((RocksEngine) db.engine()).cachedBytes();
       assertThat(rowCount(view)).isEqualTo(64);
-      long kept = db.cachedBytes();
+      long kept = ((RocksEngine) db.engine()).cachedBytes();
 
       assertThat(kept - once).isGreaterThan(63L * (64 << 10));
     }
@@ -252,22 +254,22 @@ class StateDbTest {
         batch.put(ColumnFamily.LATEST, new byte[] {(byte) key}, new byte[64 << 10]);
       }
       batch.write(StateRecord.EMPTY);
-      db.flush();
+      db.engine().flush();
       try (SnapshotView view = db.newSnapshotView()) {
         assertThat(rowCount(view)).isEqualTo(64);
       }
-      long cached = db.cachedBytes();
+      long cached = ((RocksEngine) db.engine()).cachedBytes();
       batch.put(ColumnFamily.LATEST, new byte[] {17}, new byte[1]);
       batch.write(StateRecord.EMPTY);
-      db.flush();
+      db.engine().flush();
 
-      db.compactAll();
+      db.engine().compactAll();
 
       long limit = cached - 60L * (64 << 10);
-      for (int i = 0; i < 3000 && db.cachedBytes() >= limit; i++) {
+      for (int i = 0; i < 3000 && ((RocksEngine) db.engine()).cachedBytes() >= limit; i++) {
         Thread.sleep(10); // RocksDB deletes the file in the background
       }
-      assertThat(db.cachedBytes()).isLessThan(limit);
+      assertThat(((RocksEngine) db.engine()).cachedBytes()).isLessThan(limit);
     }
   }
 
@@ -284,10 +286,10 @@ class StateDbTest {
 
   private void writeState(byte[] state) throws RocksDBException {
     try (StateDb db = open("db");
-        WriteBatch batch = new WriteBatch()) {
-      batch.put(db.handle(ColumnFamily.META), KeyLayout.stateKey(), state);
+        StorageEngine.Batch batch = db.engine().newBatch()) {
+      batch.put(ColumnFamily.META, KeyLayout.stateKey(), state);
       db.write(batch);
-      db.flush();
+      db.engine().flush();
     }
   }
 

@@ -1,0 +1,472 @@
+package io.kvorum.mvcc.rocks;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.common.DirectoryPin;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.Status;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/// A RocksDB database, and the sole owner of long-lived native handles. Its WAL is disabled, so
+/// writes become durable at the next atomic flush.
+final class RocksEngine implements StorageEngine {
+  /// Free space that a rewrite leaves for the writes that arrive while it runs.
+  private static final long REWRITE_HEADROOM_BYTES = 64L << 20;
+
+  /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
+  private static final int FIRST_FAMILY_INDEX = 1;
+
+  private final RocksDB db;
+  private final RocksDbConfig config;
+  private final List<ColumnFamilyHandle> handles;
+  private final Map<ColumnFamily, ColumnFamilyHandle> families;
+  private final FailureLatch failureLatch;
+  private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
+  private final Path location;
+  private final DirectoryPin pin;
+
+  private RocksEngine(
+      Path location,
+      RocksDB db,
+      RocksDbConfig config,
+      List<ColumnFamilyHandle> handles,
+      FailureLatch failureLatch) {
+    this.location = location;
+    this.pin = new DirectoryPin(location);
+    this.db = db;
+    this.failureLatch = failureLatch;
+    this.config = config;
+    this.handles = handles;
+    this.families = indexByFamily(handles);
+  }
+
+  static Map<ColumnFamily, ColumnFamilyHandle> indexByFamily(List<ColumnFamilyHandle> handles) {
+    Map<ColumnFamily, ColumnFamilyHandle> families = new EnumMap<>(ColumnFamily.class);
+    ColumnFamily[] columnFamilies = ColumnFamily.values();
+    for (int i = 0; i < columnFamilies.length; i++) {
+      families.put(columnFamilies[i], handles.get(FIRST_FAMILY_INDEX + i));
+    }
+    return families;
+  }
+
+  /// Opens or creates the database in `directory`. Throws [StoreOpenException] on failure, leaving
+  /// the files unmodified.
+  static RocksEngine open(Path directory, StateDbOptions options, FailureLatch failureLatch) {
+    NativeLibrary.load(options.nativeLibraryDirectory());
+    try {
+      PrivateFiles.createDirectories(directory); // RocksDB has no option for file permissions
+      DbDirectory.checkNoOrphanedSstFiles(directory);
+    } catch (IOException e) {
+      throw DbDirectory.toUnreadableException(directory, e);
+    }
+    NativeMemory memory = new NativeMemory(options.nativeBudgetBytes());
+    return open(directory, new RocksDbConfig(memory), failureLatch);
+  }
+
+  @Override
+  public RocksEngine openSibling(Path directory) {
+    if (!DbDirectory.containsDatabase(directory)) {
+      throw new StoreOpenException(Reason.UNREADABLE, "no database found in " + directory);
+    }
+    return open(directory, new RocksDbConfig(config.memory().retain()), failureLatch);
+  }
+
+  private static RocksEngine open(Path directory, RocksDbConfig config, FailureLatch failureLatch) {
+    List<ColumnFamilyHandle> handles = new ArrayList<>();
+    RocksDB db;
+    try {
+      DbDirectory.checkFormat(directory);
+      Path alias = DbAlias.create(directory);
+      db = RocksDB.open(config.options(), alias.toString(), config.families(), handles);
+      DbAlias.deleteAll(directory, alias);
+    } catch (RocksDBException e) {
+      config.close();
+      throw DbDirectory.toOpenException(directory, e);
+    } catch (RuntimeException e) {
+      config.close();
+      throw e;
+    }
+    RocksEngine engine = new RocksEngine(directory, db, config, handles, failureLatch);
+    try {
+      db.disableFileDeletions(); // a compaction may already be running
+      DbDirectory.checkBlobFilesExist(db, directory);
+      db.enableFileDeletions();
+      return engine;
+    } catch (RocksDBException e) {
+      engine.close();
+      throw DbDirectory.toOpenException(directory, e);
+    } catch (RuntimeException e) {
+      engine.close();
+      throw e;
+    }
+  }
+
+  private StorageException reportFailure(StorageException failure) {
+    return failureLatch.report(failure, location);
+  }
+
+  private StorageException reportFailure(String action, RocksDBException cause) {
+    return reportFailure(StorageException.of(action, cause));
+  }
+
+  /// This is polled because RocksJava's event listener cannot represent every background error,
+  /// including a failed flush with the WAL disabled.
+  @Override
+  public void checkBackgroundErrors() {
+    try {
+      if (db.getLongProperty("rocksdb.background-errors") > 0) {
+        throw backgroundError();
+      }
+    } catch (RocksDBException e) {
+      StorageException failure = reportFailure("background flush or compaction", e);
+      db.cancelAllBackgroundWork(false); // fails a stalled write, which would wait for disk space
+      throw failure;
+    }
+  }
+
+  /// Returns the cause of a background error. RocksDB exposes it only by failing later writes. A
+  /// full disk is the one error that does not always fail them: RocksDB keeps accepting writes if
+  /// it hit a compaction, and clears the error once there is space again.
+  private RocksDBException backgroundError() {
+    try (WriteOptions options = new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
+        WriteBatch empty = new WriteBatch()) {
+      db.write(options, empty);
+    } catch (RocksDBException e) {
+      if (e.getStatus() == null || e.getStatus().getCode() != Status.Code.Incomplete) {
+        return e; // not just a write stall
+      }
+    }
+    return new RocksDBException("No space left on device");
+  }
+
+  @Override
+  public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
+    try {
+      return db.get(handle(columnFamily), key);
+    } catch (RocksDBException e) {
+      throw reportFailure("read", e);
+    }
+  }
+
+  @Override
+  public DbCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
+    return scan(columnFamily, from, end, new ReadOptions());
+  }
+
+  /// The cursor takes ownership of `options`.
+  private DbCursor scan(
+      ColumnFamily columnFamily, byte[] from, byte @Nullable [] end, ReadOptions options) {
+    return RocksCursor.open(db, handle(columnFamily), from, end, options, this::reportFailure);
+  }
+
+  @Override
+  public RowCursor seekToLast(ColumnFamily columnFamily, byte[] from, byte[] end) {
+    Slice lowerBound = new Slice(from);
+    Slice upperBound = new Slice(end);
+    ReadOptions options =
+        new ReadOptions().setIterateLowerBound(lowerBound).setIterateUpperBound(upperBound);
+    RocksIterator iterator = db.newIterator(handle(columnFamily), options);
+    iterator.seekToLast();
+    return new RocksCursor(iterator, options, this::reportFailure, lowerBound, upperBound);
+  }
+
+  @Override
+  public Snapshot newSnapshot() {
+    return new RocksSnapshot();
+  }
+
+  /// Returns the block cache usage in bytes, including memtables.
+  long cachedBytes() {
+    return config.cachedBytes();
+  }
+
+  private ColumnFamilyHandle handle(ColumnFamily columnFamily) {
+    return requireNonNull(families.get(columnFamily));
+  }
+
+  @Override
+  public Batch newBatch() {
+    return new RocksBatch();
+  }
+
+  @Override
+  public void write(Batch batch) {
+    try {
+      db.write(writeOptions, ((RocksBatch) batch).batch);
+    } catch (RocksDBException e) {
+      throw reportFailure("write", e);
+    }
+  }
+
+  @Override
+  public void flush() {
+    try (FlushOptions options = new FlushOptions().setWaitForFlush(true)) {
+      checkNotDisplaced();
+      db.flush(options, handles);
+    } catch (RocksDBException e) {
+      throw reportFailure("flush", e);
+    }
+  }
+
+  @Override
+  public void dropFiles(ColumnFamily columnFamily, byte[] from, byte[] end) {
+    try {
+      db.deleteFilesInRanges(handle(columnFamily), List.of(from, end), false);
+    } catch (RocksDBException e) {
+      throw reportFailure("drop files", e);
+    }
+  }
+
+  @Override
+  public void dropUnreferencedValues() {
+    BlobGarbageCollector.dropUnreferencedFiles(this);
+  }
+
+  @Override
+  public boolean collectGarbage() {
+    return BlobGarbageCollector.step(this);
+  }
+
+  @Override
+  public void checkSpaceForRewrite() {
+    long requiredBytes = fileBytes() + REWRITE_HEADROOM_BYTES;
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      requiredBytes += property(columnFamily, "rocksdb.cur-size-all-mem-tables");
+    }
+    long usableBytes = usableDiskBytes();
+    if (usableBytes < requiredBytes) {
+      throw new InsufficientSpaceException(requiredBytes, usableBytes);
+    }
+  }
+
+  @Override
+  public void compactAll() {
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      compact(columnFamily);
+    }
+    BlobGarbageCollector.collectAll(this);
+  }
+
+  /// Rewrites all SST files of a column family, including those at the bottommost level.
+  void compact(ColumnFamily columnFamily) {
+    try (CompactRangeOptions options = new CompactRangeOptions()) {
+      options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+      checkNotDisplaced();
+      db.compactRange(handle(columnFamily), null, null, options);
+    } catch (RocksDBException e) {
+      throw reportFailure("rewrite files", e);
+    }
+  }
+
+  /// Changes options until the database is closed.
+  void setOptions(ColumnFamily columnFamily, MutableColumnFamilyOptions options) {
+    try {
+      db.setOptions(handle(columnFamily), options);
+    } catch (RocksDBException e) {
+      throw reportFailure("set options", e);
+    }
+  }
+
+  @Override
+  public void checkpoint(Path directory) {
+    try (Checkpoint checkpoint = Checkpoint.create(db)) {
+      checkNotDisplaced();
+      checkpoint.createCheckpoint(directory.toString());
+      PrivateFiles.restrict(directory);
+    } catch (RocksDBException e) {
+      throw StorageException.of("checkpoint", e);
+    } catch (IOException e) {
+      throw DbDirectory.toUnreadableException(directory, e);
+    }
+  }
+
+  @Override
+  public long fileBytes() {
+    long bytes = property(ColumnFamily.VALUE, "rocksdb.total-blob-file-size");
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      bytes += property(columnFamily, "rocksdb.total-sst-files-size");
+    }
+    return bytes;
+  }
+
+  long usableDiskBytes() {
+    return FileOperations.usableBytes(location);
+  }
+
+  /// Returns the number of blob files in the current version.
+  long blobFileCount() {
+    return property(ColumnFamily.VALUE, "rocksdb.num-blob-files");
+  }
+
+  long property(ColumnFamily columnFamily, String name) {
+    try {
+      return db.getLongProperty(handle(columnFamily), name);
+    } catch (RocksDBException e) {
+      throw reportFailure("read " + name, e);
+    }
+  }
+
+  /// The [DbAlias] does not help if the other directory is a copy that was made while this was
+  /// open.
+  private boolean isDisplaced() {
+    return pin.findChange().isPresent() && Files.exists(location);
+  }
+
+  private void checkNotDisplaced() throws RocksDBException {
+    if (isDisplaced()) {
+      throw new RocksDBException("another directory has taken the place of the database");
+    }
+  }
+
+  /// Leaves the database open but idle until the process exits. Closing it would delete the other
+  /// database's files as obsolete, and replace its manifest as corrupt.
+  private void abandon() {
+    try {
+      db.disableFileDeletions();
+    } catch (RocksDBException e) {
+      throw reportFailure("close", e);
+    } finally {
+      db.cancelAllBackgroundWork(/* wait= */ true);
+    }
+  }
+
+  @Override
+  public void close() {
+    if (db.isOwningHandle() && isDisplaced()) {
+      abandon();
+      return;
+    }
+    for (ColumnFamilyHandle handle : handles) {
+      handle.close();
+    }
+    if (db.isOwningHandle()) {
+      db.close();
+      DbAlias.deleteAll(location, location);
+    }
+    writeOptions.close();
+    config.close();
+  }
+
+  private final class RocksBatch implements Batch {
+    final WriteBatch batch = new WriteBatch();
+
+    @Override
+    public void put(ColumnFamily columnFamily, byte[] key, byte[] value) {
+      try {
+        batch.put(handle(columnFamily), key, value);
+      } catch (RocksDBException e) {
+        throw reportFailure("build write batch", e);
+      }
+    }
+
+    @Override
+    public void delete(ColumnFamily columnFamily, byte[] key) {
+      try {
+        batch.delete(handle(columnFamily), key);
+      } catch (RocksDBException e) {
+        throw reportFailure("build write batch", e);
+      }
+    }
+
+    @Override
+    public void deleteRange(ColumnFamily columnFamily, byte[] from, byte[] end) {
+      try {
+        batch.deleteRange(handle(columnFamily), from, end);
+      } catch (RocksDBException e) {
+        throw reportFailure("build write batch", e);
+      }
+    }
+
+    @Override
+    public long sizeBytes() {
+      return batch.getDataSize();
+    }
+
+    @Override
+    public void clear() {
+      batch.clear();
+    }
+
+    @Override
+    public void close() {
+      batch.close();
+    }
+  }
+
+  private final class RocksSnapshot implements Snapshot {
+    private final org.rocksdb.Snapshot snapshot = db.getSnapshot();
+    private final ReadOptions readOptions = new ReadOptions().setSnapshot(snapshot);
+    private final ReadOptions valueOptions = RocksDbConfig.newValueOptions().setSnapshot(snapshot);
+    private final ReadOptions cacheOnlyOptions =
+        new ReadOptions(readOptions).setReadTier(ReadTier.BLOCK_CACHE_TIER);
+
+    private ReadOptions optionsFor(ColumnFamily columnFamily, ReadLimit.Tier tier) {
+      return switch (tier) {
+        case MEMORY -> cacheOnlyOptions;
+        case DISK -> columnFamily == ColumnFamily.VALUE ? valueOptions : readOptions;
+      };
+    }
+
+    @Override
+    public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key, ReadLimit.Tier tier) {
+      try {
+        return db.get(handle(columnFamily), optionsFor(columnFamily, tier), key);
+      } catch (RocksDBException e) {
+        ReadLimit.throwIfExceeded(e);
+        throw reportFailure("read", e);
+      }
+    }
+
+    @Override
+    public DbCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
+      return RocksEngine.this.scan(columnFamily, from, end, new ReadOptions(readOptions));
+    }
+
+    @Override
+    public DbCursor scan(
+        ColumnFamily columnFamily, byte[] from, byte @Nullable [] end, ReadLimit limit) {
+      ReadOptions options =
+          new ReadOptions(optionsFor(columnFamily, limit.tier()))
+              .setMaxSkippableInternalKeys(limit.tombstonesPerRow());
+      return RocksEngine.this.scan(columnFamily, from, end, options);
+    }
+
+    @Override
+    public DbCursor scanWithoutCacheFill(
+        ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
+      ReadOptions options = new ReadOptions(readOptions).setFillCache(false);
+      return RocksEngine.this.scan(columnFamily, from, end, options);
+    }
+
+    @Override
+    public void close() {
+      readOptions.close();
+      valueOptions.close();
+      cacheOnlyOptions.close();
+      db.releaseSnapshot(snapshot);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package io.kvorum.mvcc.rocks;
+
+import java.nio.file.FileSystem;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/// An open database of ordered rows, which knows nothing about their encoding. [RocksEngine] is the
+/// one that a member uses, and `StorageEngineTest` states the contract. Thread-safe.
+///
+/// As a [StateView], it shows the latest writes. They are durable only after [#flush], although the
+/// engine may flush earlier. A failed operation reports a [StorageException] to the engine's
+/// [FailureLatch], and then throws it.
+public interface StorageEngine extends StateView, AutoCloseable {
+  /// Implemented by a [FileSystem] that has an engine of its own, because RocksDB can reach only
+  /// the operating system's files. Both methods throw [StoreOpenException] on failure.
+  interface Provider {
+    /// Opens or creates the database in `directory`.
+    StorageEngine open(Path directory, FailureLatch failureLatch);
+
+    CheckpointView openCheckpoint(Path directory);
+  }
+
+  /// Changes that take effect atomically, in order. Not thread-safe.
+  interface Batch extends AutoCloseable {
+    void put(ColumnFamily columnFamily, byte[] key, byte[] value);
+
+    void delete(ColumnFamily columnFamily, byte[] key);
+
+    /// Deletes `[from, end)`.
+    void deleteRange(ColumnFamily columnFamily, byte[] from, byte[] end);
+
+    long sizeBytes();
+
+    void clear();
+
+    @Override
+    void close();
+  }
+
+  /// The rows as of one moment, except for those that [#dropFiles] removes. Thread-safe.
+  interface Snapshot extends AutoCloseable {
+    /// Returns the value, or null if there is no such row.
+    ///
+    /// @throws ReadLimit.ExceededException if the row is not in `tier`
+    byte @Nullable [] get(ColumnFamily columnFamily, byte[] key, ReadLimit.Tier tier);
+
+    DbCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end);
+
+    /// Returns a cursor that enforces the tier and the tombstone limit of `limit`.
+    DbCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end, ReadLimit limit);
+
+    DbCursor scanWithoutCacheFill(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end);
+
+    @Override
+    void close();
+  }
+
+  @Override
+  DbCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end);
+
+  /// Returns a cursor positioned at the last row of `[from, end)`.
+  RowCursor seekToLast(ColumnFamily columnFamily, byte[] from, byte[] end);
+
+  Snapshot newSnapshot();
+
+  Batch newBatch();
+
+  /// Writes a batch from [#newBatch], which can then be cleared and reused.
+  void write(Batch batch);
+
+  /// Makes all prior writes durable, atomically across column families and at a batch boundary.
+  void flush();
+
+  /// Drops the files that contain only rows of `[from, end)`. This is immediately durable, and
+  /// affects snapshots, but not cursors that are already open.
+  void dropFiles(ColumnFamily columnFamily, byte[] from, byte[] end);
+
+  /// Drops the files whose large values have all been deleted, if the disk has room to find them.
+  void dropUnreferencedValues();
+
+  /// Reclaims some of the space of deleted large values, and returns whether there may be more.
+  /// Calls must not overlap.
+  boolean collectGarbage();
+
+  /// Checks that the disk has room for [#compactAll], which writes a copy of the files before it
+  /// deletes them.
+  ///
+  /// @throws InsufficientSpaceException if it does not
+  void checkSpaceForRewrite();
+
+  /// Rewrites the entire database, dropping the deleted rows that no snapshot references.
+  void compactAll();
+
+  /// Flushes, and creates a durable copy in `directory`, which must not exist. Errors are not
+  /// reported to the latch, since they might affect only the copy.
+  void checkpoint(Path directory);
+
+  /// Opens the existing database in `directory`, which shares this one's memory and latch. Throws
+  /// [StoreOpenException] on failure.
+  StorageEngine openSibling(Path directory);
+
+  /// Throws [StorageException] if a background flush or compaction has failed.
+  void checkBackgroundErrors();
+
+  /// Returns the total size of the files that the current version or readers refer to.
+  long fileBytes();
+
+  /// Closes the database without flushing. All snapshots and cursors must have been closed.
+  @Override
+  void close();
+}
