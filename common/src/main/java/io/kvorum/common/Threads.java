@@ -1,6 +1,7 @@
 package io.kvorum.common;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
@@ -17,6 +18,9 @@ import java.util.function.Supplier;
 ///
 /// Virtual threads cannot join a group, so the server does not use them.
 public final class Threads {
+  private static final InheritableThreadLocal<Constructor> SUBSTITUTE =
+      new InheritableThreadLocal<>();
+
   private Threads() {}
 
   /// A constructor of [Thread] or a subclass, such as Netty's `FastThreadLocalThread`.
@@ -40,6 +44,12 @@ public final class Threads {
   public static Optional<ThreadGroup> currentMemberGroup() {
     return Optional.of(Thread.currentThread().getThreadGroup())
         .filter(MemberGroup.class::isInstance);
+  }
+
+  /// Makes `constructor` create all threads that descend from the calling one, so that a simulator
+  /// can schedule them (decision 63).
+  public static void substitute(Constructor constructor) {
+    SUBSTITUTE.set(constructor);
   }
 
   /// Starts a thread.
@@ -102,7 +112,8 @@ public final class Threads {
     };
   }
 
-  private static ThreadFactory newFactory(Supplier<String> names, Constructor constructor) {
+  private static ThreadFactory newFactory(Supplier<String> names, Constructor requested) {
+    Constructor constructor = Objects.requireNonNullElse(SUBSTITUTE.get(), requested);
     ThreadGroup group = Thread.currentThread().getThreadGroup();
     ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
     String prefix = group instanceof MemberGroup ? group.getName() + "-" : "";

@@ -209,10 +209,10 @@ final class Member implements AutoCloseable {
         resources.add(
             new WatchHub(
                 store,
-                HeapLimits.forCurrentJvm().watchLimits(),
+                host.hooks.tune(HeapLimits.forCurrentJvm().watchLimits()),
                 threads.pools().background(),
                 CLOCK));
-    this.replica = new Replica(config, storage, watches, metrics, host.peers, CLOCK, resources);
+    this.replica = new Replica(host, storage, watches, CLOCK, resources);
     this.quota = new StorageQuota(config.quotaBytes().orElse(-1), store::sizeBytes);
     this.backups = new OnlineBackupSource(store, storage.tempDirectory());
     this.checks = new StartupChecks(config, replica);
@@ -224,8 +224,8 @@ final class Member implements AutoCloseable {
     try (wait) {
       LogOptions options = host.logOptions().withListener(metrics.walListener());
       return host.autoReplace.isPresent()
-          ? host.autoReplace.get().open(options)
-          : Bootstrapper.open(config, options, host.lifecycle);
+          ? host.autoReplace.get().open(host.storeOptions(), options)
+          : Bootstrapper.open(config, host.storeOptions(), options, host.lifecycle);
     } catch (DataDirectoryException e) {
       throw new StartupException(e);
     }

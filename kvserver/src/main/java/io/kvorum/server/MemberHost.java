@@ -1,12 +1,15 @@
 package io.kvorum.server;
 
 import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.config.Settings.STORAGE_MEMORY_BYTES;
 import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
 
 import io.grpc.ServerStreamTracer;
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.Threads;
+import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.admin.clients.LoadRecorder;
@@ -125,9 +128,20 @@ final class MemberHost implements AutoCloseable {
 
   /// Returns the options of the Raft log.
   LogOptions logOptions() {
-    return LogOptions.defaults(CLOCK)
+    return hooks
+        .tune(LogOptions.defaults(CLOCK))
         .withSync(
             config.get(UNSAFE_NO_FSYNC) ? LogOptions.SyncMode.NEVER : LogOptions.SyncMode.ALWAYS);
+  }
+
+  /// Returns the options of the store.
+  StoreOptions storeOptions() {
+    StoreOptions defaults = StoreOptions.defaults();
+    return hooks.tune(
+        defaults
+            .withRecordCacheBytes(
+                HeapLimits.forCurrentJvm().scaleCacheSize(defaults.recordCacheBytes()))
+            .withNativeBudgetBytes(config.get(STORAGE_MEMORY_BYTES)));
   }
 
   /// Routes calls and health checks to a member, until [#detach].

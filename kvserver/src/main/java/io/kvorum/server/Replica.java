@@ -54,7 +54,6 @@ import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.TokenKind;
 import io.kvorum.server.metrics.ServerMetrics;
-import io.kvorum.server.peer.PeerEndpoint;
 import io.kvorum.server.peer.PeerService;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -126,20 +125,18 @@ final class Replica implements ServingState {
   /// @param watches delivers applied changes to watchers
   /// @throws StartupException if the log and the store are inconsistent
   Replica(
-      MemberConfig config,
+      MemberHost host,
       MemberStorage storage,
       WatchHub watches,
-      ServerMetrics metrics,
-      PeerEndpoint endpoint,
       LongSupplier nanoClock,
       MemberResources resources)
       throws StartupException {
     long bootEpoch = storage.identity().bootEpoch();
-    this.config = config;
+    this.config = host.config;
     this.storage = storage;
-    this.metrics = metrics;
+    this.metrics = host.metrics;
     this.resources = resources;
-    this.raft = createRaftNode(nanoClock);
+    this.raft = createRaftNode(host.hooks.tune(raftOptions()), nanoClock);
     this.watches = watches;
     this.proposalTracker =
         new ProposalTracker(
@@ -156,7 +153,7 @@ final class Replica implements ServingState {
                 proposalTracker,
                 new ApplyEventDispatcher(),
                 metrics.applyMetrics(),
-                applyLimits(),
+                host.hooks.tune(applyLimits()),
                 nanoClock));
     this.appliedIndex = applier.appliedIndex();
     this.reads =
@@ -186,7 +183,7 @@ final class Replica implements ServingState {
         resources.add(
             new PeerService(
                 storage.identity(),
-                endpoint,
+                host.peers,
                 raft,
                 new ShutdownHandler(),
                 metrics.peerMetrics(self()),
@@ -222,10 +219,11 @@ final class Replica implements ServingState {
     return config.tokens() instanceof TokenKind.Simple(var ttl) ? limits.withTokenTtl(ttl) : limits;
   }
 
-  private RaftNode createRaftNode(LongSupplier nanoClock) throws StartupException {
+  private RaftNode createRaftNode(RaftNodeOptions options, LongSupplier nanoClock)
+      throws StartupException {
     try {
       return new RaftNode(
-          raftOptions(),
+          options,
           storage.openedLog().log(),
           storage.openedLog().recoveredLog(),
           storage.appliedState(),

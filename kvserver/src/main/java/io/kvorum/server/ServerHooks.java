@@ -1,10 +1,15 @@
 package io.kvorum.server;
 
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.watch.WatchLimits;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.node.RaftNodeOptions;
+import io.kvorum.replica.apply.ApplyLimits;
 import io.netty.channel.Channel;
 
-/// The points at which `kvorum-embedded` extends a server (decision 52). A standalone server has no
-/// hooks.
+/// The points at which `kvorum-embedded` (decision 52) and the simulator (decision 63) extend a
+/// server. A standalone server has no hooks.
 ///
 /// The channel hooks run on the connection's event loop before any data flows, and must not block.
 /// A handler that is added first in the pipeline sees the bytes on the wire, below TLS.
@@ -24,5 +29,27 @@ public interface ServerHooks {
   /// election services make internally bypass it.
   default ServerServiceDefinition decorate(ServerServiceDefinition service) {
     return service;
+  }
+
+  /// Returns the limits to use in place of `limits`, which have no setting. Called at each start of
+  /// a member, like the other overloads.
+  default StoreOptions tune(StoreOptions limits) {
+    return limits;
+  }
+
+  default LogOptions tune(LogOptions limits) {
+    return limits;
+  }
+
+  default RaftNodeOptions tune(RaftNodeOptions limits) {
+    return limits;
+  }
+
+  default ApplyLimits tune(ApplyLimits limits) {
+    return limits;
+  }
+
+  default WatchLimits tune(WatchLimits limits) {
+    return limits;
   }
 }

@@ -9,6 +9,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MemberListRequest;
@@ -99,7 +100,11 @@ class ForceNewClusterRecoveryIT {
 
   private void open(MemberConfig config, StorageAction storageAction) throws Exception {
     MemberStorage files =
-        Bootstrapper.open(config, LogOptions.defaults(System::nanoTime), new Lifecycle());
+        Bootstrapper.open(
+            config,
+            StoreOptions.defaults(),
+            LogOptions.defaults(System::nanoTime),
+            new Lifecycle());
     try {
       storageAction.run(files);
     } finally {

@@ -48,6 +48,17 @@ class GuestRulesTest {
         "io.netty.util.concurrent.DefaultThreadFactory.*");
   }
 
+  /// The simulator could not replace these (decision 63).
+  @Test
+  void filesClocksAndRandomness_areOnlyThoseThatCanBeSimulated() {
+    assertNeverUsed(
+        "java.io.(File|File(In|Out)putStream|File(Reader|Writer)|RandomAccessFile).<init>.*",
+        "java.nio.file.(Paths|FileSystems)\\..*",
+        "java.util.(Date|Calendar|GregorianCalendar)\\.(<init>\\(\\)|getInstance.*)",
+        "java.util.concurrent.CompletableFuture.orTimeout.*",
+        "java.lang.(Strict)?Math.random.*");
+  }
+
   @Test
   void globalState_isNeverChanged() {
     assertNeverUsed(

@@ -2,11 +2,11 @@ package io.kvorum.server.bootstrap;
 
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
-import static io.kvorum.server.config.Settings.STORAGE_MEMORY_BYTES;
 
 import io.kvorum.backup.EtcdImporter;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
+import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
@@ -42,15 +42,18 @@ public final class Bootstrapper {
   ///
   /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
   ///   cluster
-  public static MemberStorage open(MemberConfig config, LogOptions logOptions, Lifecycle lifecycle)
+  public static MemberStorage open(
+      MemberConfig config, StoreOptions storeOptions, LogOptions logOptions, Lifecycle lifecycle)
       throws DataDirectoryException {
-    return open(config, logOptions, lifecycle, () -> bootstrap(config, version(config)));
+    return open(
+        config, storeOptions, logOptions, lifecycle, () -> bootstrap(config, version(config)));
   }
 
-  /// Like [#open(MemberConfig, LogOptions, Lifecycle)], but `bootstrapper` decides what a new
-  /// directory becomes.
+  /// Like [#open(MemberConfig, StoreOptions, LogOptions, Lifecycle)], but `bootstrapper` decides
+  /// what a new directory becomes.
   public static MemberStorage open(
       MemberConfig config,
+      StoreOptions storeOptions,
       LogOptions logOptions,
       Lifecycle lifecycle,
       DataDirectory.Bootstrapper bootstrapper)
@@ -77,7 +80,7 @@ public final class Bootstrapper {
             }),
         new MemberStorage.Options(
             version(config),
-            config.get(STORAGE_MEMORY_BYTES),
+            storeOptions,
             logOptions,
             config.get(FORCE_NEW_CLUSTER)
                 ? Optional.of(MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()))

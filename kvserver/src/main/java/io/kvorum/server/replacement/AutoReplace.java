@@ -5,6 +5,7 @@ import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
+import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.BootstrapInfo;
@@ -91,11 +92,13 @@ public final class AutoReplace {
         .map(unused -> new AutoReplace(config, peers, lifecycle, actions, nanoClock));
   }
 
-  /// Like [Bootstrapper#open(MemberConfig, LogOptions, Lifecycle)], but first makes sure that the
-  /// member may use its directory, and replaces the member if not.
-  public MemberStorage open(LogOptions logOptions) throws DataDirectoryException {
+  /// Like [Bootstrapper#open(MemberConfig, StoreOptions, LogOptions, Lifecycle)], but first makes
+  /// sure that the member may use its directory, and replaces the member if not.
+  public MemberStorage open(StoreOptions storeOptions, LogOptions logOptions)
+      throws DataDirectoryException {
     withLock(this::checkWithPeers);
-    return Bootstrapper.open(config, logOptions, lifecycle, () -> translate(this::bootstrap));
+    return Bootstrapper.open(
+        config, storeOptions, logOptions, lifecycle, () -> translate(this::bootstrap));
   }
 
   /// Starts watching a member that is running or being repaired, until the returned handle is

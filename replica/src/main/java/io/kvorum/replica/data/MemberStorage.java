@@ -20,7 +20,6 @@ import io.kvorum.raft.peer.UnusableKnownPeersException;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.IncompatibleVersionException;
-import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,12 +50,11 @@ public record MemberStorage(
   /// Options for opening the storage.
   ///
   /// @param version this member's API version. Data from a cluster with a later version is rejected
-  /// @param engineMemoryBytes the native memory budget of the storage engine
   /// @param forceNewCluster if present, all other members are removed from the cluster, and this
   ///   member gets these peer URLs
   public record Options(
       ApiVersion version,
-      long engineMemoryBytes,
+      StoreOptions store,
       LogOptions log,
       Optional<List<String>> forceNewCluster) {}
 
@@ -82,12 +80,7 @@ public record MemberStorage(
       throw DataDirectory.wrapIoException(directory.path(), e);
     }
     StoreOptions storeOptions =
-        StoreOptions.defaults()
-            .withRecordCacheBytes(
-                HeapLimits.forCurrentJvm()
-                    .scaleCacheSize(StoreOptions.defaults().recordCacheBytes()))
-            .withNativeBudgetBytes(options.engineMemoryBytes())
-            .withNativeLibraryDirectory(directory.tempDirectory());
+        options.store().withNativeLibraryDirectory(directory.tempDirectory());
     try {
       if (options.forceNewCluster().isEmpty()) {
         ForceNewCluster.clearMarker(directory);

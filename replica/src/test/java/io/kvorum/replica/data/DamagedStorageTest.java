@@ -79,7 +79,10 @@ class DamagedStorageTest {
     return MemberStorage.open(
         DataDirectory.open(data, Optional.empty(), LogOptions.SyncMode.NEVER, () -> bootstrap),
         new MemberStorage.Options(
-            ApiVersion.parse("3.7.0").orElseThrow(), 32L << 20, LOG, Optional.empty()));
+            ApiVersion.parse("3.7.0").orElseThrow(),
+            StoreOptions.defaults().withNativeBudgetBytes(32L << 20),
+            LOG,
+            Optional.empty()));
   }
 
   private DamagedStorage openDamaged() throws Exception {

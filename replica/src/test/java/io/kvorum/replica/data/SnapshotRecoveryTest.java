@@ -70,7 +70,7 @@ class SnapshotRecoveryTest {
             DataDirectory.open(directory.resolve("data"), Optional.empty(), () -> bootstrap),
             new MemberStorage.Options(
                 ApiVersion.parse("3.7.0").orElseThrow(),
-                32L << 20,
+                StoreOptions.defaults().withNativeBudgetBytes(32L << 20),
                 LogOptions.defaults(System::nanoTime),
                 Optional.empty()));
     try {
