@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Helpers shared by ./kvorum, raft/sim and e2e/nemesis: JDK discovery and a lock that serializes builds. Set $program and $root
+# Helpers shared by ./kvorum and the test scripts: JDK discovery, a lock that serializes builds, and mutants. Set $program and $root
 # before sourcing this file. Environment: KVORUM_JAVA_HOME, the JDK to use.
 
 JAVA_FEATURE=25
@@ -101,4 +101,18 @@ build() {
   fi
   # The stamp records the build's start time, because the build may have missed later changes.
   mv "$unfinished" "$stamp"
+}
+
+# Applies the patch $1 to copies of the files that it changes, and compiles them to $2/classes with the class path $3.
+compile_mutant() {
+  rm -rf "$2"
+  mkdir -p "$2/classes"
+  sed -n 's|^+++ b/||p' "$1" | while read -r file; do
+    mkdir -p "$2/src/$(dirname "$file")"
+    cp "$root/$file" "$2/src/$file"
+    echo "$2/src/$file"
+  done >"$2/sources"
+  patch -s -p1 -d "$2/src" <"$1" &&
+    "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 --release "$JAVA_FEATURE" -nowarn -proc:none -cp "$3" -d "$2/classes" "@$2/sources" ||
+    fail "$1 does not apply"
 }
