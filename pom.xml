@@ -53,6 +53,7 @@
     <module>deploy/bom</module>
     <module>client-java/spring-boot-starter</module>
     <module>e2e</module>
+    <module>e2e/simulation</module>
     <module>mvcc</module>
     <module>benchmarks</module>
     <module>benchmarks/embedded</module>

@@ -1,0 +1,46 @@
+package io.kvorum.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs fixed seeds, so that a failure is caused by a change and not by luck.
+@Tag("slow")
+class ClusterSimulationIT {
+  private static final int SEEDS = 6;
+
+  @TempDir Path directory;
+
+  /// The last seed runs in a JVM that the others have used, and then in a fresh one.
+  @Test
+  void seeds_run_violateNothingAndReplayExactly() throws Exception {
+    String traceAfterOthers = lastTrace("--seeds", String.valueOf(SEEDS));
+
+    assertThat(lastTrace("--base", String.valueOf(SEEDS), "--seeds", "1"))
+        .isEqualTo(traceAfterOthers);
+  }
+
+  private String lastTrace(String... arguments) throws IOException, InterruptedException {
+    Path log = directory.resolve("log");
+    Process runner =
+        Sim.command(directory, List.of(arguments))
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    try {
+      int status = runner.waitFor();
+      String output = Files.readString(log, UTF_8);
+      assertThat(status).as(output).isZero();
+      return output.substring(output.lastIndexOf("last trace")).strip();
+    } finally {
+      runner.destroyForcibly();
+    }
+  }
+}

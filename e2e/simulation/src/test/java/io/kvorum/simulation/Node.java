@@ -1,0 +1,188 @@
+package io.kvorum.simulation;
+
+import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAILURE;
+
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.mvcc.rocks.MemoryEngine;
+import io.kvorum.mvcc.rocks.MemoryRows;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.StartupException;
+import io.kvorum.simulation.check.AppliedHistory;
+import io.kvorum.simulation.machine.Scheduler;
+import io.kvorum.simulation.machine.SimulatedHost;
+import io.kvorum.simulation.machine.SimulatedProcess;
+import io.kvorum.simulation.workload.Client;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// A host that runs a server, and restarts it whenever it exits, unless it is being held down.
+final class Node {
+  static final String DATA_DIRECTORY = "/data";
+
+  private static final Duration MAX_STOP_TIME = Duration.ofSeconds(20);
+
+  private final Scheduler scheduler = Scheduler.current();
+  private final SimulatedHost host;
+  private final Map<String, String> settings;
+  private final TinyLimits limits;
+  private final AppliedHistory history;
+  private Optional<SimulatedProcess> process = Optional.empty();
+  private Optional<KvorumServer> server = Optional.empty();
+  private int holds;
+
+  Node(SimulatedHost host, TinyLimits limits, AppliedHistory history) {
+    this.host = host;
+    this.limits = limits;
+    this.history = history;
+    this.settings = limits.settings();
+    settings.put("name", host.name());
+    settings.put("data-dir", DATA_DIRECTORY);
+    settings.put("listen-client-urls", clientUrl());
+    settings.put("advertise-client-urls", clientUrl());
+    settings.put("listen-peer-urls", peerUrl());
+    settings.put("initial-advertise-peer-urls", peerUrl());
+  }
+
+  SimulatedHost host() {
+    return host;
+  }
+
+  String clientUrl() {
+    return "http://" + host.address().getHostAddress() + ":" + Client.PORT;
+  }
+
+  String peerUrl() {
+    return "http://" + host.address().getHostAddress() + ":2380";
+  }
+
+  /// Returns the settings of the next start, which the caller can change.
+  Map<String, String> settings() {
+    return settings;
+  }
+
+  /// Returns the process, if it is running.
+  Optional<SimulatedProcess> process() {
+    return process.filter(SimulatedProcess::isAlive);
+  }
+
+  /// Returns the Raft status, once the running process has served clients.
+  Optional<RaftStatus> status() {
+    return process().flatMap(_ -> server).map(running -> running.admin().status());
+  }
+
+  /// Starts the server if it has exited.
+  void supervise() {
+    if (holds == 0 && process().isEmpty()) {
+      SimulatedProcess started = host.newProcess();
+      process = Optional.of(started);
+      server = Optional.empty();
+      host.disk().setEngineHooks(() -> new EngineHooks(history.newObserver()));
+      started.start("main", () -> run(started));
+    }
+  }
+
+  private void run(SimulatedProcess self) {
+    try {
+      KvorumServer started =
+          KvorumServer.builder()
+              .setAll(settings)
+              .hooks(limits)
+              .onFailure(cause -> exit(self, cause))
+              .onRemoval(self::kill)
+              .start();
+      server = Optional.of(started);
+    } catch (StartupException | RuntimeException e) {
+      exit(self, e);
+    }
+  }
+
+  private void exit(SimulatedProcess self, Throwable cause) {
+    if (self.isAlive()) {
+      scheduler.timeline().record("member exited", () -> ErrorMessages.of(cause));
+      if (StorageException.kindOf(cause) != StorageException.Kind.DISK_FULL) {
+        StringWriter trace = new StringWriter();
+        cause.printStackTrace(new PrintWriter(trace));
+        scheduler.timeline().print(trace::toString);
+        NO_UNEXPLAINED_FAILURE.check(false, "%s has exited: %s", host, ErrorMessages.of(cause));
+      }
+      self.kill();
+    }
+  }
+
+  /// Kills the server, and keeps it down until each hold is [released][#release].
+  void hold() {
+    holds++;
+    process().ifPresent(SimulatedProcess::kill);
+  }
+
+  /// Like [#hold], but first gives the server time to stop, as after SIGTERM.
+  void holdGracefully() {
+    holds++;
+    process()
+        .ifPresent(
+            running -> {
+              server.ifPresent(
+                  serving -> {
+                    Thread stop = running.start("signal", () -> close(running, serving));
+                    var _ =
+                        scheduler.await(MAX_STOP_TIME, () -> !stop.isAlive() || !running.isAlive());
+                  });
+              running.kill();
+            });
+  }
+
+  private void close(SimulatedProcess self, KvorumServer serving) {
+    try {
+      serving.close();
+    } catch (IllegalStateException e) {
+      exit(self, e.getSuppressed().length > 0 ? e.getSuppressed()[0] : e);
+    }
+  }
+
+  void release() {
+    holds--;
+  }
+
+  @Override
+  public String toString() {
+    return host.name();
+  }
+
+  /// Lets other threads run between any two accesses to the rows.
+  private final class EngineHooks implements MemoryEngine.Hooks {
+    private final Consumer<MemoryRows> observer;
+    private final double yieldProbability = 1.0 / scheduler.logUniform(3, 300);
+
+    EngineHooks(Consumer<MemoryRows> observer) {
+      this.observer = observer;
+    }
+
+    @Override
+    public void onAccess() {
+      if (scheduler.chance(yieldProbability)) {
+        scheduler.sleep(1);
+      }
+    }
+
+    @Override
+    public void onRows(MemoryRows rows) {
+      observer.accept(rows);
+    }
+
+    @Override
+    public boolean isCached() {
+      return !scheduler.chance(0.02);
+    }
+
+    @Override
+    public boolean isMemtableFull() {
+      return scheduler.chance(0.002);
+    }
+  }
+}

@@ -1,0 +1,251 @@
+package io.kvorum.simulation;
+
+import static io.kvorum.simulation.check.Violation.Guarantee.LIVENESS;
+import static java.util.Comparator.comparingLong;
+
+import io.kvorum.common.FileOperations;
+import io.kvorum.mvcc.rocks.MemoryEngine;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.MemberRemoveRequest;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.simulation.check.AppliedHistory;
+import io.kvorum.simulation.machine.Scheduler;
+import io.kvorum.simulation.machine.SimulatedDisk;
+import io.kvorum.simulation.workload.Client;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BooleanSupplier;
+
+/// Changes the membership and tampers with disks, while the [Nemesis] injects its faults. It waits
+/// for the cluster to be whole before each action, so no acknowledged write may be lost. The
+/// lifecycle simulator covers an operator who does not wait.
+final class Operator {
+  /// A member stops by design after three repairs or quarantines.
+  private static final int MAX_ACTIONS = 3;
+
+  private static final Duration MAX_REPAIR_TIME = Duration.ofSeconds(60);
+
+  private final Scheduler scheduler = Scheduler.current();
+  private final SimulatedCluster cluster;
+  private final AppliedHistory history;
+  private final Client client;
+  private boolean isOver;
+
+  enum Action {
+    ADD_MEMBER(false),
+    REMOVE_MEMBER(false),
+    DAMAGE_DATABASE(false),
+    FORCE_NEW_CLUSTER(false),
+    WIPE_DISK(true),
+    ROLL_BACK_DISK(true),
+    MISPLACE_DISKS(true);
+
+    final boolean needsAutoReplace;
+
+    Action(boolean needsAutoReplace) {
+      this.needsAutoReplace = needsAutoReplace;
+    }
+
+    @Override
+    public String toString() {
+      return "operator " + name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+  }
+
+  Operator(SimulatedCluster cluster, AppliedHistory history, Client client) {
+    this.cluster = cluster;
+    this.history = history;
+    this.client = client;
+  }
+
+  /// Takes a few actions, until [#stop].
+  void run() {
+    List<Action> actions =
+        Arrays.stream(Action.values())
+            .filter(action -> cluster.hasAutoReplace() || !action.needsAutoReplace)
+            .toList();
+    for (int left = scheduler.random().nextInt(MAX_ACTIONS + 1); left > 0; left--) {
+      scheduler.sleepMillis(2_000, 15_000);
+      waitUntil(() -> isOver || cluster.isWhole(client));
+      if (isOver) {
+        return;
+      }
+      take(actions.get(scheduler.random().nextInt(actions.size())), cluster.victim());
+    }
+  }
+
+  /// Starts no further action.
+  void stop() {
+    isOver = true;
+  }
+
+  private void waitUntil(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      scheduler.sleepMillis(50, 500);
+    }
+  }
+
+  private void take(Action action, Node victim) {
+    scheduler.timeline().record(action.toString(), () -> "on " + victim);
+    switch (action) {
+      case ADD_MEMBER -> addMember();
+      case REMOVE_MEMBER -> removeMember(victim);
+      case DAMAGE_DATABASE -> damageDatabase(victim);
+      case FORCE_NEW_CLUSTER -> forceNewCluster();
+      case WIPE_DISK -> swapDisk(victim, new SimulatedDisk());
+      case ROLL_BACK_DISK -> rollBack(victim);
+      case MISPLACE_DISKS -> misplaceDisks();
+    }
+  }
+
+  private void addMember() {
+    Node node = cluster.newNode();
+    cluster.useJoin(node);
+    cluster.add(node);
+  }
+
+  /// Adds a member first if fewer than three would be left.
+  private void removeMember(Node victim) {
+    if (cluster.nodes().size() == 3) {
+      addMember();
+      waitUntil(() -> cluster.isWhole(client));
+    }
+    MemberId id = idOf(victim);
+    if (cluster.hasAutoReplace() || scheduler.chance(0.5)) {
+      cluster.remove(victim);
+    }
+    remove(id);
+    cluster.remove(victim);
+  }
+
+  private MemberId idOf(Node node) {
+    waitUntil(() -> node.status().isPresent());
+    return node.status().orElseThrow().self();
+  }
+
+  private void remove(MemberId id) {
+    client.insist(
+        ClusterGrpc.getMemberRemoveMethod(),
+        MemberRemoveRequest.newBuilder().setID(id.value()).build(),
+        "member not found");
+  }
+
+  /// Flips a bit in the stopped member's database, which it finds when it starts.
+  private void damageDatabase(Node victim) {
+    MemberId id = idOf(victim);
+    victim.hold();
+    try {
+      Path member = victim.host().disk().getPath(Node.DATA_DIRECTORY, "member");
+      for (Path database : FileOperations.list(member)) {
+        if (String.valueOf(database.getFileName()).startsWith("db")) {
+          for (Path file : MemoryEngine.liveFiles(database)) {
+            flipFirstBit(file);
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    victim.release();
+    waitUntil(() -> isOver || victim.status().isPresent());
+    if (!scheduler.await(MAX_REPAIR_TIME, () -> victim.status().isPresent())) {
+      replaceUnrepairable(victim, id);
+    }
+  }
+
+  /// Follows the member's advice. It cannot be repaired while a majority lacks witnesses, because
+  /// another member has just installed a snapshot (decision 62).
+  private void replaceUnrepairable(Node victim, MemberId id) {
+    LIVENESS.check(
+        scheduler.timeline().counts().containsKey("installed snapshot"),
+        "%s is not repaired",
+        victim);
+    scheduler.timeline().record("operator replace unrepairable member", () -> "on " + victim);
+    cluster.remove(victim);
+    remove(id);
+    addMember();
+  }
+
+  private static void flipFirstBit(Path file) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      ByteBuffer first = ByteBuffer.allocate(1);
+      channel.read(first, 0);
+      channel.write(first.put(0, (byte) (first.get(0) ^ 1)).flip(), 0);
+      channel.force(true);
+    }
+  }
+
+  /// Keeps a member that has applied everything that any has, and lets the others join it anew.
+  private void forceNewCluster() {
+    waitUntil(
+        () ->
+            cluster.nodes().stream()
+                .anyMatch(node -> appliedIndex(node) >= history.appliedIndex()));
+    Node survivor = Collections.max(cluster.nodes(), comparingLong(Operator::appliedIndex));
+    List<Node> others = cluster.nodes().stream().filter(node -> !node.equals(survivor)).toList();
+    cluster.nodes().forEach(Node::hold);
+    cluster.nodes().forEach(cluster::useJoin);
+    survivor.settings().put("force-new-cluster", "true");
+    String join = survivor.settings().remove("join");
+    survivor.release();
+    waitUntil(() -> survivor.status().isPresent());
+    survivor.settings().remove("force-new-cluster");
+    survivor.settings().put("join", join);
+    survivor.hold();
+    survivor.release();
+    for (Node node : others) {
+      node.host().mount(new SimulatedDisk());
+      node.release();
+    }
+  }
+
+  private static long appliedIndex(Node node) {
+    return node.status().map(RaftStatus::appliedIndex).orElse(0L);
+  }
+
+  private static void swapDisk(Node victim, SimulatedDisk disk) {
+    victim.hold();
+    victim.host().mount(disk);
+    victim.release();
+  }
+
+  /// Until it is noticed, a member that has been rolled back could help to elect one that lacks a
+  /// committed write (decision 62). The others therefore get to catch up first.
+  private void rollBack(Node victim) {
+    SimulatedDisk copy = victim.host().disk().copy();
+    scheduler.sleepMillis(100, 10_000);
+    victim.hold();
+    waitUntil(
+        () ->
+            cluster.nodes().stream()
+                .filter(node -> !node.equals(victim))
+                .allMatch(node -> SimulatedCluster.listMembers(client, node.host()).isPresent()));
+    victim.host().mount(copy);
+    victim.release();
+  }
+
+  /// Starts one member or a majority on empty disks by mistake, and then puts the real ones back.
+  private void misplaceDisks() {
+    List<Node> victims = new ArrayList<>(cluster.nodes());
+    Collections.shuffle(victims, scheduler.random());
+    victims = victims.subList(0, scheduler.chance(0.5) ? 1 : victims.size() / 2 + 1);
+    List<SimulatedDisk> disks = victims.stream().map(victim -> victim.host().disk()).toList();
+    victims.forEach(victim -> swapDisk(victim, new SimulatedDisk()));
+    scheduler.sleepMillis(1_000, 20_000);
+    for (int i = 0; i < victims.size(); i++) {
+      swapDisk(victims.get(i), disks.get(i));
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package io.kvorum.simulation;
+
+import static io.kvorum.simulation.check.Violation.Guarantee.LIVENESS;
+import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAILURE;
+
+import io.kvorum.simulation.check.AppliedHistory;
+import io.kvorum.simulation.machine.Scheduler;
+import io.kvorum.simulation.machine.SimulatedNetwork;
+import io.kvorum.simulation.machine.SimulatedProcess;
+import io.kvorum.simulation.machine.Timeline;
+import io.kvorum.simulation.workload.AuthWorkload;
+import io.kvorum.simulation.workload.Client;
+import io.kvorum.simulation.workload.Workloads;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/// One run: a cluster forms, clients use it under faults, the faults end, and it must recover.
+final class Simulation {
+  private static final Duration FAULT_TIME = Duration.ofSeconds(45);
+
+  /// Long enough to replace a member, or to let four join one after another.
+  private static final Duration RECOVERY_TIME = Duration.ofMinutes(2);
+
+  private final Scheduler scheduler;
+  private final AppliedHistory history = new AppliedHistory();
+  private final SimulatedCluster cluster;
+  private final SimulatedProcess process;
+  private long trace;
+
+  /// @param trace the same for the same seed
+  /// @param counts how often each event of the timeline has occurred
+  record Outcome(
+      Optional<Throwable> failure, long trace, Duration time, SortedMap<String, Long> counts) {}
+
+  private Simulation(long seed, Timeline timeline) {
+    this.scheduler = Scheduler.activate(seed, timeline);
+    SimulatedNetwork network = new SimulatedNetwork();
+    this.cluster = new SimulatedCluster(network, history);
+    this.process = cluster.addHost("admin").newProcess();
+  }
+
+  /// Runs a seed.
+  ///
+  /// @param out receives the timeline
+  static Outcome run(long seed, Optional<PrintStream> out) {
+    Timeline timeline = new Timeline(out);
+    Simulation simulation = new Simulation(seed, timeline);
+    Scheduler scheduler = simulation.scheduler;
+    simulation.process.start("supervisor", simulation::supervise);
+    Thread main = simulation.process.start("main", simulation::main);
+    Optional<Throwable> failure = scheduler.run(() -> !main.isAlive());
+    return new Outcome(
+        failure, simulation.trace, Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
+  }
+
+  private void supervise() {
+    while (true) {
+      for (Node node : cluster.nodes()) {
+        node.supervise();
+        scheduler.sleepMillis(10, 400);
+      }
+    }
+  }
+
+  private void main() {
+    Client client = new Client(cluster::memberHosts, "root");
+    awaitWhole(client);
+    if (cluster.hasAuth()) {
+      AuthWorkload.enableAuth(client);
+    }
+    Workloads workloads = new Workloads(history);
+    for (String name : List.of("c1", "c2")) {
+      workloads.start(cluster.addHost(name), cluster::memberHosts, cluster.hasAuth());
+    }
+
+    Operator operator = new Operator(cluster, history, client);
+    Thread actions = process.start("operator", operator::run);
+    new Nemesis(cluster, workloads, client).run(FAULT_TIME);
+    operator.stop();
+    scheduler.timeline().print(() -> "the faults have ended");
+
+    LIVENESS.check(
+        scheduler.await(RECOVERY_TIME, () -> !actions.isAlive()), "the operator cannot finish");
+    awaitWhole(client);
+    workloads.finish();
+    checkRecoveriesAreExplained();
+    trace = scheduler.trace(); // the metrics include those of the real JVM
+
+    client.close();
+    cluster.nodes().forEach(BudgetChecker::check);
+  }
+
+  private void awaitWhole(Client client) {
+    LIVENESS.check(
+        scheduler.await(RECOVERY_TIME, () -> cluster.isWhole(client)),
+        "the cluster does not recover");
+  }
+
+  /// A member must not repair or replace itself, or raise an alarm, unless something was done to
+  /// it.
+  private void checkRecoveriesAreExplained() {
+    SortedMap<String, Long> counts = scheduler.timeline().counts();
+    NO_UNEXPLAINED_FAILURE.check(
+        !counts.containsKey("the store is damaged; repairing it")
+            || counts.containsKey(Operator.Action.DAMAGE_DATABASE.toString()),
+        "an intact store was repaired");
+    NO_UNEXPLAINED_FAILURE.check(
+        !counts.containsKey("the data directory is stale; this member will replace itself")
+            || counts.containsKey(Operator.Action.ROLL_BACK_DISK.toString())
+            || counts.containsKey(Operator.Action.MISPLACE_DISKS.toString()),
+        "an intact member was replaced");
+    NO_UNEXPLAINED_FAILURE.check(!counts.containsKey("alarm raised"), "an alarm was raised");
+  }
+}

@@ -1,0 +1,84 @@
+package io.kvorum.simulation;
+
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.watch.WatchLimits;
+import io.kvorum.raft.RaftOptions;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.node.RaftNodeOptions;
+import io.kvorum.replica.apply.ApplyLimits;
+import io.kvorum.server.ServerHooks;
+import io.kvorum.simulation.machine.Scheduler;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/// Picks a member's limits at random, mostly far below the defaults, so that rare paths are common.
+/// Members differ in all limits that do not affect the replicated state.
+final class TinyLimits implements ServerHooks {
+  private final Scheduler scheduler = Scheduler.current();
+  private final int blockKeys = pick(4, 256);
+
+  private int pick(int min, int max) {
+    return (int) scheduler.logUniform(min, max);
+  }
+
+  /// Returns the limits that have a setting.
+  Map<String, String> settings() {
+    Map<String, String> settings = new LinkedHashMap<>();
+    settings.put("snapshot-count", String.valueOf(pick(20, 5_000)));
+    settings.put("snapshot-catchup-entries", String.valueOf(pick(5, 1_000)));
+    settings.put("watch-progress-notify-interval", pick(100, 5_000) + "ms");
+    settings.put("divergence-check-interval", pick(500, 5_000) + "ms");
+    settings.put("scrub-interval", pick(10, 200) + "s");
+    settings.put("auth-token-ttl", String.valueOf(pick(10, 300)));
+    settings.put("bcrypt-cost", "4");
+    return settings;
+  }
+
+  @Override
+  public StoreOptions tune(StoreOptions limits) {
+    return new StoreOptions(
+        limits.nativeBudgetBytes(),
+        /* flushBytes= */ pick(20_000, 5_000_000),
+        /* recordCacheBytes= */ pick(500, 500_000),
+        /* spillThresholdBytes= */ pick(200, 200_000),
+        limits.nativeLibraryDirectory(),
+        blockKeys);
+  }
+
+  @Override
+  public LogOptions tune(LogOptions limits) {
+    return limits.withSegmentBytes(4096 * pick(2, 64));
+  }
+
+  @Override
+  public RaftNodeOptions tune(RaftNodeOptions limits) {
+    RaftOptions core = limits.core();
+    int appendBytes = pick(200, 100_000);
+    return RaftNodeOptions.of(
+        limits.self(),
+        new RaftOptions(
+            core.election(),
+            new RaftOptions.Replication(
+                appendBytes, pick(2, 512), (long) appendBytes * pick(2, 64)),
+            core.limits(),
+            new RaftOptions.Retention(core.retention().entries(), pick(1_000, 1_000_000))),
+        limits.tick());
+  }
+
+  @Override
+  public ApplyLimits tune(ApplyLimits limits) {
+    return limits.withBatch(pick(1, 64), pick(200, 1_000_000));
+  }
+
+  @Override
+  public WatchLimits tune(WatchLimits limits) {
+    int blockBytes = pick(1_000, 100_000);
+    int chunkBytes = pick(500, 50_000);
+    return new WatchLimits(
+        new WatchLimits.Ring((long) blockBytes * pick(1, 16), 1 << pick(2, 12), blockBytes),
+        new WatchLimits.Slice(pick(2, 1_000), pick(1_000, 100_000)),
+        new WatchLimits.LargeRevision((long) chunkBytes * pick(1, 8), chunkBytes, pick(1, 4)),
+        pick(500, 1_000_000),
+        new WatchLimits.RunBudget(pick(1, 256), pick(1, 16)));
+  }
+}

@@ -1,0 +1,126 @@
+package io.kvorum.simulation.check;
+
+import static io.kvorum.simulation.check.Violation.Guarantee.EQUAL_REPLICAS;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.HistoryEntry;
+import io.kvorum.mvcc.rocks.HistoryIterator;
+import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.LeaseTable;
+import io.kvorum.mvcc.rocks.MemoryRows;
+import io.kvorum.mvcc.rocks.MetaTable;
+import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueTable;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/// The revisions that any replica has applied, read from its rows before a client can see them.
+///
+/// They are only a hint at the order of the writes, which spares the other checkers a search. Each
+/// revision must still be explained by a request. This class itself checks that the replicas are
+/// equal at equal indexes.
+public final class AppliedHistory {
+  private final ReferenceStore store = new ReferenceStore();
+  private final Map<Long, Fingerprint> fingerprints = new HashMap<>();
+  private final List<LongConsumer> listeners = new ArrayList<>();
+  private Optional<MemoryRows> latestRows = Optional.empty();
+  private long appliedIndex;
+  private long compactedRevision;
+
+  private record Fingerprint(long revision, long compacted, long keys, long leases, long auth) {}
+
+  ReferenceStore store() {
+    return store;
+  }
+
+  public long revision() {
+    return store.revision();
+  }
+
+  public long compactedRevision() {
+    return compactedRevision;
+  }
+
+  public long appliedIndex() {
+    return appliedIndex;
+  }
+
+  /// Returns the lease's row on the replica that is furthest ahead.
+  Optional<LeaseTable.Row> lease(long id) {
+    return latestRows.map(rows -> LeaseTable.get(rows, id));
+  }
+
+  /// Calls `listener` with each new revision.
+  void addListener(LongConsumer listener) {
+    listeners.add(listener);
+  }
+
+  /// Returns the observer for one database. It skips the rows that the database is opened with,
+  /// which can include a part of an unfinished batch.
+  public Consumer<MemoryRows> newObserver() {
+    return new Consumer<>() {
+      private long lastIndex = Long.MAX_VALUE;
+
+      @Override
+      public void accept(MemoryRows rows) {
+        StateRecord state = MetaTable.state(rows);
+        if (state.appliedIndex() > lastIndex) {
+          onBatch(rows, state);
+        }
+        lastIndex = state.appliedIndex();
+      }
+    };
+  }
+
+  private void onBatch(MemoryRows rows, StateRecord state) {
+    Fingerprint actual =
+        new Fingerprint(
+            state.currentRevision(),
+            state.compactedRevision(),
+            rows.hash(ColumnFamily.LATEST),
+            rows.hash(ColumnFamily.LEASE),
+            rows.hash(ColumnFamily.AUTH));
+    Fingerprint first = fingerprints.computeIfAbsent(state.appliedIndex(), _ -> actual);
+    EQUAL_REPLICAS.check(
+        actual.equals(first), "%s and %s at index %s", first, actual, state.appliedIndex());
+    if (state.appliedIndex() > appliedIndex) {
+      EQUAL_REPLICAS.check(
+          state.currentRevision() >= revision(), "%s follows revision %s", state, revision());
+      appliedIndex = state.appliedIndex();
+      latestRows = Optional.of(rows);
+      compactedRevision = Math.max(compactedRevision, state.compactedRevision());
+      while (revision() < state.currentRevision()) {
+        store.append(readChanges(rows, revision() + 1));
+        listeners.forEach(listener -> listener.accept(revision()));
+      }
+    }
+  }
+
+  private static List<KeyValue> readChanges(MemoryRows rows, long revision) {
+    List<KeyValue> changes = new ArrayList<>();
+    try (HistoryIterator entries = new HistoryTable(rows).scan(revision, revision)) {
+      for (HistoryEntry entry = entries.next(); entry != null; entry = entries.next()) {
+        StoredRecord record = entry.newRecord();
+        KeyValue deletion = ReferenceStore.deletion(ByteString.copyFrom(entry.key()), revision);
+        changes.add(
+            record.isLive()
+                ? deletion.toBuilder()
+                    .setValue(ValueTable.get(rows, record))
+                    .setCreateRevision(record.createRevision())
+                    .setVersion(record.version())
+                    .setLease(record.lease())
+                    .build()
+                : deletion);
+      }
+    }
+    return changes;
+  }
+}

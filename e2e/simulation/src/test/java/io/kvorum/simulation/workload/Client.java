@@ -1,0 +1,211 @@
+package io.kvorum.simulation.workload;
+
+import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAILURE;
+import static io.kvorum.simulation.check.Violation.show;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.common.Threads;
+import io.kvorum.proto.etcd.AuthGrpc;
+import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.simulation.machine.Scheduler;
+import io.kvorum.simulation.machine.SimulatedHost;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/// A user's connections to the members. It never retries a call. Create and use it on the threads
+/// of one process.
+public final class Client {
+  public static final int PORT = 2379;
+  public static final String PASSWORD = "secret";
+
+  private static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  private final Scheduler scheduler = Scheduler.current();
+  private final EventLoopGroup loop =
+      new SingleThreadIoEventLoop(null, Threads.factory("grpc"), NioIoHandler.newFactory());
+  private final Map<SimulatedHost, ManagedChannel> channels = new LinkedHashMap<>();
+  private final int windowBytes = (int) scheduler.logUniform(2 << 10, 1 << 20);
+  private final Supplier<List<SimulatedHost>> members;
+  private final String user;
+  private Optional<String> token = Optional.empty();
+  private boolean isAuthenticating;
+
+  /// The outcome of a call, which has a response if its status is OK.
+  public record Reply<T>(Status status, Optional<T> response) {
+    public boolean isOk() {
+      return status.isOk();
+    }
+
+    public boolean hasError(String text) {
+      return String.valueOf(status.getDescription()).contains(text);
+    }
+  }
+
+  /// @param user who to authenticate as, once a member asks for it
+  public Client(Supplier<List<SimulatedHost>> members, String user) {
+    this.members = members;
+    this.user = user;
+  }
+
+  public SimulatedHost anyMember() {
+    List<SimulatedHost> current = members.get();
+    return current.get(scheduler.random().nextInt(current.size()));
+  }
+
+  @CanIgnoreReturnValue
+  public <Q, R> Reply<R> call(MethodDescriptor<Q, R> method, Q request) {
+    return call(anyMember(), method, request);
+  }
+
+  /// Sends one request, and waits for one response. The method may be a streaming one.
+  @CanIgnoreReturnValue
+  public <Q, R> Reply<R> call(SimulatedHost member, MethodDescriptor<Q, R> method, Q request) {
+    scheduler
+        .timeline()
+        .print(() -> member + " <- " + method.getBareMethodName() + " " + show(request));
+    CompletableFuture<Reply<R>> result = new CompletableFuture<>();
+    ClientCall<Q, R> call =
+        start(
+            member,
+            method,
+            CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT),
+            new ClientCall.Listener<>() {
+              private Optional<R> response = Optional.empty();
+
+              @Override
+              public void onMessage(R message) {
+                response = Optional.of(message);
+              }
+
+              @Override
+              public void onClose(Status status, Metadata trailers) {
+                result.complete(new Reply<>(status, response.filter(_ -> status.isOk())));
+              }
+            });
+    call.request(2);
+    call.sendMessage(request);
+    call.halfClose();
+    Reply<R> reply = result.join();
+    scheduler.timeline().count(reply.isOk() ? "call succeeded" : "call failed");
+    scheduler
+        .timeline()
+        .print(
+            () ->
+                member
+                    + " -> "
+                    + (reply.isOk()
+                        ? show(reply.response().orElse(null))
+                        : describe(reply.status())));
+    if (!reply.isOk()) {
+      recover(member, reply.status());
+    }
+    return reply;
+  }
+
+  private static String describe(Status status) {
+    return status.getCode()
+        + " "
+        + status.getDescription()
+        + (status.getCause() == null ? "" : ": " + status.getCause());
+  }
+
+  /// Starts a call, whose listener runs on the client's event loop.
+  <Q, R> ClientCall<Q, R> start(
+      SimulatedHost member,
+      MethodDescriptor<Q, R> method,
+      CallOptions options,
+      ClientCall.Listener<R> listener) {
+    Metadata headers = new Metadata();
+    if (!method.equals(AuthGrpc.getAuthenticateMethod())) {
+      token.ifPresent(value -> headers.put(TOKEN, value));
+    }
+    ClientCall<Q, R> call =
+        channels.computeIfAbsent(member, this::connect).newCall(method, options);
+    call.start(listener, headers);
+    return call;
+  }
+
+  private ManagedChannel connect(SimulatedHost member) {
+    return NettyChannelBuilder.forAddress(new InetSocketAddress(member.address(), PORT))
+        .eventLoopGroup(loop)
+        .channelType(NioSocketChannel.class)
+        .directExecutor()
+        .offloadExecutor(loop)
+        .usePlaintext()
+        .disableRetry()
+        .flowControlWindow(windowBytes)
+        .keepAliveTime(10, TimeUnit.SECONDS)
+        .keepAliveTimeout(5, TimeUnit.SECONDS)
+        .build();
+  }
+
+  /// Prepares for the next call after one has failed.
+  void recover(SimulatedHost member, Status status) {
+    String error = String.valueOf(status.getDescription());
+    NO_UNEXPLAINED_FAILURE.check(
+        status.getCode() != Status.Code.DATA_LOSS, "%s returned %s", member, error);
+    if (error.contains("auth token")
+        || error.contains("user name is empty")
+        || error.contains("auth store is old")) {
+      authenticate();
+    }
+    scheduler.sleepMillis(10, 200);
+    ManagedChannel channel = channels.get(member);
+    if (channel != null) {
+      channel.resetConnectBackoff();
+      // gRPC has no timeout for the handshake, which never ends if the member has lost power.
+      if (error.contains("was_still_waiting")) {
+        channel.enterIdle();
+      }
+    }
+  }
+
+  private void authenticate() {
+    if (!isAuthenticating) {
+      isAuthenticating = true;
+      call(
+              AuthGrpc.getAuthenticateMethod(),
+              AuthenticateRequest.newBuilder().setName(user).setPassword(PASSWORD).build())
+          .response()
+          .ifPresent(response -> token = Optional.of(response.getToken()));
+      isAuthenticating = false;
+    }
+  }
+
+  public void close() {
+    channels.values().forEach(ManagedChannel::shutdownNow);
+  }
+
+  /// Repeats a request that is safe to repeat, until it succeeds or fails with `expectedError`.
+  ///
+  /// @return whether the first attempt succeeded, so that no other can take effect later
+  @CanIgnoreReturnValue
+  public <Q, R> boolean insist(MethodDescriptor<Q, R> method, Q request, String expectedError) {
+    for (boolean isFirst = true; ; isFirst = false) {
+      Reply<R> reply = call(method, request);
+      if (reply.isOk() || reply.hasError(expectedError)) {
+        return isFirst;
+      }
+    }
+  }
+}
