@@ -76,10 +76,12 @@ public final class MemoryEngine implements StorageEngine {
     this.hooks = hooks;
     this.rows = load(directory);
     this.durableRows = rows;
+    long bytes = 0;
     for (Path file : liveFiles(directory)) {
-      fileBytes += Files.size(file);
+      bytes += Files.size(file);
       lastFileNumber = Long.parseLong(file.getFileName().toString(), 0, 6, 10);
     }
+    this.fileBytes = bytes;
     hooks.onRows(rows);
   }
 

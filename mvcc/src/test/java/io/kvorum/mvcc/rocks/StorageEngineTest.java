@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
@@ -83,7 +84,7 @@ class StorageEngineTest {
     }
   }
 
-  private void writeRandomBatch(Random random, TreeMap<String, String> expected) {
+  private void writeRandomBatch(Random random, NavigableMap<String, String> expected) {
     try (StorageEngine.Batch batch = engine.newBatch()) {
       for (int change = random.nextInt(6); change > 0; change--) {
         String key = randomKey(random);
@@ -210,7 +211,7 @@ class StorageEngineTest {
     }
   }
 
-  private static List<String> rows(TreeMap<String, String> rows) {
+  private static List<String> rows(NavigableMap<String, String> rows) {
     return rows.entrySet().stream().map(Object::toString).toList();
   }
 
