@@ -156,6 +156,11 @@ public final class RaftCore {
     return state.disk().latencyTicks();
   }
 
+  /// Whether the current configuration has a learner.
+  public boolean hasLearners() {
+    return !state.configuration().learners().isEmpty();
+  }
+
   /// The replication progress of every follower; empty unless this member is the leader.
   public NavigableMap<MemberId, PeerProgress> progress() {
     return elections.role() instanceof Leader leader ? leader.progress() : new TreeMap<>();

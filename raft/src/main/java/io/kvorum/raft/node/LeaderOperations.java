@@ -11,7 +11,8 @@ public interface LeaderOperations {
   /// The most recently published status.
   RaftStatus status();
 
-  /// The match index of each follower as of the last tick; empty unless this member is the leader.
+  /// The match index of each follower; empty unless this member is the leader. It is current while
+  /// there is a learner, and otherwise as of the last tick.
   Map<MemberId, Long> matchIndexes();
 
   /// Whether `member` has reported a stalled disk to this leader, as of the last tick (raft-H5).

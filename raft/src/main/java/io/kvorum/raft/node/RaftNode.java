@@ -346,6 +346,9 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
           inbox.await(nextTickNanos - nanoClock.getAsLong());
           inbox.drain(core::step);
           tickIfDue();
+          if (core.hasLearners()) {
+            progress = core.progress(); // a promotion can follow an acknowledgment at once
+          }
           processReady();
         }
         inbox.drain(core::step); // inputs accepted before close()

@@ -6,7 +6,9 @@ import com.google.protobuf.ByteString;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
+import io.kvorum.raft.Envelope;
 import io.kvorum.raft.HardState;
+import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.TermAndVote;
@@ -124,6 +126,20 @@ class RaftNodeTest {
     node.readIndex(5);
 
     assertThat(recorded.next(Event.Committed.class).entry().payload()).isEqualTo(payload("a"));
+  }
+
+  /// Scripts promote a learner as soon as it serves.
+  @Test
+  void learner_acknowledgesBetweenTicks_isKnownToHaveCaughtUp() throws Exception {
+    MemberId learner = new MemberId(8);
+    listener.next(Event.Committed.class);
+    node.reportConfigurationApplied(2, Configuration.of(List.of(SELF), List.of(learner)));
+
+    node.receive(new Envelope(learner, SELF, 2, new RaftMessage.AppendReply.Matched(2)));
+    node.propose(1, payload("after the acknowledgment"));
+    listener.next(Event.Committed.class);
+
+    assertThat(node.matchIndexes()).containsEntry(learner, 2L);
   }
 
   @Test
