@@ -70,6 +70,7 @@ final class Simulation {
     awaitWhole(client);
     if (cluster.hasAuth()) {
       AuthWorkload.enableAuth(client);
+      awaitWhole(client); // a member that is behind would still serve anyone's serializable reads
     }
     Workloads workloads = new Workloads(history);
     for (String name : List.of("c1", "c2")) {
