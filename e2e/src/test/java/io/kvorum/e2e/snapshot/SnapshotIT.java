@@ -1,5 +1,6 @@
 package io.kvorum.e2e.snapshot;
 
+import static io.kvorum.e2e.Polling.await;
 import static io.kvorum.e2e.snapshot.CatchUpWorkload.GET_LAST;
 import static io.kvorum.e2e.snapshot.CatchUpWorkload.assertConverges;
 import static io.kvorum.e2e.snapshot.CatchUpWorkload.localRevision;
@@ -17,7 +18,6 @@ import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
@@ -67,8 +67,10 @@ class SnapshotIT {
     start = put(cluster.leader(), "first", ByteString.EMPTY);
   }
 
-  private void assertInstalled() throws IOException {
-    assertThat(follower.countLogLines(INSTALLED)).isGreaterThan(installedBefore);
+  /// The member logs the installation only after the new state has become readable.
+  private void assertInstalled() {
+    await("the installation to be logged")
+        .until(() -> follower.countLogLines(INSTALLED) > installedBefore);
   }
 
   @Test
