@@ -23,8 +23,8 @@ import java.util.Optional;
 /// Calls with the same lease share a key. A disconnected client retries on another member, often
 /// long before the first member notices the disconnect. etcd releases the lock at that point, which
 /// is unsafe. Instead, each call writes the key when it joins the queue, and deletes it only if no
-/// other call has written it since. A call that finds the lock already held by its client never
-/// deletes the key.
+/// other call has written it since. If the key existed before, an earlier call may be about to
+/// acquire the lock with it, so it is deleted only while an older key is ahead of it.
 ///
 /// Confined to the call's event loop.
 final class QueuedCall<RespT> implements QueuedKey.Listener {
@@ -47,7 +47,13 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
       KeyRange keyRange = KeyRange.key(key.key());
       long writeRevision = header.getRevision();
       return Txn.when(Guard.modRevision(keyRange, CompareResult.EQUAL, writeRevision))
-          .then(Delete.of(keyRange));
+          .then(isNew ? Delete.of(keyRange) : deleteIfWaiting(keyRange));
+    }
+
+    private Txn deleteIfWaiting(KeyRange keyRange) {
+      KeyRange queue = QueuedKey.queueRange(key.name());
+      Guard isOldest = Guard.createRevision(queue, CompareResult.GREATER, key.createRevision() - 1);
+      return Txn.when(isOldest).otherwise(Delete.of(keyRange));
     }
   }
 
@@ -136,32 +142,13 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
     }
   }
 
+  /// The caller may have lost permission to delete the key, but others are waiting on it.
   private void dequeue() {
     if (entry.isEmpty()) {
       requestSequencer.stop();
-    } else if (entry.get().isNew() || hasWaited) {
-      delete(entry.get());
-    } else {
-      deleteIfWaiting(entry.get());
+      return;
     }
-  }
-
-  /// This call has taken over the key, so the call that created it can no longer delete it.
-  private void deleteIfWaiting(Entry current) {
-    requestSequencer.submit(
-        ignored -> store.get(QueuedKey.firstKeyRequest(current.key().name())),
-        holder -> {
-          if (holder.getKvsCount() > 0
-              && holder.getKvs(0).getCreateRevision() < current.key().createRevision()) {
-            delete(current);
-          }
-        },
-        failure -> {});
-  }
-
-  /// The caller may have lost permission to delete the key, but others are waiting on it.
-  private void delete(Entry current) {
-    Txn deletion = current.deleteTxn();
+    Txn deletion = entry.get().deleteTxn();
     requestSequencer.submit(ignored -> store.internalTxn(deletion), response -> {}, failure -> {});
   }
 }
