@@ -19,9 +19,10 @@ import java.util.Locale;
 final class Nemesis {
   private static final long MAX_CLOCK_JUMP_NANOS = Duration.ofHours(10).toNanos();
 
-  /// Log messages that come in the middle of something that a crash must not spoil.
+  /// Events, mostly log messages, that come in the middle of something that a crash must not spoil.
   private static final List<String> DELICATE_MOMENTS =
       List.of(
+          Node.PARTIAL_FLUSH,
           "receiving snapshot",
           "received snapshot",
           "installed snapshot",
@@ -48,7 +49,6 @@ final class Nemesis {
     STOP,
     POWER_LOSS,
     POWER_LOSS_EVERYWHERE,
-    POWER_LOSS_AT_A_DELICATE_MOMENT,
     PAUSE,
     ISOLATE,
     ISOLATE_FROM_PEERS,
@@ -79,6 +79,7 @@ final class Nemesis {
   /// Injects faults for `duration`, and returns once all of them have ended.
   void run(Duration duration) {
     long endNanos = scheduler.nowNanos() + duration.toNanos();
+    DELICATE_MOMENTS.stream().filter(_ -> scheduler.chance(0.4)).forEach(this::cutPowerAfter);
     while (scheduler.nowNanos() < endNanos) {
       scheduler.sleepMillis(maxGapMillis / 10, maxGapMillis);
       workloads.burst();
@@ -102,7 +103,6 @@ final class Nemesis {
       case STOP -> during(victim::holdGracefully, victim::release);
       case POWER_LOSS -> cutPower(List.of(victim));
       case POWER_LOSS_EVERYWHERE -> cutPower(cluster.nodes());
-      case POWER_LOSS_AT_A_DELICATE_MOMENT -> cutPowerAtADelicateMoment();
       case PAUSE ->
           during(
               () ->
@@ -134,7 +134,11 @@ final class Nemesis {
   /// The end of a fault is as delicate as its beginning, so it comes in a burst too.
   private void during(Runnable begin, Runnable end) {
     begin.run();
-    scheduler.sleepMillis(300, 12_000);
+    if (scheduler.chance(0.02)) {
+      scheduler.sleepMillis(20_000, 30_000); // until the peers give up on their connections
+    } else {
+      scheduler.sleepMillis(300, 12_000);
+    }
     workloads.burst();
     end.run();
   }
@@ -148,8 +152,7 @@ final class Nemesis {
         () -> victims.forEach(Node::release));
   }
 
-  private void cutPowerAtADelicateMoment() {
-    String message = DELICATE_MOMENTS.get(scheduler.random().nextInt(DELICATE_MOMENTS.size()));
+  private void cutPowerAfter(String message) {
     SimulatedProcess self = SimulatedProcess.current();
     scheduler
         .timeline()
@@ -162,7 +165,9 @@ final class Nemesis {
                     scheduler.sleep(scheduler.logUniform(10_000, 50_000_000));
                     scheduler
                         .timeline()
-                        .print(() -> "power loss on " + host + " after: " + message);
+                        .record(
+                            "fault power loss at a delicate moment",
+                            () -> "on " + host + " after: " + message);
                     cutPower(
                         cluster.nodes().stream().filter(it -> it.host().equals(host)).toList());
                   };

@@ -3,8 +3,10 @@ package io.kvorum.simulation;
 import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAILURE;
 
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.mvcc.rocks.MemoryRows;
+import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.KvorumServer;
@@ -25,6 +27,7 @@ import java.util.function.Consumer;
 final class Node {
   static final String DATA_DIRECTORY = "/data";
 
+  static final String PARTIAL_FLUSH = "flushed in the middle of a batch";
   private static final Duration MAX_STOP_TIME = Duration.ofSeconds(20);
 
   private final Scheduler scheduler = Scheduler.current();
@@ -158,6 +161,9 @@ final class Node {
   private final class EngineHooks implements MemoryEngine.Hooks {
     private final Consumer<MemoryRows> observer;
     private final double yieldProbability = 1.0 / scheduler.logUniform(3, 300);
+    private long appliedIndex;
+    private long keysHash;
+    private boolean hasUncommittedKeys;
 
     EngineHooks(Consumer<MemoryRows> observer) {
       this.observer = observer;
@@ -172,6 +178,10 @@ final class Node {
 
     @Override
     public void onRows(MemoryRows rows) {
+      long index = MetaTable.state(rows).appliedIndex();
+      hasUncommittedKeys = index == appliedIndex && rows.hash(ColumnFamily.LATEST) != keysHash;
+      appliedIndex = index;
+      keysHash = rows.hash(ColumnFamily.LATEST);
       observer.accept(rows);
     }
 
@@ -182,7 +192,11 @@ final class Node {
 
     @Override
     public boolean isMemtableFull() {
-      return scheduler.chance(0.002);
+      boolean isFull = scheduler.chance(hasUncommittedKeys ? 0.2 : 0.002);
+      if (isFull && hasUncommittedKeys) {
+        scheduler.timeline().count(PARTIAL_FLUSH);
+      }
+      return isFull;
     }
   }
 }

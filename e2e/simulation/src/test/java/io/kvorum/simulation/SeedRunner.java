@@ -23,8 +23,10 @@ final class SeedRunner {
   /// A thread that never blocks would otherwise hang the simulator without naming the seed.
   private static final Duration MAX_SEED_TIME = Duration.ofMinutes(10);
 
+  private static final int MAX_LOAD = 100;
+
   private static final List<String> OPTIONS =
-      List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings");
+      List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
   /// Events of the timeline, most of them log messages, which show that a rare path was taken.
   private static final List<String> RARE_PATHS =
@@ -37,13 +39,15 @@ final class SeedRunner {
           "disk is stalled; this member is not ready and will avoid leadership",
           "disk is nearly full",
           "member exited",
-          "peer does not answer pings; reconnecting",
+          "peer does not respond to pings; reconnecting",
           "finished scrub",
           "kept the damaged database",
           "the cluster has replaced this member",
           "the data directory is stale; this member will replace itself",
           "this member has caught up and is now a voter",
           "lock acquired",
+          "lease ID reused",
+          Node.PARTIAL_FLUSH,
           "permission revoked",
           "watch compacted",
           "watch fragment",
@@ -56,11 +60,14 @@ final class SeedRunner {
   private final long startNanos = System.nanoTime();
   private final SortedMap<String, Long> counts = new TreeMap<>();
   private final List<Long> failedSeeds = new ArrayList<>();
+  private final int load;
   private Duration simulatedTime = Duration.ZERO;
   private long seeds;
   private long lastTrace;
 
-  private SeedRunner() {}
+  private SeedRunner(int load) {
+    this.load = load;
+  }
 
   static void main(String[] arguments) {
     LogManager.getLogManager().reset(); // gRPC reports the channels of killed processes
@@ -74,7 +81,7 @@ final class SeedRunner {
       }
       options.put(arguments[i], Long.parseLong(arguments[i + 1]));
     }
-    SeedRunner runner = new SeedRunner();
+    SeedRunner runner = new SeedRunner(Math.clamp(options.getOrDefault("--load", 1L), 1, MAX_LOAD));
     boolean hasPassed =
         options.containsKey("--seed")
             ? runner.replay(options.get("--seed"))
@@ -99,6 +106,9 @@ final class SeedRunner {
             && failedSeeds.size() < options.getOrDefault("--findings", 10L);
         seed++) {
       run(seed, Optional.empty());
+      if (options.containsKey("--calls")) {
+        summarize();
+      }
     }
     counts.forEach((event, count) -> out.printf("%,12d  %s%n", count, event));
     List<String> unreached =
@@ -123,8 +133,8 @@ final class SeedRunner {
             Runtime.getRuntime().halt(1);
           }
         };
-    watchdog.schedule(alarm, MAX_SEED_TIME.toMillis());
-    Outcome outcome = Simulation.run(seed, timeline);
+    watchdog.schedule(alarm, MAX_SEED_TIME.toMillis() * load);
+    Outcome outcome = Simulation.run(seed, load, timeline);
     alarm.cancel();
 
     seeds++;
@@ -137,11 +147,12 @@ final class SeedRunner {
   private void report(long seed, Duration time, Throwable failure) {
     failedSeeds.add(seed);
     out.printf(
-        "seed %d failed at %.3f s: %s%n  replay: e2e/sim --seed %d%n",
+        "seed %d failed at %.3f s: %s%n  replay: e2e/sim --seed %d --load %d%n",
         seed,
         time.toNanos() / 1e9,
         failure instanceof Violation ? failure.getMessage() : failure,
-        seed);
+        seed,
+        load);
     if (!(failure instanceof Violation)) {
       failure.printStackTrace(out);
     }
@@ -160,5 +171,6 @@ final class SeedRunner {
     out.printf(
         "%d seeds, %,d calls, and %,d s of simulated time in %d s; failed: %s; last trace %016x%n",
         seeds, calls(), simulatedTime.toSeconds(), elapsed().toSeconds(), failedSeeds, lastTrace);
+    out.flush();
   }
 }

@@ -24,10 +24,14 @@ final class Simulation {
   /// Long enough to replace a member, or to let four join one after another.
   private static final Duration RECOVERY_TIME = Duration.ofMinutes(2);
 
+  /// Ten times what the longest runs take, per unit of load.
+  private static final long MAX_EVENTS = 3_000_000;
+
   private final Scheduler scheduler;
   private final AppliedHistory history = new AppliedHistory();
   private final SimulatedCluster cluster;
   private final SimulatedProcess process;
+  private final int load;
   private long trace;
 
   /// @param trace the same for the same seed
@@ -35,8 +39,10 @@ final class Simulation {
   record Outcome(
       Optional<Throwable> failure, long trace, Duration time, SortedMap<String, Long> counts) {}
 
-  private Simulation(long seed, Timeline timeline) {
+  private Simulation(long seed, int load, Timeline timeline) {
+    this.load = load;
     this.scheduler = Scheduler.activate(seed, timeline);
+    scheduler.slowDown(load);
     SimulatedNetwork network = new SimulatedNetwork();
     this.cluster = new SimulatedCluster(network, history);
     this.process = cluster.addHost("admin").newProcess();
@@ -44,14 +50,16 @@ final class Simulation {
 
   /// Runs a seed.
   ///
+  /// @param load multiplies the number of clients and calls, and the time that threads wait for a
+  ///   CPU
   /// @param out receives the timeline
-  static Outcome run(long seed, Optional<PrintStream> out) {
+  static Outcome run(long seed, int load, Optional<PrintStream> out) {
     Timeline timeline = new Timeline(out);
-    Simulation simulation = new Simulation(seed, timeline);
+    Simulation simulation = new Simulation(seed, load, timeline);
     Scheduler scheduler = simulation.scheduler;
     simulation.process.start("supervisor", simulation::supervise);
     Thread main = simulation.process.start("main", simulation::main);
-    Optional<Throwable> failure = scheduler.run(() -> !main.isAlive());
+    Optional<Throwable> failure = scheduler.run(load * MAX_EVENTS, () -> !main.isAlive());
     return new Outcome(
         failure, simulation.trace, Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
   }
@@ -72,7 +80,7 @@ final class Simulation {
       AuthWorkload.enableAuth(client);
       awaitWhole(client); // a member that is behind would still serve anyone's serializable reads
     }
-    Workloads workloads = new Workloads(history);
+    Workloads workloads = new Workloads(history, load);
     for (String name : List.of("c1", "c2")) {
       workloads.start(cluster.addHost(name), cluster::memberHosts, cluster.hasAuth());
     }

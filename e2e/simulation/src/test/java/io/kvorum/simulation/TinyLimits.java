@@ -6,8 +6,10 @@ import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.replica.apply.ApplyLimits;
+import io.kvorum.replica.lease.LessorLimits;
 import io.kvorum.server.ServerHooks;
 import io.kvorum.simulation.machine.Scheduler;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -40,7 +42,7 @@ final class TinyLimits implements ServerHooks {
         limits.nativeBudgetBytes(),
         /* flushBytes= */ pick(20_000, 5_000_000),
         /* recordCacheBytes= */ pick(500, 500_000),
-        /* spillThresholdBytes= */ pick(200, 200_000),
+        /* spillThresholdBytes= */ scheduler.chance(0.3) ? pick(10, 100) : pick(100, 200_000),
         limits.nativeLibraryDirectory(),
         blockKeys);
   }
@@ -67,7 +69,17 @@ final class TinyLimits implements ServerHooks {
 
   @Override
   public ApplyLimits tune(ApplyLimits limits) {
-    return limits.withBatch(pick(1, 64), pick(200, 1_000_000));
+    LessorLimits lessor = limits.lessor();
+    return new ApplyLimits(
+        pick(1, 64),
+        pick(200, 1_000_000),
+        new LessorLimits(
+            lessor.maxRequests(),
+            lessor.requestTimeout(),
+            Duration.ofMillis(pick(30, 500)),
+            pick(1, 500),
+            lessor.deadlines()),
+        limits.tokenTtl());
   }
 
   @Override
@@ -78,7 +90,7 @@ final class TinyLimits implements ServerHooks {
         new WatchLimits.Ring((long) blockBytes * pick(1, 16), 1 << pick(2, 12), blockBytes),
         new WatchLimits.Slice(pick(2, 1_000), pick(1_000, 100_000)),
         new WatchLimits.LargeRevision((long) chunkBytes * pick(1, 8), chunkBytes, pick(1, 4)),
-        pick(500, 1_000_000),
+        pick(20, 100_000),
         new WatchLimits.RunBudget(pick(1, 256), pick(1, 16)));
   }
 }

@@ -97,8 +97,8 @@ final class PeerLink {
 
     @Override
     public void onUnresponsive() {
-      LOG.atWarn().addKeyValue("peer", peer).log("peer does not answer pings; reconnecting");
-      reconnect("pings were not answered");
+      LOG.atWarn().addKeyValue("peer", peer).log("peer does not respond to pings; reconnecting");
+      reconnect("no response to pings");
     }
   }
 

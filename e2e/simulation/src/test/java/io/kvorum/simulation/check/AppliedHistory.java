@@ -10,11 +10,13 @@ import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MemoryRows;
 import io.kvorum.mvcc.rocks.MetaTable;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ public final class AppliedHistory {
   private final ReferenceStore store = new ReferenceStore();
   private final Map<Long, Fingerprint> fingerprints = new HashMap<>();
   private final List<LongConsumer> listeners = new ArrayList<>();
+  private final BitSet expiries = new BitSet();
   private Optional<MemoryRows> latestRows = Optional.empty();
   private long appliedIndex;
   private long compactedRevision;
@@ -56,6 +59,11 @@ public final class AppliedHistory {
   /// Returns the lease's row on the replica that is furthest ahead.
   Optional<LeaseTable.Row> lease(long id) {
     return latestRows.map(rows -> LeaseTable.get(rows, id));
+  }
+
+  /// Returns whether the replicas attribute `revision` to an expired lease.
+  boolean isExpiry(long revision) {
+    return expiries.get((int) revision);
   }
 
   /// Calls `listener` with each new revision.
@@ -104,10 +112,14 @@ public final class AppliedHistory {
     }
   }
 
-  private static List<KeyValue> readChanges(MemoryRows rows, long revision) {
+  private List<KeyValue> readChanges(MemoryRows rows, long revision) {
     List<KeyValue> changes = new ArrayList<>();
     try (HistoryIterator entries = new HistoryTable(rows).scan(revision, revision)) {
       for (HistoryEntry entry = entries.next(); entry != null; entry = entries.next()) {
+        RevisionMetadata metadata = entry.metadata();
+        if (metadata != null && metadata.cause() == RevisionMetadata.Cause.LEASE_EXPIRY) {
+          expiries.set((int) revision);
+        }
         StoredRecord record = entry.newRecord();
         KeyValue deletion = ReferenceStore.deletion(ByteString.copyFrom(entry.key()), revision);
         changes.add(

@@ -6,14 +6,17 @@ import io.grpc.Status;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.ResponseOp;
+import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.simulation.check.ReferenceStore.Result;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Checks strict serializability. A response names its revision, so it must be what the reference
 /// store returns there, and that revision must not precede anything that had been applied anywhere
@@ -36,7 +39,11 @@ public final class KvChecker {
   /// A request, with the revision and the compacted revision when it was sent.
   public record Call(RequestOp request, long minRevision, long minCompacted) {
     boolean isSerializable() {
-      return request.getRequestRange().getSerializable();
+      TxnRequest txn = request.getRequestTxn();
+      return request.hasRequestTxn()
+          ? Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+              .allMatch(operation -> operation.getRequestRange().getSerializable())
+          : request.getRequestRange().getSerializable();
     }
   }
 
@@ -115,6 +122,7 @@ public final class KvChecker {
   /// Checks that calls with an unknown outcome explain the remaining revisions. Values are unique,
   /// so a put that takes effect twice is found. Two deletes can look alike.
   public void finish() {
+    indeterminate.sort(Comparator.comparingLong(Call::minRevision));
     for (int revision = explained.nextClearBit(2);
         revision <= store.revision();
         revision = explained.nextClearBit(revision + 1)) {

@@ -33,6 +33,7 @@ public final class LeaseChecker {
     long validUntilNanos;
     long endedNanos = Long.MAX_VALUE;
     boolean isRevoked;
+    boolean hasEndedByRequest;
   }
 
   public LeaseChecker(AppliedHistory history, KvChecker kv) {
@@ -82,7 +83,18 @@ public final class LeaseChecker {
     lease(id).isRevoked = true;
   }
 
+  /// Returns whether the lease has ended, and not by expiring.
+  public boolean wasRevoked(long id) {
+    return lease(id).hasEndedByRequest;
+  }
+
+  /// Forgets a lease that has ended, because its ID has been granted again.
+  public void onReused(long id) {
+    leases.remove(id);
+  }
+
   private void onEnded(long id, long revision) {
+    lease(id).hasEndedByRequest = !history.isExpiry(revision);
     onNotFound(id);
     List<KeyValue> attached =
         allKeys(revision - 1).stream().filter(keyValue -> keyValue.getLease() == id).toList();

@@ -30,9 +30,26 @@ public final class LockChecker {
           ByteString key = events.getFirst().getKv().getKey();
           if (events.size() == 1 && key.startsWith(QUEUE)) {
             kv.explain(revision);
-            LOCK.check(!held.contains(key), "%s changed while it held the lock", events);
+            LOCK.check(
+                !held.contains(key) || events.getFirst().getType() == Event.EventType.PUT,
+                "%s was deleted while it held the lock",
+                key.toStringUtf8());
           }
         });
+  }
+
+  /// Returns whether the lease has a key in the queue.
+  public boolean isQueued(long lease) {
+    ByteString key = QUEUE.concat(ByteString.copyFromUtf8(Long.toHexString(lease)));
+    return store.get(key, store.revision()).isPresent();
+  }
+
+  /// Checks a call that has lost its key, although no other call with its lease came later.
+  public void onLost(long lease) {
+    LOCK.check(
+        store.get(LeaseChecker.markerKey(lease), store.revision()).isEmpty(),
+        "lease %s is alive, but has lost its place in the queue",
+        lease);
   }
 
   /// Returns the highest token that has been handed out.

@@ -21,9 +21,6 @@ public final class Scheduler {
   private static final long MAX_WAKEUP_NANOS = 60_000;
   private static final long MAX_STALL_NANOS = 300_000_000;
 
-  /// Ten times what the longest runs take.
-  private static final long MAX_EVENTS = 3_000_000;
-
   private static @Nullable Scheduler current;
 
   private final SplittableRandom random;
@@ -33,6 +30,7 @@ public final class Scheduler {
   private long sequence;
   private long eventCount;
   private long trace;
+  private long maxWakeupNanos = MAX_WAKEUP_NANOS;
   private double stallProbability;
   private @Nullable Throwable failure;
 
@@ -114,10 +112,15 @@ public final class Scheduler {
     stallProbability = probability;
   }
 
+  /// Lets threads wait longer for a CPU, as on a busy machine, so that they work in larger batches.
+  public void slowDown(int factor) {
+    maxWakeupNanos = MAX_WAKEUP_NANOS + (factor - 1) * MAX_WAKEUP_NANOS / 4;
+  }
+
   long wakeupDelayNanos() {
     return chance(stallProbability)
         ? logUniform(MAX_WAKEUP_NANOS, MAX_STALL_NANOS)
-        : 1 + random.nextLong(MAX_WAKEUP_NANOS);
+        : 1 + random.nextLong(maxWakeupNanos);
   }
 
   /// Runs `action` outside of any process. It must not block.
@@ -166,13 +169,13 @@ public final class Scheduler {
   }
 
   /// Runs events until `isDone`, and returns the failure if there is one before.
-  public Optional<Throwable> run(BooleanSupplier isDone) {
+  public Optional<Throwable> run(long maxEvents, BooleanSupplier isDone) {
     while (failure == null && !isDone.getAsBoolean()) {
       Event event = requireNonNull(events.pollFirst(), "every thread is blocked for good");
       nowNanos = event.timeNanos;
       trace = (trace ^ nowNanos ^ event.order << 32) * 0x9e3779b97f4a7c15L + (trace >>> 40);
       event.action.run();
-      if (++eventCount == MAX_EVENTS) {
+      if (++eventCount == maxEvents) {
         fail(new IllegalStateException("the run does not end"));
       }
     }

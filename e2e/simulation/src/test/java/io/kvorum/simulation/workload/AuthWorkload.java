@@ -60,6 +60,7 @@ public final class AuthWorkload {
           AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name).build(),
           "already granted");
     }
+    PermissionWorkload.grant(client);
     client.insist(
         AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance(), "already enabled");
   }

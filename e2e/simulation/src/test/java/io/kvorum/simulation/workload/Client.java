@@ -22,10 +22,12 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -44,7 +46,8 @@ public final class Client {
   private final EventLoopGroup loop =
       new SingleThreadIoEventLoop(null, Threads.factory("grpc"), NioIoHandler.newFactory());
   private final Map<SimulatedHost, ManagedChannel> channels = new LinkedHashMap<>();
-  private final int windowBytes = (int) scheduler.logUniform(2 << 10, 1 << 20);
+  private final Set<SimulatedHost> unavailable = new HashSet<>();
+  private final int windowBytes = (int) scheduler.logUniform(2 << 10, 128 << 10);
   private final Supplier<List<SimulatedHost>> members;
   private final String user;
   private Optional<String> token = Optional.empty();
@@ -67,9 +70,15 @@ public final class Client {
     this.user = user;
   }
 
+  /// Returns a random member, but rarely one that could not be reached the last time.
   public SimulatedHost anyMember() {
     List<SimulatedHost> current = members.get();
-    return current.get(scheduler.random().nextInt(current.size()));
+    while (true) {
+      SimulatedHost member = current.get(scheduler.random().nextInt(current.size()));
+      if (!unavailable.contains(member) || scheduler.chance(0.02)) {
+        return member;
+      }
+    }
   }
 
   @CanIgnoreReturnValue
@@ -80,46 +89,67 @@ public final class Client {
   /// Sends one request, and waits for one response. The method may be a streaming one.
   @CanIgnoreReturnValue
   public <Q, R> Reply<R> call(SimulatedHost member, MethodDescriptor<Q, R> method, Q request) {
-    scheduler
-        .timeline()
-        .print(() -> member + " <- " + method.getBareMethodName() + " " + show(request));
-    CompletableFuture<Reply<R>> result = new CompletableFuture<>();
-    ClientCall<Q, R> call =
-        start(
-            member,
-            method,
-            CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT),
-            new ClientCall.Listener<>() {
-              private Optional<R> response = Optional.empty();
+    return send(member, method, request).await();
+  }
 
-              @Override
-              public void onMessage(R message) {
-                response = Optional.of(message);
-              }
+  /// Sends one request without waiting for the response.
+  <Q, R> PendingCall<Q, R> send(SimulatedHost member, MethodDescriptor<Q, R> method, Q request) {
+    return new PendingCall<>(member, method, request);
+  }
 
-              @Override
-              public void onClose(Status status, Metadata trailers) {
-                result.complete(new Reply<>(status, response.filter(_ -> status.isOk())));
-              }
-            });
-    call.request(2);
-    call.sendMessage(request);
-    call.halfClose();
-    Reply<R> reply = result.join();
-    scheduler.timeline().count(reply.isOk() ? "call succeeded" : "call failed");
-    scheduler
-        .timeline()
-        .print(
-            () ->
-                member
-                    + " -> "
-                    + (reply.isOk()
-                        ? show(reply.response().orElse(null))
-                        : describe(reply.status())));
-    if (!reply.isOk()) {
-      recover(member, reply.status());
+  final class PendingCall<Q, R> extends ClientCall.Listener<R> {
+    private final SimulatedHost member;
+    private final ClientCall<Q, R> call;
+    private final CompletableFuture<Status> end = new CompletableFuture<>();
+    private Optional<R> response = Optional.empty();
+
+    private PendingCall(SimulatedHost member, MethodDescriptor<Q, R> method, Q request) {
+      scheduler
+          .timeline()
+          .print(() -> member + " <- " + method.getBareMethodName() + " " + show(request));
+      this.member = member;
+      this.call = start(member, method, CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT), this);
+      call.request(2);
+      call.sendMessage(request);
+      call.halfClose();
     }
-    return reply;
+
+    @Override
+    public void onMessage(R message) {
+      response = Optional.of(message);
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      end.complete(status);
+    }
+
+    void cancel() {
+      scheduler.timeline().print(() -> member + " <- cancel");
+      call.cancel(null, null);
+    }
+
+    Reply<R> await() {
+      Status status = end.join();
+      scheduler.timeline().count(status.isOk() ? "call succeeded" : "call failed");
+      scheduler
+          .timeline()
+          .print(
+              () ->
+                  member
+                      + " -> "
+                      + (status.isOk() ? show(response.orElse(null)) : describe(status)));
+      if (status.getCode() == Status.Code.UNAVAILABLE
+          || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+        unavailable.add(member);
+      } else {
+        unavailable.remove(member);
+      }
+      if (!status.isOk()) {
+        recover(member, status);
+      }
+      return new Reply<>(status, response.filter(_ -> status.isOk()));
+    }
   }
 
   private static String describe(Status status) {
@@ -169,7 +199,7 @@ public final class Client {
         || error.contains("auth store is old")) {
       authenticate();
     }
-    scheduler.sleepMillis(10, 200);
+    scheduler.sleepMillis(10, 1_000);
     ManagedChannel channel = channels.get(member);
     if (channel != null) {
       channel.resetConnectBackoff();

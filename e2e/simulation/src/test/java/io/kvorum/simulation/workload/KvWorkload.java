@@ -18,7 +18,9 @@ import io.kvorum.simulation.machine.Scheduler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /// Puts, deletes, nested transactions, and paged and historical reads of keys that all clients
 /// share.
@@ -28,6 +30,9 @@ final class KvWorkload {
   private final Scheduler scheduler = Scheduler.current();
   private final RandomGenerator random = scheduler.random();
   private final double writeShare = random.nextDouble(0.05, 0.6);
+
+  /// Frequent compactions cancel the slow watchers, so some runs must have few.
+  private final long maxCompactionGapMillis = scheduler.chance(0.5) ? 3_000 : 30_000;
 
   KvWorkload(Workloads shared, Client client) {
     this.shared = shared;
@@ -42,17 +47,15 @@ final class KvWorkload {
       shared.execute(client, write(first, end, 0));
     } else if (scheduler.chance(0.05)) {
       readPages();
+    } else if (scheduler.chance(0.1)) {
+      shared.execute(client, txn(this::reads));
     } else {
-      RangeRequest.Builder read = read().setSerializable(scheduler.chance(0.2));
-      if (scheduler.chance(0.2)) {
-        read.setRevision(pastRevision());
-      }
-      shared.execute(client, RequestOp.newBuilder().setRequestRange(read).build());
+      shared.execute(client, readAnyRevision(0.2));
     }
   }
 
   void compact() {
-    scheduler.sleepMillis(100, 8_000);
+    scheduler.sleepMillis(maxCompactionGapMillis / 10, maxCompactionGapMillis);
     long revision = shared.history.revision() + 1 - scheduler.logUniform(1, 500);
     client.call(
         KVGrpc.getCompactMethod(),
@@ -73,6 +76,19 @@ final class KvWorkload {
         scheduler.chance(0.3)
             ? compacted + random.nextInt(-1, 2)
             : random.nextLong(compacted, shared.history.revision() + 2));
+  }
+
+  private RequestOp readAnyRevision(double serializableShare) {
+    RangeRequest.Builder read = read().setSerializable(scheduler.chance(serializableShare));
+    if (scheduler.chance(0.2)) {
+      read.setRevision(pastRevision());
+    }
+    return RequestOp.newBuilder().setRequestRange(read).build();
+  }
+
+  /// Returns a branch of a read-only transaction, which can be empty.
+  private List<RequestOp> reads() {
+    return Stream.generate(() -> readAnyRevision(0.5)).limit(random.nextInt(3)).toList();
   }
 
   private RangeRequest.Builder read() {
@@ -115,12 +131,7 @@ final class KvWorkload {
   private RequestOp write(int first, int end, int depth) {
     int choice = random.nextInt(10);
     if (choice < 2 && depth < 3) {
-      TxnRequest.Builder txn = TxnRequest.newBuilder();
-      for (int i = random.nextInt(3); i > 0; i--) {
-        txn.addCompare(compare());
-      }
-      txn.addAllSuccess(branch(first, end, depth)).addAllFailure(branch(first, end, depth));
-      return RequestOp.newBuilder().setRequestTxn(txn).build();
+      return txn(() -> branch(first, end, depth));
     }
     if (choice == 2) {
       return RequestOp.newBuilder()
@@ -136,14 +147,20 @@ final class KvWorkload {
     return shared.put(key(first), hasLease ? leases.get(random.nextInt(leases.size())) : 0);
   }
 
+  private RequestOp txn(Supplier<List<RequestOp>> branch) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = random.nextInt(3); i > 0; i--) {
+      txn.addCompare(compare());
+    }
+    txn.addAllSuccess(branch.get()).addAllFailure(branch.get());
+    return RequestOp.newBuilder().setRequestTxn(txn).build();
+  }
+
   private List<RequestOp> branch(int first, int end, int depth) {
     List<RequestOp> operations = new ArrayList<>();
     for (int from = first; from < end && operations.size() < 30 >> (2 * depth); ) {
       int to = Math.min(end, from + 1 + random.nextInt(3));
-      operations.add(
-          scheduler.chance(0.25)
-              ? RequestOp.newBuilder().setRequestRange(read()).build()
-              : write(from, to, depth + 1));
+      operations.add(scheduler.chance(0.25) ? readAnyRevision(0) : write(from, to, depth + 1));
       from = to;
     }
     return operations;

@@ -11,6 +11,7 @@ import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.simulation.check.LeaseChecker;
 import io.kvorum.simulation.machine.Scheduler;
+import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.workload.Client.Reply;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -19,6 +20,11 @@ import java.util.OptionalLong;
 /// it.
 final class LeaseWorkload {
   static final Duration MAX_TTL = Duration.ofSeconds(15);
+
+  private static final Duration MIN_TTL = Duration.ofSeconds(2);
+
+  /// How long the leader usually takes to notice that a lease has expired.
+  private static final long TICK_NANOS = 100_000_000;
 
   private static final int MAX_SHARED_LEASES = 4;
 
@@ -58,16 +64,51 @@ final class LeaseWorkload {
     }
   }
 
+  /// Revokes a lease just as it expires, and at once grants the same ID again. The expiry must not
+  /// hit the new lease.
+  void reuseId() {
+    long id = shared.nextId();
+    long deadlineNanos = scheduler.nowNanos() + MIN_TTL.toNanos();
+    if (grant(id, MIN_TTL.toSeconds()).isEmpty()) {
+      return;
+    }
+    scheduler.sleep(deadlineNanos - scheduler.nowNanos() + scheduler.random().nextLong(TICK_NANOS));
+    shared.leases.beforeRevoke(id);
+    SimulatedHost member = client.anyMember();
+    long sentNanos = scheduler.nowNanos();
+    var revocation =
+        client.send(
+            member,
+            LeaseGrpc.getLeaseRevokeMethod(),
+            LeaseRevokeRequest.newBuilder().setID(id).build());
+    var grant = client.send(member, LeaseGrpc.getLeaseGrantMethod(), grantRequest(id));
+    // If the old lease has expired instead, the revocation may have ended the new one.
+    if (revocation.await().isOk() && grant.await().isOk() && shared.leases.wasRevoked(id)) {
+      scheduler.timeline().count("lease ID reused");
+      shared.leases.onReused(id);
+      var _ = mark(id, sentNanos);
+    }
+  }
+
   /// Returns a new lease with its marker key, if both calls succeed.
   OptionalLong grant() {
-    long id = shared.nextId();
+    return grant(shared.nextId(), scheduler.logUniform(MIN_TTL.toSeconds(), MAX_TTL.toSeconds()));
+  }
+
+  private OptionalLong grant(long id, long seconds) {
     long sentNanos = scheduler.nowNanos();
-    ttlSeconds = scheduler.logUniform(2, MAX_TTL.toSeconds());
+    ttlSeconds = seconds;
     isSettled = true;
-    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
-    if (!client.call(LeaseGrpc.getLeaseGrantMethod(), request).isOk()) {
-      return OptionalLong.empty();
-    }
+    return client.call(LeaseGrpc.getLeaseGrantMethod(), grantRequest(id)).isOk()
+        ? mark(id, sentNanos)
+        : OptionalLong.empty();
+  }
+
+  private LeaseGrantRequest grantRequest(long id) {
+    return LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
+  }
+
+  private OptionalLong mark(long id, long sentNanos) {
     shared.leases.onRenewed(id, sentNanos, ttlSeconds);
     Reply<?> marker = shared.execute(client, shared.put(LeaseChecker.markerKey(id), id));
     if (marker.hasError("lease not found")) {

@@ -10,6 +10,7 @@ import io.kvorum.proto.lock.LockResponse;
 import io.kvorum.proto.lock.UnlockRequest;
 import io.kvorum.simulation.check.LockChecker;
 import io.kvorum.simulation.machine.Scheduler;
+import io.kvorum.simulation.workload.Client.Reply;
 import java.util.Optional;
 
 /// Takes the lock again and again, and makes a fenced write each time. A failed call may still take
@@ -20,6 +21,9 @@ final class LockWorkload {
   private final LeaseWorkload leases;
   private final Scheduler scheduler = Scheduler.current();
 
+  /// False if a call with the current lease may still write its key.
+  private boolean isSettled;
+
   LockWorkload(Workloads shared, Client client) {
     this.shared = shared;
     this.client = client;
@@ -27,11 +31,13 @@ final class LockWorkload {
   }
 
   void step() {
+    shared.think();
     leases
         .grant()
         .ifPresent(
             lease -> {
-              while (!shared.isStopping() && hold(lease) && leases.renew(lease)) {
+              isSettled = true;
+              while (!shared.isStopping() && hold(lease) && isSettled && leases.renew(lease)) {
                 shared.think();
               }
               if (scheduler.chance(0.7)) {
@@ -40,21 +46,44 @@ final class LockWorkload {
             });
   }
 
+  private Client.PendingCall<LockRequest, LockResponse> sendLock(long lease) {
+    return client.send(
+        client.anyMember(),
+        LockGrpc.getLockMethod(),
+        LockRequest.newBuilder().setName(LockChecker.NAME).setLease(lease).build());
+  }
+
+  /// Retries on another member while the first one still works on the call.
+  private Optional<LockResponse> lockTwice(long lease) {
+    var first = sendLock(lease);
+    if (scheduler.chance(0.5)) {
+      scheduler.sleepMillis(1, 100);
+    }
+    isSettled = shared.locks.isQueued(lease);
+    var retry = sendLock(lease);
+    if (scheduler.chance(0.4)) {
+      scheduler.sleepMillis(5, 100);
+      first.cancel();
+    }
+    Reply<LockResponse> reply = retry.await();
+    first.cancel();
+    if (isSettled && reply.hasError("session is expired")) {
+      shared.locks.onLost(lease);
+    }
+    return reply.response();
+  }
+
   private boolean hold(long lease) {
     long earlierToken = shared.locks.lastToken();
     Optional<LockResponse> lock =
-        client
-            .call(
-                LockGrpc.getLockMethod(),
-                LockRequest.newBuilder().setName(LockChecker.NAME).setLease(lease).build())
-            .response();
+        scheduler.chance(0.5) ? lockTwice(lease) : sendLock(lease).await().response();
     if (lock.isEmpty()) {
       return false;
     }
     ByteString key = lock.get().getKey();
     long token = shared.locks.onAcquired(key, lock.get().getHeader().getRevision(), earlierToken);
     scheduler.timeline().count("lock acquired");
-    scheduler.sleepMillis(1, 3_000);
+    scheduler.sleepMillis(1, scheduler.chance(0.1) ? 3_000 : 100);
     TxnRequest.Builder fenced =
         TxnRequest.newBuilder()
             .addCompare(

@@ -17,9 +17,11 @@ import io.kvorum.proto.mvcc.Event;
 import io.kvorum.simulation.check.WatchChecker;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.random.RandomGenerator;
 
 /// Keeps a few watches on one stream. It stalls, asks for progress, and resumes on other members.
@@ -35,7 +37,7 @@ final class WatchWorkload {
   WatchWorkload(Workloads shared, Client client) {
     this.shared = shared;
     this.client = client;
-    for (int count = random.nextInt(1, 4); watches.size() < count; ) {
+    for (int count = random.nextInt(1, 6); watches.size() < count; ) {
       watches.add(newWatch(watches.size() + 1));
     }
   }
@@ -48,7 +50,7 @@ final class WatchWorkload {
             .setPrevKv(random.nextBoolean())
             .setProgressNotify(random.nextBoolean())
             .setFragment(scheduler.chance(0.2));
-    switch (random.nextInt(4)) {
+    switch (random.nextInt(3)) {
       case 0 -> request.setKey(bytes("a")).setRangeEnd(bytes("z"));
       case 1 -> request.setKey(key(first));
       default -> request.setKey(key(first)).setRangeEnd(key(first + 1 + random.nextInt(20)));
@@ -95,25 +97,43 @@ final class WatchWorkload {
     /// Once the faults are over, it stays on its member, which then has to deliver everything.
     void run() {
       call.request(1);
-      for (WatchChecker watch : watches) {
-        scheduler.timeline().print(() -> member + " <- Watch " + show(watch.resume()));
-        call.sendMessage(WatchRequest.newBuilder().setCreateRequest(watch.resume()).build());
-      }
+      Queue<WatchChecker> unsent = new ArrayDeque<>(watches);
       while (end.isEmpty() && (shared.isStopping() || !scheduler.chance(0.03))) {
+        while (!unsent.isEmpty() && (unsent.size() == watches.size() || scheduler.chance(0.1))) {
+          create(unsent.remove());
+        }
         if (random.nextBoolean()) {
           call.sendMessage(
               WatchRequest.newBuilder()
                   .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                   .build());
         }
-        isStalled = !shared.isStopping() && scheduler.chance(isStalled ? 0.9 : 0.05);
-        readMore();
         scheduler.sleepMillis(5, 1_000);
+        if (!shared.isStopping() && scheduler.chance(0.1)) {
+          stall(unsent);
+        }
       }
       Status status = end.orElse(Status.CANCELLED);
       end = Optional.of(status);
       call.cancel(null, null);
       client.recover(member, status);
+    }
+
+    /// Stops reading, and adds a watch while the member has events waiting for the others.
+    private void stall(Queue<WatchChecker> unsent) {
+      isStalled = true;
+      scheduler.sleepMillis(1_000, 15_000);
+      if (!unsent.isEmpty()) {
+        create(unsent.remove());
+        scheduler.sleepMillis(1, 100);
+      }
+      isStalled = false;
+      readMore();
+    }
+
+    private void create(WatchChecker watch) {
+      scheduler.timeline().print(() -> member + " <- Watch " + show(watch.resume()));
+      call.sendMessage(WatchRequest.newBuilder().setCreateRequest(watch.resume()).build());
     }
 
     private void readMore() {

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 
 /// The clients of one run, and what they share. Each is a thread that repeats its `step`.
 public final class Workloads {
-  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(45);
 
   final Scheduler scheduler = Scheduler.current();
   final AppliedHistory history;
@@ -40,17 +40,22 @@ public final class Workloads {
   final List<Long> sharedLeases = new ArrayList<>();
 
   final int keyCount = (int) scheduler.logUniform(3, 200);
-  private final double largeValueShare = scheduler.random().nextInt(4) * 0.03;
+  private final double largeValueShare;
   private final List<SimulatedProcess> processes = new ArrayList<>();
   private final List<Thread> writers = new ArrayList<>();
   private final List<WatchWorkload> watches = new ArrayList<>();
-  private final int burstCalls = (int) scheduler.logUniform(30, 600);
+  private final int load;
+  private final int burstCalls;
   private final Semaphore idle = new Semaphore(0);
   private long lastId;
   private int remainingBurstCalls;
   private boolean isStopping;
 
-  public Workloads(AppliedHistory history) {
+  /// @param load multiplies the number of key-value clients, and of the calls in a burst
+  public Workloads(AppliedHistory history, int load) {
+    this.load = load;
+    this.largeValueShare = scheduler.logUniform(2, 40) / 100.0 / Math.sqrt(load);
+    this.burstCalls = load * (int) scheduler.logUniform(30, 600);
     this.history = history;
     this.kv = new KvChecker(history);
     this.leases = new LeaseChecker(history, kv);
@@ -66,18 +71,24 @@ public final class Workloads {
         "main",
         () -> {
           Client client = new Client(members, "root");
-          repeat("kv", (int) scheduler.logUniform(2, 32), () -> new KvWorkload(this, client)::step);
+          repeat(
+              "kv",
+              load * (int) scheduler.logUniform(2, 32),
+              () -> new KvWorkload(this, client)::step);
           repeat(
               "lease", scheduler.random().nextInt(4), () -> new LeaseWorkload(this, client)::step);
-          repeat("lock", scheduler.random().nextInt(3), () -> new LockWorkload(this, client)::step);
+          repeat(
+              "reuse",
+              scheduler.random().nextInt(8),
+              () -> new LeaseWorkload(this, client)::reuseId);
+          repeat("lock", scheduler.random().nextInt(6), () -> new LockWorkload(this, client)::step);
           if (isFirst) {
             repeat("compact", 1, () -> new KvWorkload(this, client)::compact);
           }
           if (isFirst && hasAuth) {
-            repeat(
-                "auth",
-                1,
-                () -> new AuthWorkload(this, client, new Client(members, AuthWorkload.USER))::step);
+            Client user = new Client(members, AuthWorkload.USER);
+            repeat("auth", 1, () -> new AuthWorkload(this, client, user)::step);
+            repeat("permission", 2, () -> new PermissionWorkload(this, user)::step);
           }
           for (int i = scheduler.random().nextInt(4); i > 0; i--) {
             WatchWorkload watch = new WatchWorkload(this, client);
@@ -115,12 +126,12 @@ public final class Workloads {
 
   /// Pauses between two requests, unless there is a burst.
   void think() {
-    if (remainingBurstCalls > 0) {
+    if (remainingBurstCalls > 0 || isStopping) {
       remainingBurstCalls--;
       return;
     }
     try {
-      var _ = idle.tryAcquire(scheduler.logUniform(100, 5_000), TimeUnit.MILLISECONDS);
+      var _ = idle.tryAcquire(scheduler.logUniform(300, 10_000) * load, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
@@ -133,6 +144,7 @@ public final class Workloads {
   /// Stops the clients and makes the final checks. All faults must have ended.
   public void finish() {
     isStopping = true;
+    idle.release(idle.getQueueLength());
     LIVENESS.check(
         scheduler.await(CATCH_UP_TIMEOUT, () -> writers.stream().noneMatch(Thread::isAlive)),
         "a client is stuck");
