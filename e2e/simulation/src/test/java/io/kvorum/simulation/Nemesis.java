@@ -23,6 +23,7 @@ final class Nemesis {
   private static final List<String> DELICATE_MOMENTS =
       List.of(
           Node.PARTIAL_FLUSH,
+          Node.FILES_DROPPED,
           "receiving snapshot",
           "received snapshot",
           "installed snapshot",

@@ -28,6 +28,7 @@ final class Node {
   static final String DATA_DIRECTORY = "/data";
 
   static final String PARTIAL_FLUSH = "flushed in the middle of a batch";
+  static final String FILES_DROPPED = "dropped compacted history";
   private static final Duration MAX_STOP_TIME = Duration.ofSeconds(20);
 
   private final Scheduler scheduler = Scheduler.current();
@@ -183,6 +184,11 @@ final class Node {
       appliedIndex = index;
       keysHash = rows.hash(ColumnFamily.LATEST);
       observer.accept(rows);
+    }
+
+    @Override
+    public void onFilesDropped() {
+      scheduler.timeline().count(FILES_DROPPED);
     }
 
     @Override

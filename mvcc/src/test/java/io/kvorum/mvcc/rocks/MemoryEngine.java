@@ -58,6 +58,9 @@ public final class MemoryEngine implements StorageEngine {
     /// Called with the rows of a database that has been opened, and after each write.
     default void onRows(MemoryRows rows) {}
 
+    /// Called after files have been dropped.
+    default void onFilesDropped() {}
+
     /// Returns whether a read can be served without the disk.
     default boolean isCached() {
       return true;
@@ -283,6 +286,7 @@ public final class MemoryEngine implements StorageEngine {
               rows = rows.with(List.of(drop));
               dropped.add(drop);
             }
+            hooks.onFilesDropped();
           }
         });
   }

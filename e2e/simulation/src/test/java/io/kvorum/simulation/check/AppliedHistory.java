@@ -3,6 +3,7 @@ package io.kvorum.simulation.check;
 import static io.kvorum.simulation.check.Violation.Guarantee.EQUAL_REPLICAS;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
@@ -15,6 +16,7 @@ import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
 import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.replica.proto.storage.Membership;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -37,6 +39,10 @@ public final class AppliedHistory {
   private Optional<MemoryRows> latestRows = Optional.empty();
   private long appliedIndex;
   private long compactedRevision;
+  private boolean isAlone;
+  private Position visible = new Position(1, 0);
+
+  record Position(long revision, long compactedRevision) {}
 
   private record Fingerprint(long revision, long compacted, long keys, long leases, long auth) {}
 
@@ -50,6 +56,11 @@ public final class AppliedHistory {
 
   public long compactedRevision() {
     return compactedRevision;
+  }
+
+  /// Returns what every linearizable call must see from now on.
+  Position visible() {
+    return visible;
   }
 
   public long appliedIndex() {
@@ -102,6 +113,13 @@ public final class AppliedHistory {
     if (state.appliedIndex() > appliedIndex) {
       EQUAL_REPLICAS.check(
           state.currentRevision() >= revision(), "%s follows revision %s", state, revision());
+      boolean wasAlone = isAlone;
+      isAlone = countMembers(rows) == 1;
+      // A sole member reads without a read index, so its latest batch may not be visible yet.
+      visible =
+          wasAlone || isAlone
+              ? new Position(revision(), compactedRevision)
+              : new Position(state.currentRevision(), state.compactedRevision());
       appliedIndex = state.appliedIndex();
       latestRows = Optional.of(rows);
       compactedRevision = Math.max(compactedRevision, state.compactedRevision());
@@ -109,6 +127,15 @@ public final class AppliedHistory {
         store.append(readChanges(rows, revision() + 1));
         listeners.forEach(listener -> listener.accept(revision()));
       }
+    }
+  }
+
+  private static int countMembers(MemoryRows rows) {
+    byte[] membership = MetaTable.get(rows, "membership");
+    try {
+      return membership == null ? 0 : Membership.parseFrom(membership).getMembersCount();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e);
     }
   }
 

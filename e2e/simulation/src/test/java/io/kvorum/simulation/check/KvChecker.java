@@ -35,6 +35,7 @@ public final class KvChecker {
   private final ReferenceStore store;
   private final BitSet explained = new BitSet();
   private final List<Call> indeterminate = new ArrayList<>();
+  private long lastResponseRevision;
 
   /// A request, with the revision and the compacted revision when it was sent.
   public record Call(RequestOp request, long minRevision, long minCompacted) {
@@ -53,7 +54,9 @@ public final class KvChecker {
   }
 
   public Call begin(RequestOp request) {
-    return new Call(request, store.revision(), history.compactedRevision());
+    AppliedHistory.Position visible = history.visible();
+    return new Call(
+        request, Math.max(visible.revision(), lastResponseRevision), visible.compactedRevision());
   }
 
   /// Accepts a revision that another checker is responsible for.
@@ -70,6 +73,7 @@ public final class KvChecker {
         call.minRevision(),
         store.revision(),
         revision);
+    lastResponseRevision = Math.max(lastResponseRevision, revision);
     long readRevision = call.request().getRequestRange().getRevision();
     STRICT_SERIALIZABILITY.check(
         readRevision == 0 || call.isSerializable() || readRevision >= call.minCompacted(),

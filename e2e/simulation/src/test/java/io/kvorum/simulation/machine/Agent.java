@@ -73,6 +73,7 @@ public final class Agent implements ClassFileTransformer {
           "java/nio/ByteBuffer.allocateDirect",
           "java/util/concurrent/CompletableFuture.delayedExecutor",
           "java/util/concurrent/CompletableFuture.completeOnTimeout",
+          "java/util/concurrent/Executors.newSingleThreadExecutor",
           "io/grpc/InternalChannelz.instance",
           "io/netty/util/internal/CleanerJava25.isSupported",
           "io/netty/util/internal/CleanerJava24Linker.isSupported");

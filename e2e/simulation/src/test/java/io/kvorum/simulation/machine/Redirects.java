@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /// The methods that the [Agent] calls in place of those with the same name. An instance method's
@@ -39,6 +42,11 @@ public final class Redirects {
   /// Keeps Netty from allocating native memory.
   public static boolean isSupported() {
     return false;
+  }
+
+  /// The JDK's registers with a cleaner, which would keep the whole run alive.
+  public static ExecutorService newSingleThreadExecutor(ThreadFactory factory) {
+    return Executors.newFixedThreadPool(1, factory);
   }
 
   public static Executor delayedExecutor(long delay, TimeUnit unit, Executor executor) {

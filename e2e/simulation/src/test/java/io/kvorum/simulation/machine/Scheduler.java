@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -26,6 +28,7 @@ public final class Scheduler {
   private final SplittableRandom random;
   private final Timeline timeline;
   private final TreeSet<Event> events = new TreeSet<>();
+  private final List<SimulatedThread> threads = new ArrayList<>();
   private long nowNanos;
   private long sequence;
   private long eventCount;
@@ -179,6 +182,11 @@ public final class Scheduler {
         fail(new IllegalStateException("the run does not end"));
       }
     }
+    threads.forEach(SimulatedThread::discard);
     return Optional.ofNullable(failure);
+  }
+
+  void register(SimulatedThread thread) {
+    threads.add(thread);
   }
 }

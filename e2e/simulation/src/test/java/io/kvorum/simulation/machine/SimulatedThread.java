@@ -7,6 +7,9 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.VarHandle;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
@@ -21,6 +24,9 @@ final class SimulatedThread implements Executor, BiFunction<Runnable, Long, Futu
   private static final VarHandle STATE;
   private static final VarHandle RANDOM_SEED;
   private static final VarHandle RANDOM_PROBE;
+  private static final List<Field> REFERENCES = new ArrayList<>();
+  private static final VarHandle CONTINUATION;
+  private static final List<Field> FRAMES;
   private static final int BLOCKED;
   private static final int UNBLOCKED;
   private static final int WAIT;
@@ -40,6 +46,24 @@ final class SimulatedThread implements Executor, BiFunction<Runnable, Long, Futu
       UNBLOCKED = (int) lookup.findStaticVarHandle(thread, "UNBLOCKED", int.class).get();
       WAIT = (int) lookup.findStaticVarHandle(thread, "WAIT", int.class).get();
       TIMED_WAIT = (int) lookup.findStaticVarHandle(thread, "TIMED_WAIT", int.class).get();
+      for (String name : List.of("scheduler", "runContinuation", "timeoutTask")) {
+        REFERENCES.add(thread.getDeclaredField(name));
+      }
+      for (String name :
+          List.of(
+              "container",
+              "threadLocals",
+              "inheritableThreadLocals",
+              "nioBlocker",
+              "parkBlocker",
+              "uncaughtExceptionHandler")) {
+        REFERENCES.add(Thread.class.getDeclaredField(name));
+      }
+      REFERENCES.forEach(field -> field.setAccessible(true));
+      Class<?> stack = Class.forName("jdk.internal.vm.Continuation");
+      CONTINUATION = lookup.findVarHandle(thread, "cont", stack);
+      FRAMES = List.of(stack.getDeclaredField("tail"), stack.getDeclaredField("target"));
+      FRAMES.forEach(field -> field.setAccessible(true));
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("this JDK's virtual threads are not supported", e);
     }
@@ -68,6 +92,7 @@ final class SimulatedThread implements Executor, BiFunction<Runnable, Long, Futu
                 });
     RANDOM_SEED.set(thread, scheduler.random().nextLong());
     RANDOM_PROBE.set(thread, 1);
+    scheduler.register(this);
   }
 
   private Thread.Builder newBuilder() {
@@ -110,6 +135,20 @@ final class SimulatedThread implements Executor, BiFunction<Runnable, Long, Futu
     boolean isStillBlocked = isRetryingMonitor && state() == BLOCKED;
     isRetryingMonitor = false;
     process.afterTurn(this, isStillBlocked);
+  }
+
+  /// Drops what the thread refers to. With an agent, the JVM never collects an unfinished thread.
+  void discard() {
+    try {
+      for (Field field : FRAMES) {
+        field.set((Object) CONTINUATION.get(thread), null);
+      }
+      for (Field field : REFERENCES) {
+        field.set(thread, null);
+      }
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private int state() {

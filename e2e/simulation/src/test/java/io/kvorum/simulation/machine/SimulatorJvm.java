@@ -18,7 +18,7 @@ public final class SimulatorJvm {
   private static final List<String> OPTIONS =
       List.of(
           // A member sizes its limits and its pools by these.
-          "-Xmx1500m",
+          "-Xmx2g",
           "-Xmn500m",
           "-XX:+UseSerialGC",
           "-XX:ActiveProcessorCount=4",
@@ -28,6 +28,7 @@ public final class SimulatorJvm {
           "-Xshare:off",
           "-XX:CICompilerCount=2",
           "--add-opens=java.base/java.lang=ALL-UNNAMED",
+          "--add-opens=java.base/jdk.internal.vm=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow",
           "-Djdk.trackAllThreads=false",
           "-Djava.nio.channels.spi.SelectorProvider=" + SimulatedSelector.Provider.class.getName(),
