@@ -13,7 +13,8 @@ final class AppendEntriesHandler {
 
   /// Appends the entries and returns the reply to send once they are durable. Returns empty if the
   /// apply backlog must drain first; the leader then treats the append as lost and retries after
-  /// its next heartbeat.
+  /// its next heartbeat. An append that only advances the commit index gets no reply either
+  /// (raft-R10).
   static Optional<AppendReply> handle(MemberState state, AppendEntries append) {
     LogView log = state.log();
     EntryId previous = append.previous();
@@ -32,8 +33,10 @@ final class AppendEntriesHandler {
     }
     appendNew(state, append.entries());
     long matched = previous.index() + append.entries().size();
-    state.commits().commitTo(Math.min(append.commitIndex(), matched));
-    return Optional.of(new AppendReply.Matched(matched));
+    boolean hasCommitted = state.commits().commitTo(Math.min(append.commitIndex(), matched));
+    return hasCommitted && append.entries().isEmpty()
+        ? Optional.empty()
+        : Optional.of(new AppendReply.Matched(matched));
   }
 
   /// Appends only the missing entries, so that a stale duplicate message cannot truncate the log.

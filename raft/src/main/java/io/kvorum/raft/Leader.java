@@ -147,13 +147,21 @@ final class Leader implements Role {
   /// Queues a read index request from `origin`, to be completed once a quorum has confirmed
   /// leadership (raft-RI1, raft-RI2).
   void read(MemberId origin, long token) {
-    if (reads.isFull()) {
+    if (hasCommittedInCurrentTerm() && isQuorumWith(origin)) {
+      confirmRead(new ReadIndexQueue.Read(origin, token, state.commits().committed(), 0));
+    } else if (reads.isFull()) {
       abortRead(new ReadIndexQueue.Read(origin, token, 0, 0));
     } else if (hasCommittedInCurrentTerm()) {
       reads.enqueue(origin, token, state.commits().committed());
     } else {
       reads.park(origin, token);
     }
+  }
+
+  /// A request shows that its sender was still in this term after the read had begun, which is all
+  /// that its heartbeat reply would show (raft-RI9).
+  private boolean isQuorumWith(MemberId origin) {
+    return state.quorum().hasQuorum(member -> member.equals(origin) || member.equals(state.self()));
   }
 
   private boolean hasCommittedInCurrentTerm() {
