@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /// role, such as `raft`.
 ///
 /// A member that is started on a thread in a [member's group][#newGroup] keeps all its threads in
-/// that group, and their names start with the member's, as in `kvorum-1-raft`. A factory captures
+/// that group, and their names start with the member's, as in `kvorum-1-apply`. A factory captures
 /// the group and the context class loader of the thread that creates it, so a pool's threads belong
 /// to the member no matter who submits the task that starts them.
 ///

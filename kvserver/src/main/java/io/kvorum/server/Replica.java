@@ -320,7 +320,7 @@ final class Replica implements ServingState {
   /// Starts Raft and the `apply` thread. No peers are connected yet.
   void start() {
     resources.setHaltAction(raft::halt);
-    resources.add(raft).start(new RaftEventDispatcher(), peers);
+    resources.add(raft).start(peers.eventLoop(), new RaftEventDispatcher(), peers);
     resources.add(reads);
     resources.add(proposalTracker);
     resources.add(peers.rpc());
@@ -504,7 +504,7 @@ final class Replica implements ServingState {
     }
   }
 
-  /// Dispatches the Raft node's events. Runs on the `raft` thread and never blocks.
+  /// Dispatches the Raft node's events. Runs on the `peer` thread and never blocks.
   private final class RaftEventDispatcher implements RaftListener {
     @Override
     public void onCommitted(List<Entry> entries) {

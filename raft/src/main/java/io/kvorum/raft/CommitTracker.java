@@ -79,6 +79,11 @@ final class CommitTracker {
     return installingIndex > applied;
   }
 
+  /// Whether committed entries up to `durableIndex` have not been passed to the applier yet.
+  boolean hasUndispatched(long durableIndex) {
+    return applying < Math.min(committed, durableIndex);
+  }
+
   /// Returns the next entries to apply. They are committed, locally durable, and bounded by the
   /// limit on in-flight apply bytes, although at least one is returned if none is in flight
   /// (raft-R12).

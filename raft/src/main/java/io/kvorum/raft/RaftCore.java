@@ -37,7 +37,7 @@ import java.util.random.RandomGenerator;
 /// append per peer (raft-R11), and reads share one confirmation round (raft-RI2).
 ///
 /// A member starts as a follower and campaigns immediately if it is the only voter. Confined to the
-/// `raft` thread.
+/// `peer` thread.
 public final class RaftCore {
   private final MemberState state;
   private final Elections elections;
@@ -154,6 +154,14 @@ public final class RaftCore {
   /// timeout (raft-H1).
   public long diskLatencyTicks() {
     return state.disk().latencyTicks();
+  }
+
+  /// Whether an [Input.Applied] could produce work. If not, it can wait for the next input.
+  public boolean isWaitingForApplier() {
+    CommitTracker commits = state.commits();
+    return commits.isInstalling()
+        || commits.hasUndispatched(state.writes().durableIndex())
+        || state.log().hasUnappliedConfiguration(commits.committed());
   }
 
   /// Whether the current configuration has a learner.

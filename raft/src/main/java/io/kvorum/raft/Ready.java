@@ -19,7 +19,7 @@ import java.util.OptionalLong;
 /// @param snapshotRequests followers that need entries that were already compacted. The caller
 ///   responds with `Input.SnapshotReady` once a snapshot is available; otherwise the core repeats
 ///   the request later (raft-S1)
-/// @param logReads reads of durable entries, which must not run on the `raft` thread
+/// @param logReads reads of durable entries, which must not run on the `peer` thread
 /// @param committed entries to apply, in index order. Each is delivered once per incarnation, and
 ///   only after it is durable locally (raft-R12)
 /// @param compactLogTo the index, inclusive, up to which the log can be compacted

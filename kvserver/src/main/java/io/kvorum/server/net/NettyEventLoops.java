@@ -57,7 +57,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   }
 
   /// Returns the number of loops for a core count. Machines with up to two cores get one, leaving
-  /// the other core for the `raft`, `log` and `apply` threads. Larger machines get one per two
+  /// the other core for the `peer`, `log` and `apply` threads. Larger machines get one per two
   /// cores, up to eight.
   public static int loopCountFor(int cores) {
     return cores <= MAX_CORES_FOR_ONE_LOOP ? 1 : Math.min(MAX_LOOPS, cores / 2);

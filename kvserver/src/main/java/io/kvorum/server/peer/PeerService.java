@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -102,6 +103,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
   private boolean send(MemberId to, ByteString message) {
     return transport.links().send(to, message);
+  }
+
+  /// Returns the transport's event loop, on which Raft runs too.
+  public ScheduledExecutorService eventLoop() {
+    return transport.eventLoop();
   }
 
   /// Returns the RPC layer for requests to other members.

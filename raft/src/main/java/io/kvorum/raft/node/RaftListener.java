@@ -7,7 +7,7 @@ import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
 import java.util.List;
 
-/// Receives events from a [RaftNode]. All methods are called on the `raft` thread except
+/// Receives events from a [RaftNode]. All methods are called on the `peer` thread except
 /// [#onFailure], which may be called from any thread. They must not block, since that would delay
 /// the next batch.
 public interface RaftListener {

@@ -2,7 +2,7 @@ package io.kvorum.raft.node;
 
 import io.kvorum.raft.Envelope;
 
-/// Sends Raft messages to other members. Called only on the `raft` thread and must not block.
+/// Sends Raft messages to other members. Called only on the `peer` thread and must not block.
 @FunctionalInterface
 public interface RaftMessageSender {
   /// Drops all messages; for a member without peers.

@@ -2,7 +2,6 @@ package io.kvorum.raft.node;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.common.Invariant;
-import io.kvorum.common.Threads;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
@@ -24,23 +23,26 @@ import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.node.Inbox.Wakeup;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a member's [RaftCore] on the `raft` thread.
+/// Runs a member's [RaftCore] on the peer transport's event loop (decision 64).
 ///
-/// The thread drains its inbox, feeds the inputs to the core, and performs the resulting work.
+/// Each step drains the inbox, feeds the inputs to the core, and performs the resulting work.
 /// Inputs drained together are written with one storage command. More inputs accumulate while the
-/// disk is busy, so batches grow with load (raft-R11). The thread blocks only on its inbox or the
-/// next tick, never on the disk or the applier.
+/// disk is busy, so batches grow with load (raft-R11). A step never waits for the disk or the
+/// applier.
 ///
 /// All methods are thread-safe and can be called before [#start]. Inputs submitted before then are
 /// queued, and the status reports no leader.
@@ -58,6 +60,8 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   private volatile RaftStatus status;
   private volatile Map<MemberId, PeerProgress> progress = Map.of(); // replaced, never mutated
   private volatile long diskLatencyTicks;
+  private volatile long appliedIndex;
+  private volatile boolean isWaitingForApplier = true;
   private volatile @Nullable Loop loop; // null until start()
 
   /// Creates a node, which is inactive until [#start]. A node that was never started does not need
@@ -86,16 +90,18 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     this.status = buildStatus(core.currentRole());
   }
 
-  /// Starts the `raft` thread. Must be called at most once. The node takes ownership of the log and
-  /// is responsible for closing it.
+  /// Starts the node. Must be called at most once. The node takes ownership of the log and is
+  /// responsible for closing it.
   ///
+  /// @param eventLoop a single thread, which must keep running until the node is closed
   /// @param listener may be called before this method returns
   /// @param peers the transport for outgoing messages
-  public void start(RaftListener listener, RaftMessageSender peers) {
-    Invariant.check(loop == null, "the raft thread is already started");
-    Loop current = new Loop(listener, peers);
+  public void start(
+      ScheduledExecutorService eventLoop, RaftListener listener, RaftMessageSender peers) {
+    Invariant.check(loop == null, "the node is already started");
+    Loop current = new Loop(eventLoop, listener, peers);
     loop = current;
-    current.thread.start();
+    current.execute(current::onTimer);
   }
 
   /// Proposes a command. If the listener receives a rejection for `token`, the command was not
@@ -104,20 +110,34 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   ///
   /// @return false if the inbox is full or closed, in which case the command was not proposed
   public boolean propose(long token, ByteString payload) {
-    return !isClosing
-        && inbox.offer(new Input.Propose(token, payload), payload.size(), Wakeup.IMMEDIATE);
+    return offer(new Input.Propose(token, payload), payload.size());
   }
 
-  /// Like [#propose], but does not wake the `raft` thread; the command is picked up after [#wake]
-  /// or at the next tick. A wakeup costs the caller as much as the proposal itself.
+  /// Like [#propose], but does not wake the event loop; the command is picked up after [#wake] or
+  /// at the next tick. A wakeup costs the caller as much as the proposal itself.
   public boolean proposeWithoutWakeup(long token, ByteString payload) {
-    return !isClosing
-        && inbox.offer(new Input.Propose(token, payload), payload.size(), Wakeup.DEFERRED);
+    return !isClosing && inbox.offer(new Input.Propose(token, payload), payload.size());
   }
 
-  /// Wakes the `raft` thread to process the commands queued by [#proposeWithoutWakeup].
+  /// Wakes the event loop to process the commands queued by [#proposeWithoutWakeup].
   public void wake() {
-    inbox.wakeIfParked();
+    Loop current = loop;
+    if (current != null && !inbox.isEmpty()) {
+      current.wake();
+    }
+  }
+
+  private boolean offer(Input input, int payloadBytes) {
+    if (isClosing || !inbox.offer(input, payloadBytes)) {
+      return false;
+    }
+    wake();
+    return true;
+  }
+
+  private void put(Input input) {
+    inbox.put(input);
+    wake();
   }
 
   /// Requests the read index, which this member must apply before serving a linearizable read that
@@ -125,30 +145,24 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   ///
   /// @return false if the inbox is full or closed, in which case no result is delivered
   public boolean readIndex(long token) {
-    return !isClosing && inbox.offer(new Input.ReadIndex(token), 0, Wakeup.IMMEDIATE);
+    return offer(new Input.ReadIndex(token), 0);
   }
 
   @Override
   public boolean proposeConfigChange(long token, ConfigChange change, ByteString payload) {
-    return !isClosing
-        && inbox.offer(
-            new Input.ProposeConfigChange(token, change, payload),
-            payload.size(),
-            Wakeup.IMMEDIATE);
+    return offer(new Input.ProposeConfigChange(token, change, payload), payload.size());
   }
 
   @Override
   public boolean transferLeadership(long token, MemberId target) {
-    return !isClosing
-        && inbox.offer(new Input.TransferLeadership(token, target), 0, Wakeup.IMMEDIATE);
+    return offer(new Input.TransferLeadership(token, target), 0);
   }
 
   /// Delivers a message from another member.
   ///
   /// @return false if the inbox is full and the message was dropped
   public boolean receive(Envelope envelope) {
-    return !isClosing
-        && inbox.offer(new Input.Received(envelope), payloadBytes(envelope), Wakeup.IMMEDIATE);
+    return offer(new Input.Received(envelope), payloadBytes(envelope));
   }
 
   private static int payloadBytes(Envelope envelope) {
@@ -163,50 +177,55 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
   /// Reports that the connection to `peer` failed. Messages sent to it may have been lost.
   public void reportUnreachable(MemberId peer) {
-    inbox.put(new Input.PeerUnreachable(peer));
+    put(new Input.PeerUnreachable(peer));
   }
 
   /// Reports that `peer` is refusing connections, so its process has probably exited.
   public void reportPeerDown(MemberId peer) {
-    inbox.put(new Input.PeerDown(peer));
+    put(new Input.PeerDown(peer));
   }
 
   /// Reports that a connection to `peer` has been established.
   public void reportPeerConnected(MemberId peer) {
-    inbox.put(new Input.PeerConnected(peer));
+    put(new Input.PeerConnected(peer));
   }
 
   /// Reports the latest entry that any peer has applied.
   public void reportPeerApplied(EntryId entry) {
-    inbox.put(new Input.PeerApplied(entry));
+    put(new Input.PeerApplied(entry));
   }
 
   /// Reports that the configuration entry at `index` was applied or rejected, resulting in
   /// `configuration`. The applier must call this before [#reportApplied] reaches that index
   /// (raft-M2).
   public void reportConfigurationApplied(long index, Configuration configuration) {
-    inbox.put(new Input.ConfigurationApplied(index, configuration));
+    put(new Input.ConfigurationApplied(index, configuration));
   }
 
-  /// Reports that every entry up to `index` has been applied.
+  /// Reports that every entry up to `index` has been applied. Unless the core is waiting for that,
+  /// it finds out with its next input.
   public void reportApplied(long index) {
+    appliedIndex = index;
     inbox.put(new Input.Applied(index));
+    if (isWaitingForApplier) {
+      wake();
+    }
   }
 
   /// Reports that the state machine has durably stored every entry up to `index`. The log can then
   /// be compacted, except for the entries retained for slow followers.
   public void reportStateDurable(long index) {
-    inbox.put(new Input.StateDurable(index));
+    put(new Input.StateDurable(index));
   }
 
   /// Reports that a write to the state store is blocked, until [#reportStateStoreResumed]
   /// (raft-H1).
   public void reportStateStoreBlocked() {
-    inbox.put(new Input.StateStoreBlocked());
+    put(new Input.StateStoreBlocked());
   }
 
   public void reportStateStoreResumed() {
-    inbox.put(new Input.StateStoreResumed());
+    put(new Input.StateStoreResumed());
   }
 
   /// The disk latency as of the last tick (raft-H1), excluding time during which the whole process
@@ -217,17 +236,18 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
   @Override
   public void snapshotReady(MemberId peer, long term, SnapshotMetadata metadata) {
-    inbox.put(new Input.SnapshotReady(peer, term, metadata));
+    put(new Input.SnapshotReady(peer, term, metadata));
   }
 
   @Override
   public void snapshotSent(MemberId peer, long index, Delivery delivery) {
-    inbox.put(new Input.SnapshotSent(peer, index, delivery));
+    put(new Input.SnapshotSent(peer, index, delivery));
   }
 
   @Override
   public RaftStatus status() {
-    return status;
+    long applied = appliedIndex; // read first, so that it cannot exceed the commit index
+    return status.withAppliedAtLeast(applied);
   }
 
   @Override
@@ -255,9 +275,9 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     }
   }
 
-  /// Stops the `raft` thread immediately because the member's state can no longer be trusted.
-  /// Nothing further is sent, written or reported. Thread-safe and non-blocking. The node must
-  /// still be closed.
+  /// Stops the node immediately because the member's state can no longer be trusted. Nothing
+  /// further is sent, written or reported. Thread-safe and non-blocking. The node must still be
+  /// closed.
   public void halt() {
     isClosing = true;
     Loop current = loop;
@@ -288,83 +308,121 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
         last.appliedIndex());
   }
 
-  /// The `raft` thread's event loop and the state confined to it, including the core.
+  /// The tasks that run on the event loop, and the state confined to it, including the core.
   private final class Loop implements LogWriter.Listener {
-    final Thread thread = Threads.factory("raft").newThread(this::run);
+    private final ScheduledExecutorService eventLoop;
     private final RaftListener listener;
     private final RaftMessageSender peers;
     private final LogWriter writer;
     private final AsyncLogReader reads;
+    private final Runnable wakeupTask = this::onWakeup;
+    private final AtomicBoolean isWakeupPending = new AtomicBoolean();
     private final AtomicBoolean isFailed = new AtomicBoolean();
-    private long nextTickNanos;
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private long nextTickNanos = nanoClock.getAsLong() + options.tick().toNanos();
 
-    Loop(RaftListener listener, RaftMessageSender peers) {
+    Loop(ScheduledExecutorService eventLoop, RaftListener listener, RaftMessageSender peers) {
+      this.eventLoop = eventLoop;
       this.listener = listener;
       this.peers = peers;
       this.writer = LogWriter.start(log, UNBOUNDED_WRITES, this);
       this.reads =
           new AsyncLogReader(
-              log,
-              (read, entries) -> inbox.put(new Input.LogReadCompleted(read, entries)),
-              this::fail);
+              log, (read, entries) -> put(new Input.LogReadCompleted(read, entries)), this::fail);
     }
 
+    /// Must not be called on the event loop.
     void close() {
-      Invariant.check(
-          !Thread.currentThread().equals(thread), "close() must not be called on the raft thread");
-      inbox.wake();
-      joinUninterruptibly();
+      execute(this::step);
+      stopped.join();
       reads.close();
       writer.close();
     }
 
     void halt() {
       isFailed.set(true);
-      inbox.wake();
+      execute(this::step);
     }
 
-    private void joinUninterruptibly() {
-      boolean wasInterrupted = false;
-      while (thread.isAlive()) {
-        try {
-          thread.join();
-        } catch (InterruptedException e) {
-          wasInterrupted = true;
-        }
-      }
-      if (wasInterrupted) {
-        Thread.currentThread().interrupt();
+    void wake() {
+      if (!isWakeupPending.get() && isWakeupPending.compareAndSet(false, true)) {
+        execute(wakeupTask);
       }
     }
 
-    private void run() {
+    void execute(Runnable task) {
       try {
-        inbox.attach();
-        nextTickNanos = nanoClock.getAsLong() + options.tick().toNanos();
-        processReady();
-        while (!isClosing && !isFailed.get()) {
-          inbox.await(nextTickNanos - nanoClock.getAsLong());
-          inbox.drain(core::step);
-          tickIfDue();
-          if (core.hasLearners()) {
-            progress = core.progress(); // a promotion can follow an acknowledgment at once
-          }
-          processReady();
+        eventLoop.execute(task);
+      } catch (RejectedExecutionException e) {
+        onEventLoopStopped(e);
+      }
+    }
+
+    private void schedule(Runnable task, long delayNanos) {
+      try {
+        var unused = eventLoop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+      } catch (RejectedExecutionException e) {
+        onEventLoopStopped(e);
+      }
+    }
+
+    private void onEventLoopStopped(RejectedExecutionException cause) {
+      if (stopped.complete(null) && isFailed.compareAndSet(false, true)) {
+        listener.onFailure(cause);
+      }
+    }
+
+    /// Inputs that arrive during the step wait until the event loop has polled its sockets, so that
+    /// a stream of proposals cannot starve the peers' messages.
+    private void onWakeup() {
+      step();
+      isWakeupPending.set(false);
+      if (!inbox.isEmpty() && isWakeupPending.compareAndSet(false, true) && !stopped.isDone()) {
+        schedule(wakeupTask, 0);
+      }
+    }
+
+    private void onTimer() {
+      step();
+      if (!stopped.isDone()) {
+        RaftNode.this.wake(); // the core may now be waiting for a deferred input
+        long tickNanos = options.tick().toNanos();
+        schedule(this::onTimer, isClosing ? tickNanos : nextTickNanos - nanoClock.getAsLong());
+      }
+    }
+
+    private void step() {
+      if (stopped.isDone()) {
+        return;
+      }
+      try {
+        if (!isFailed.get()) {
+          processInputs();
         }
-        inbox.drain(core::step); // inputs accepted before close()
-        processReady();
-        while (!core.isStorageIdle() && !isFailed.get()) {
-          inbox.await(options.tick().toNanos());
-          inbox.drain(core::step);
-          processReady();
-        }
-        core.step(new Input.Stop());
-        processReady();
       } catch (Throwable t) {
         fail(t);
       }
       if (isFailed.get()) {
         status = withoutLeader(status);
+        stopped.complete(null);
+      }
+    }
+
+    private void processInputs() {
+      boolean isLast = isClosing; // read first, so that every accepted input is drained
+      inbox.drain(core::step);
+      if (!isLast) {
+        tickIfDue();
+      }
+      if (core.hasLearners()) {
+        progress = core.progress(); // a promotion can follow an acknowledgment at once
+      }
+      processReady();
+      isWaitingForApplier = core.isWaitingForApplier();
+      if (isLast && core.isStorageIdle()) {
+        core.step(new Input.Stop());
+        processReady();
+        stopped.complete(null);
       }
     }
 
@@ -441,7 +499,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
     @Override
     public void onPersisted(long lastSequence) {
-      inbox.put(new Input.Persisted(lastSequence));
+      put(new Input.Persisted(lastSequence));
     }
 
     @Override
@@ -452,7 +510,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     private void fail(Throwable cause) {
       if (isFailed.compareAndSet(false, true)) {
         listener.onFailure(cause);
-        inbox.wake();
+        execute(this::step);
       }
     }
   }

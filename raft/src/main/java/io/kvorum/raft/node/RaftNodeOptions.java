@@ -8,9 +8,9 @@ import java.time.Duration;
 /// Settings for a [RaftNode].
 ///
 /// @param tick the interval of the core's logical clock
-/// @param inboxEntries the maximum number of inputs queued for the `raft` thread; further inputs
+/// @param inboxEntries the maximum number of inputs queued for the `peer` thread; further inputs
 ///   are rejected
-/// @param inboxBytes the maximum payload queued for the `raft` thread; further inputs are rejected
+/// @param inboxBytes the maximum payload queued for the `peer` thread; further inputs are rejected
 public record RaftNodeOptions(
     MemberId self, RaftOptions core, Duration tick, int inboxEntries, long inboxBytes) {
   public RaftNodeOptions {

@@ -13,4 +13,10 @@ public record RaftStatus(
     Optional<MemberId> leader,
     long commitIndex,
     long lastIndex,
-    long appliedIndex) {}
+    long appliedIndex) {
+  RaftStatus withAppliedAtLeast(long index) {
+    return index <= appliedIndex
+        ? this
+        : new RaftStatus(self, role, term, leader, commitIndex, lastIndex, index);
+  }
+}

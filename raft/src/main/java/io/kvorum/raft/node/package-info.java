@@ -1,4 +1,4 @@
-/// Drives the Raft core. The `raft` thread feeds inputs and ticks to the core and performs the
+/// Drives the Raft core. The `peer` thread feeds inputs and ticks to the core and performs the
 /// resulting work in the order specified by `Ready`.
 ///
 /// This package makes no protocol decisions. Other threads submit inputs through a bounded inbox.

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 /// Manages the message connections to all peers, with one [PeerLink] per peer for sending. Inbound
 /// messages are accepted from only one connection per peer at a time, which preserves their order.
 ///
-/// Public methods are thread-safe, and those called by the `raft` thread never block. All other
-/// methods run on the event loop.
+/// Public methods are thread-safe, and those called by the Raft node never block. All other methods
+/// run on the event loop.
 public final class PeerLinks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLinks.class);
 

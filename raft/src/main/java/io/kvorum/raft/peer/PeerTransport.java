@@ -12,6 +12,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +76,11 @@ public final class PeerTransport implements AutoCloseable {
   /// Stops the loop, and waits for its thread to finish.
   static void stopEventLoop(EventLoopGroup group) {
     group.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
+  }
+
+  /// The event loop, for the Raft node to run on. Its tasks must not block.
+  public ScheduledExecutorService eventLoop() {
+    return links.sockets().loop();
   }
 
   /// The links for sending messages to peers.

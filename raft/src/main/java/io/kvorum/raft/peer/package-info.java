@@ -4,10 +4,10 @@
 /// sent over the connection that it opened.
 ///
 /// A single event loop owns all connections. File writes and DNS lookups run on other threads so
-/// that a slow disk or resolver never delays a heartbeat. The `raft` thread only adds messages to
-/// bounded queues. Delivery is at most once: messages can be lost, and heartbeats can be reordered
-/// ahead of other messages. The transport also carries server messages, which are opaque payloads
-/// exchanged by the layer above Raft.
+/// that a slow disk or resolver never delays a heartbeat. Senders only add messages to bounded
+/// queues. Delivery is at most once: messages can be lost, and heartbeats can be reordered ahead of
+/// other messages. The transport also carries server messages, which are opaque payloads exchanged
+/// by the layer above Raft.
 ///
 /// Each snapshot uses a dedicated connection with a blocking API (`SnapshotDialer`,
 /// `SnapshotChannel`).

@@ -30,7 +30,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 /// and streams its files when the core offers it.
 ///
 /// Checkpoints are confined to the `snapshots` thread, and each stream runs on a `snapshot-out-n`
-/// thread. The `raft` thread calls [#requestSnapshot] and [#offer], which never block.
+/// thread. The `peer` thread calls [#requestSnapshot] and [#offer], which never block.
 public final class SnapshotSender implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
   private static final long SWEEP_INTERVAL_MILLIS = 1_000;

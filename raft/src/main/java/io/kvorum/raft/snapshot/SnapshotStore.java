@@ -4,7 +4,7 @@ import io.kvorum.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// Creates and verifies state machine snapshots. May be called from any thread except `raft` and
+/// Creates and verifies state machine snapshots. May be called from any thread except `peer` and
 /// `apply`.
 public interface SnapshotStore extends SnapshotTarget {
   /// Writes an immutable checkpoint of the latest state to `directory`, which must not exist, and

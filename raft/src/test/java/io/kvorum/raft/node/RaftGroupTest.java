@@ -36,6 +36,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,7 @@ class RaftGroupTest {
 
   /// A node, its log, and a simple applier.
   private final class Member implements RaftListener {
+    final ScheduledExecutorService eventLoop = Executors.newSingleThreadScheduledExecutor();
     final InMemoryLog log;
     final Map<Long, Entry> applied = new ConcurrentSkipListMap<>();
     final Map<Long, Long> reads = new ConcurrentHashMap<>();
@@ -67,7 +70,7 @@ class RaftGroupTest {
     final Map<SnapshotMetadata, Map<Long, Entry>> taken = new ConcurrentHashMap<>();
     final Map<SnapshotMetadata, Map<Long, Entry>> received = new ConcurrentHashMap<>();
     final List<SnapshotMetadata> installed = new CopyOnWriteArrayList<>();
-    private int offered; // thread `raft`
+    private int offered; // confined to the event loop
     final RaftNode node;
     volatile Configuration configuration;
 
@@ -83,7 +86,12 @@ class RaftGroupTest {
               new AppliedState(from, initialConfiguration),
               System::nanoTime,
               new SplittableRandom(self.value()));
-      node.start(this, RaftGroupTest.this::deliver);
+      node.start(eventLoop, this, RaftGroupTest.this::deliver);
+    }
+
+    void close() {
+      node.close();
+      eventLoop.shutdownNow();
     }
 
     @Override
@@ -171,7 +179,7 @@ class RaftGroupTest {
 
   @AfterEach
   void closeAll() {
-    members.values().forEach(member -> member.node.close());
+    members.values().forEach(Member::close);
   }
 
   @Test
@@ -198,7 +206,7 @@ class RaftGroupTest {
     first.node.propose(1, text("before"));
     await(() -> members.values().stream().allMatch(it -> it.puts().equals(List.of("before"))));
 
-    first.node.close();
+    first.close();
     members.values().remove(first);
     Member second = awaitLeader();
     second.node.propose(2, text("after"));

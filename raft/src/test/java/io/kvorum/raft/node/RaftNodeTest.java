@@ -19,7 +19,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -33,12 +37,14 @@ class RaftNodeTest {
 
   private final InMemoryLog log = new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP);
   private final RecordingListener listener = new RecordingListener();
+  private final ScheduledExecutorService eventLoop = Executors.newSingleThreadScheduledExecutor();
   private RaftNode node = startDefaultNode();
 
   @AfterEach
   void closeNode() {
     log.releaseAllSyncs();
     node.close();
+    eventLoop.shutdownNow();
   }
 
   @Test
@@ -62,7 +68,7 @@ class RaftNodeTest {
 
     assertThat(node.status().leader()).isEmpty();
     assertThat(node.readIndex(41)).isTrue();
-    node.start(recorded, RaftMessageSender.NONE);
+    node.start(eventLoop, recorded, RaftMessageSender.NONE);
 
     assertThat(recorded.next(Event.ReadAborted.class)).isEqualTo(new Event.ReadAborted(41));
     slowLog.releaseAllSyncs();
@@ -126,6 +132,61 @@ class RaftNodeTest {
     node.readIndex(5);
 
     assertThat(recorded.next(Event.Committed.class).entry().payload()).isEqualTo(payload("a"));
+  }
+
+  @Test
+  void applied_nothingWaitsForIt_isInTheStatusWithoutAWakeup() throws Exception {
+    listener.next(Event.Committed.class);
+
+    node.reportApplied(2);
+
+    assertThat(node.status().appliedIndex()).isEqualTo(2);
+  }
+
+  /// The node never ticks, so a lost wakeup stalls it for good.
+  @Test
+  void applierHoldsBackEntries_manyThreadsPropose_everyEntryIsDelivered() throws Exception {
+    node.close();
+    RaftOptions.Limits limits = RaftOptions.defaults().limits();
+    RaftOptions oneEntryAtATime =
+        RaftOptions.defaults()
+            .withLimits(
+                new RaftOptions.Limits(
+                    limits.uncommittedBytes(),
+                    1,
+                    limits.pendingReads(),
+                    limits.outstandingWrites(),
+                    limits.writeBytes()));
+    RecordingListener recorded = new RecordingListener();
+    node =
+        start(
+            new RaftNodeOptions(SELF, oneEntryAtATime, Duration.ofHours(1), 1 << 20, 1 << 20),
+            new InMemoryLog(BOOTSTRAP_STATE, BOOTSTRAP),
+            recorded);
+    node.reportApplied(recorded.next(Event.Committed.class).entry().index());
+    int threads = 4;
+    int proposals = 5_000;
+
+    for (int i = 0; i < threads; i++) {
+      new Thread(() -> IntStream.range(0, proposals).forEach(_ -> node.propose(0, payload("x"))))
+          .start();
+    }
+
+    for (int index = 3; index < 3 + threads * proposals; index++) {
+      assertThat(recorded.next(Event.Committed.class).entry().index()).isEqualTo(index);
+      node.reportApplied(index);
+    }
+  }
+
+  @Test
+  void eventLoopStopped_inputArrives_failsAndCanBeClosed() throws Exception {
+    listener.next(Event.Committed.class);
+    eventLoop.shutdown();
+
+    node.propose(1, payload("a"));
+
+    assertThat(listener.next(Event.Failed.class).cause())
+        .isInstanceOf(RejectedExecutionException.class);
   }
 
   /// Scripts promote a learner as soon as it serves.
@@ -255,7 +316,7 @@ class RaftNodeTest {
             applied,
             () -> 0L,
             new SplittableRandom(5));
-    node.start(second, RaftMessageSender.NONE);
+    node.start(eventLoop, second, RaftMessageSender.NONE);
 
     assertThat(second.next(Event.Committed.class).entry().payload()).isEqualTo(payload("b"));
     assertThat(second.next(Event.Committed.class).entry().id()).isEqualTo(new EntryId(3, 5));
@@ -298,7 +359,7 @@ class RaftNodeTest {
             BOOTSTRAPPED,
             clock::get,
             new SplittableRandom(5));
-    node.start(recorded, RaftMessageSender.NONE);
+    node.start(eventLoop, recorded, RaftMessageSender.NONE);
     recorded.next(Event.Committed.class);
 
     clock.set(Duration.ofSeconds(3).toNanos());
@@ -310,9 +371,9 @@ class RaftNodeTest {
     return start(RaftNodeOptions.defaults(SELF), log, listener);
   }
 
-  private static RaftNode start(RaftNodeOptions options, InMemoryLog log, RaftListener listener) {
+  private RaftNode start(RaftNodeOptions options, InMemoryLog log, RaftListener listener) {
     RaftNode node = unstarted(options, log);
-    node.start(listener, RaftMessageSender.NONE);
+    node.start(eventLoop, listener, RaftMessageSender.NONE);
     return node;
   }
 

@@ -8,7 +8,7 @@ import io.kvorum.raft.SnapshotMetadata;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/// Blocks the `raft` thread on the first committed batch until the test releases it.
+/// Blocks the `peer` thread on the first committed batch until the test releases it.
 final class StallingListener implements RaftListener {
   private final CountDownLatch stalled = new CountDownLatch(1);
   private final CountDownLatch resumed = new CountDownLatch(1);

@@ -81,7 +81,7 @@ public final class Applier implements AutoCloseable {
     thread.start();
   }
 
-  /// Enqueues committed entries, in index order. Called on the `raft` thread, possibly before
+  /// Enqueues committed entries, in index order. Called on the `peer` thread, possibly before
   /// [#start]. Never blocks.
   public void onCommitted(List<Entry> entries) {
     inbox.addCommitted(entries, nanoClock.getAsLong());
@@ -93,7 +93,7 @@ public final class Applier implements AutoCloseable {
     inbox.addSnapshot(snapshot);
   }
 
-  /// Enqueues a Raft status change. Called on the `raft` thread. Never blocks.
+  /// Enqueues a Raft status change. Called on the `peer` thread. Never blocks.
   public void onStatusChanged(RaftStatus status) {
     inbox.put(
         nowNanos -> leases.onStatusChanged(status, batchApplier.lastApplied().term(), nowNanos));

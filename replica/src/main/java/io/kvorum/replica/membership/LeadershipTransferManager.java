@@ -94,7 +94,7 @@ public final class LeadershipTransferManager {
     var unused = raft.transferLeadership(lastToken.decrementAndGet(), self);
   }
 
-  /// Completes the transfers whose target is now the leader. Called on the `raft` thread on every
+  /// Completes the transfers whose target is now the leader. Called on the `peer` thread on every
   /// status change.
   public void onStatusChange(RaftStatus status) {
     for (Transfer transfer : pending) {

@@ -126,7 +126,7 @@ public final class MemberChangeProposer {
     };
   }
 
-  /// Relays Raft's rejection to the peer that requested the change. Called on the `raft` thread.
+  /// Relays Raft's rejection to the peer that requested the change. Called on the `peer` thread.
   ///
   /// @return false if `token` does not belong to a forwarded change
   public boolean onRejected(long token, ProposalRejection rejection) {

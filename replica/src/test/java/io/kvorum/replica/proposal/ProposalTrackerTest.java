@@ -152,7 +152,7 @@ class ProposalTrackerTest {
     assertThat(outcome.events).containsExactly(new ProposalFailure.NoLeader());
   }
 
-  /// The `raft` thread proposes parked commands while the `clock` thread fails them. Here they all
+  /// The `peer` thread proposes parked commands while the `clock` thread fails them. Here they all
   /// fail while `raft` is proposing the first. The next command's token is in the same map bucket,
   /// so the iterator still returns it after its removal.
   @Test

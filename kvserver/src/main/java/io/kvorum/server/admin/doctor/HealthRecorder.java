@@ -63,7 +63,7 @@ public final class HealthRecorder {
   }
 
   /// Records the current leader. Failed elections do not count as changes. Must be called on the
-  /// `raft` thread.
+  /// `peer` thread.
   public void recordLeader(long term, Optional<MemberId> leader) {
     List<Leadership> earlier = leaderships;
     Optional<Leadership> latest = earlier.stream().findFirst();
