@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /// Creates all of the server's threads (decision 52). They are daemon threads, named after their
-/// role, such as `raft`.
+/// role, such as `apply`.
 ///
 /// A member that is started on a thread in a [member's group][#newGroup] keeps all its threads in
 /// that group, and their names start with the member's, as in `kvorum-1-apply`. A factory captures

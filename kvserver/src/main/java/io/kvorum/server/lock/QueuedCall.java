@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Guard;
 import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.coordination.LockLostException;
@@ -13,9 +14,13 @@ import io.kvorum.client.core.coordination.RequestSequencer;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.server.lock.CallScopedStoreFactory.CallScopedStore;
 import io.kvorum.server.rpc.Reply;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// A `Lock` or `Campaign` call, which completes when its key becomes the oldest in the queue. If
 /// the call closes first, it deletes its key.
@@ -42,18 +47,16 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
   /// @param header the header of the response to the request that enqueued it
   /// @param isNew whether that request created the key
   private record Entry(QueuedKey key, ResponseHeader header, boolean isNew) {
-    /// Returns a transaction that deletes the key, unless another call has written it since.
-    Txn deleteTxn() {
+    /// Returns a transaction that runs `deletion`, unless another call has written the key since.
+    Txn ifUnchanged(Op deletion) {
       KeyRange keyRange = KeyRange.key(key.key());
       long writeRevision = header.getRevision();
       return Txn.when(Guard.modRevision(keyRange, CompareResult.EQUAL, writeRevision))
-          .then(isNew ? Delete.of(keyRange) : deleteIfWaiting(keyRange));
+          .then(deletion);
     }
 
-    private Txn deleteIfWaiting(KeyRange keyRange) {
-      KeyRange queue = QueuedKey.queueRange(key.name());
-      Guard isOldest = Guard.createRevision(queue, CompareResult.GREATER, key.createRevision() - 1);
-      return Txn.when(isOldest).otherwise(Delete.of(keyRange));
+    Delete delete() {
+      return Delete.of(KeyRange.key(key.key()));
     }
   }
 
@@ -142,13 +145,47 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
     }
   }
 
-  /// The caller may have lost permission to delete the key, but others are waiting on it.
   private void dequeue() {
     if (entry.isEmpty()) {
       requestSequencer.stop();
-      return;
+    } else if (entry.get().isNew()) {
+      submit(entry.get().ifUnchanged(entry.get().delete()), result -> {});
+    } else {
+      deleteIfWaiting(entry.get());
     }
-    Txn deletion = entry.get().deleteTxn();
-    requestSequencer.submit(ignored -> store.internalTxn(deletion), response -> {}, failure -> {});
+  }
+
+  /// This call has taken over the key, so the call that created it can no longer delete it.
+  private void deleteIfWaiting(Entry current) {
+    requestSequencer.submit(
+        ignored -> store.get(QueuedKey.firstKeyRequest(current.key().name())),
+        first -> {
+          if (first.getKvsCount() > 0
+              && first.getKvs(0).getCreateRevision() < current.key().createRevision()) {
+            deleteBehind(first.getKvs(0), current);
+          }
+        },
+        failure -> {});
+  }
+
+  /// Starts over if the holder has released the lock in the meantime.
+  private void deleteBehind(KeyValue holder, Entry current) {
+    Guard isHeld =
+        new QueuedKey(current.key().name(), holder.getKey(), holder.getCreateRevision()).guard();
+    submit(
+        current.ifUnchanged(Txn.when(isHeld).then(current.delete())),
+        result -> {
+          if (result instanceof ApplyResult.Applied applied
+              && applied.response() instanceof TxnResponse response
+              && response.getSucceeded()
+              && !response.getResponses(0).getResponseTxn().getSucceeded()) {
+            deleteIfWaiting(current);
+          }
+        });
+  }
+
+  /// The caller may have lost permission to delete the key, but others are waiting on it.
+  private void submit(Txn deletion, Consumer<ApplyResult> onResult) {
+    requestSequencer.submit(ignored -> store.internalTxn(deletion), onResult, failure -> {});
   }
 }

@@ -319,6 +319,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     private final AtomicBoolean isWakeupPending = new AtomicBoolean();
     private final AtomicBoolean isFailed = new AtomicBoolean();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private volatile @Nullable Thread thread; // null until the first step
     private long nextTickNanos = nanoClock.getAsLong() + options.tick().toNanos();
 
     Loop(ScheduledExecutorService eventLoop, RaftListener listener, RaftMessageSender peers) {
@@ -331,8 +332,9 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
               log, (read, entries) -> put(new Input.LogReadCompleted(read, entries)), this::fail);
     }
 
-    /// Must not be called on the event loop.
     void close() {
+      Invariant.check(
+          !Thread.currentThread().equals(thread), "close() must not be called on the event loop");
       execute(this::step);
       stopped.join();
       reads.close();
@@ -383,6 +385,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     }
 
     private void onTimer() {
+      thread = Thread.currentThread();
       step();
       if (!stopped.isDone()) {
         RaftNode.this.wake(); // the core may now be waiting for a deferred input

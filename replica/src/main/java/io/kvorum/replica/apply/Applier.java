@@ -87,7 +87,7 @@ public final class Applier implements AutoCloseable {
     inbox.addCommitted(entries, nanoClock.getAsLong());
   }
 
-  /// Enqueues a snapshot, to be installed after the entries already queued. Called on the `raft`
+  /// Enqueues a snapshot, to be installed after the entries already queued. Called on the `peer`
   /// thread. Never blocks.
   public void install(SnapshotMetadata snapshot) {
     inbox.addSnapshot(snapshot);

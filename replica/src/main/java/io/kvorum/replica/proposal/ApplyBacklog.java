@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Tracks the lag between commit and apply, in bytes and in time (raft-B3).
 ///
-/// The Raft thread reports committed entries and the apply thread reports progress. Any thread can
-/// read the result.
+/// The `peer` thread reports committed entries and the apply thread reports progress. Any thread
+/// can read the result.
 public final class ApplyBacklog {
   private static final long IDLE = Long.MIN_VALUE;
 

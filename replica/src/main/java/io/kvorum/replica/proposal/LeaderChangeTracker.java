@@ -7,7 +7,7 @@ import java.util.Optional;
 /// Tracks the most recent leader change, to determine whether an election may have caused a
 /// timeout.
 ///
-/// Written by the Raft thread and readable from any thread.
+/// Written by the `peer` thread and readable from any thread.
 final class LeaderChangeTracker {
   private record LeaderState(Optional<MemberId> leader, long sinceNanos) {}
 

@@ -245,7 +245,7 @@ public final class ProposalTracker implements AutoCloseable {
 
   /// Handles a rejected proposal, which is not in any log. The command is parked for a retry if no
   /// leader can accept it yet or a membership change is in progress, and fails otherwise. Called on
-  /// the Raft thread.
+  /// the `peer` thread.
   public void onRejected(long token, ProposalRejection rejection) {
     switch (rejection) {
       case NO_LEADER, NOT_LEADER, TRANSFERRING, CONF_CHANGE_PENDING -> park(token);

@@ -132,7 +132,7 @@ public final class LinearizableReads implements AutoCloseable {
   }
 
   /// Completes a round: `index` was the leader's commit index, and a quorum has confirmed the
-  /// leader since the round began. Called on the Raft thread.
+  /// leader since the round began. Called on the `peer` thread.
   public void onReadIndex(long token, long index) {
     List<PendingRead> confirmed;
     OptionalLong next;
@@ -151,7 +151,7 @@ public final class LinearizableReads implements AutoCloseable {
     tasks.dispatch();
   }
 
-  /// Aborts a round that will not get a response. Called on the Raft thread.
+  /// Aborts a round that will not get a response. Called on the `peer` thread.
   public void onReadIndexAborted(long token) {
     CallbackBatch tasks = new CallbackBatch();
     synchronized (lock) {
@@ -160,7 +160,7 @@ public final class LinearizableReads implements AutoCloseable {
     tasks.dispatch();
   }
 
-  /// Called on the Raft thread when the leader changes or is lost.
+  /// Called on the `peer` thread when the leader changes or is lost.
   public void onLeaderChanged(Optional<MemberId> leader) {
     CallbackBatch tasks = new CallbackBatch();
     OptionalLong token;

@@ -10,7 +10,7 @@ public enum ReadFailure {
 
   /// The leader changed while the read was pending.
   LEADER_CHANGED,
-  /// Too many reads are pending, or the Raft thread is overloaded.
+  /// Too many reads are pending, or the `peer` thread is overloaded.
   TOO_MANY_REQUESTS,
   /// The member is shutting down.
   STOPPED

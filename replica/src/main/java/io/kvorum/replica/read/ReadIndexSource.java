@@ -4,6 +4,6 @@ package io.kvorum.replica.read;
 @FunctionalInterface
 public interface ReadIndexSource {
   /// Requests the leader's commit index, confirmed by a quorum after this call. The response
-  /// carries `token` and can be lost. Returns false if the Raft thread's queue is full.
+  /// carries `token` and can be lost. Returns false if the `peer` thread's queue is full.
   boolean readIndex(long token);
 }

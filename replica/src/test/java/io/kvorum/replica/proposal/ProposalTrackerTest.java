@@ -153,7 +153,7 @@ class ProposalTrackerTest {
   }
 
   /// The `peer` thread proposes parked commands while the `clock` thread fails them. Here they all
-  /// fail while `raft` is proposing the first. The next command's token is in the same map bucket,
+  /// fail while `peer` is proposing the first. The next command's token is in the same map bucket,
   /// so the iterator still returns it after its removal.
   @Test
   void parkedCommandsTimeOut_leaderAppearsConcurrently_failedCommandsAreNotProposed() {
