@@ -92,7 +92,7 @@ final class Simulation {
     scheduler.timeline().print(() -> "the faults have ended");
 
     LIVENESS.check(
-        scheduler.await(RECOVERY_TIME, () -> !actions.isAlive()), "the operator cannot finish");
+        scheduler.await(recoveryTime(), () -> !actions.isAlive()), "the operator cannot finish");
     awaitWhole(client);
     workloads.finish();
     checkRecoveriesAreExplained();
@@ -102,9 +102,14 @@ final class Simulation {
     cluster.nodes().forEach(BudgetChecker::check);
   }
 
+  /// Under load, a member with a slow CPU can have minutes of entries to apply.
+  private Duration recoveryTime() {
+    return RECOVERY_TIME.multipliedBy(1 + load / 10);
+  }
+
   private void awaitWhole(Client client) {
     LIVENESS.check(
-        scheduler.await(RECOVERY_TIME, () -> cluster.isWhole(client)),
+        scheduler.await(recoveryTime(), () -> cluster.isWhole(client)),
         "the cluster does not recover");
   }
 
