@@ -135,7 +135,7 @@ class RaftNodeTest {
   }
 
   @Test
-  void applied_nothingWaitsForIt_isInTheStatusWithoutAWakeup() throws Exception {
+  void applied_nothingWaitsForIt_isInTheStatusAtOnce() throws Exception {
     listener.next(Event.Committed.class);
 
     node.reportApplied(2);

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// Checks strict serializability. A response names its revision, so it must be what the reference
-/// store returns there, and that revision must not precede anything that had been applied anywhere
+/// store returns there, and that revision must not precede anything that had been visible anywhere
 /// when the call began. In the end, every revision must belong to exactly one call.
 public final class KvChecker {
   /// The errors which promise that a write has had no effect.
