@@ -93,8 +93,9 @@ final class SimulatedSocket extends SocketChannel implements SimulatedSelector.S
   }
 
   @Override
-  public boolean finishConnect() throws ConnectException {
+  public boolean finishConnect() throws IOException {
     if (isRefused) {
+      close();
       throw new ConnectException("Connection refused");
     }
     isConnecting = peer == null;

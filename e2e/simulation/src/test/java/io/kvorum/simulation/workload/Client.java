@@ -20,6 +20,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.timeout.ReadTimeoutHandler;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashSet;
@@ -41,6 +42,7 @@ public final class Client {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  private static final int READ_TIMEOUT_SECONDS = 20;
 
   private final Scheduler scheduler = Scheduler.current();
   private final EventLoopGroup loop =
@@ -178,7 +180,7 @@ public final class Client {
   private ManagedChannel connect(SimulatedHost member) {
     return NettyChannelBuilder.forAddress(new InetSocketAddress(member.address(), PORT))
         .eventLoopGroup(loop)
-        .channelType(NioSocketChannel.class)
+        .channelFactory(Client::newSocket)
         .directExecutor()
         .offloadExecutor(loop)
         .usePlaintext()
@@ -187,6 +189,14 @@ public final class Client {
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(5, TimeUnit.SECONDS)
         .build();
+  }
+
+  /// Unlike Go's gRPC, Java's has no timeout for the handshake, which never ends if the member
+  /// loses power. Keep-alive pings start only after it.
+  private static NioSocketChannel newSocket() {
+    NioSocketChannel socket = new NioSocketChannel();
+    socket.pipeline().addFirst(new ReadTimeoutHandler(READ_TIMEOUT_SECONDS));
+    return socket;
   }
 
   /// Prepares for the next call after one has failed.
@@ -203,10 +213,6 @@ public final class Client {
     ManagedChannel channel = channels.get(member);
     if (channel != null) {
       channel.resetConnectBackoff();
-      // gRPC has no timeout for the handshake, which never ends if the member has lost power.
-      if (error.contains("was_still_waiting")) {
-        channel.enterIdle();
-      }
     }
   }
 
