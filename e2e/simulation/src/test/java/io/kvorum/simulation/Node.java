@@ -187,7 +187,8 @@ final class Node {
     }
 
     @Override
-    public void onFilesDropped() {
+    public void onFilesDropped(MemoryRows durableRows) {
+      AppliedHistory.checkRetained(durableRows);
       scheduler.timeline().count(FILES_DROPPED);
     }
 

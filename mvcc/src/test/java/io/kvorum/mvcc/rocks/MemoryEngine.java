@@ -58,8 +58,8 @@ public final class MemoryEngine implements StorageEngine {
     /// Called with the rows of a database that has been opened, and after each write.
     default void onRows(MemoryRows rows) {}
 
-    /// Called after files have been dropped.
-    default void onFilesDropped() {}
+    /// Called after files have been dropped, with the rows that a crash would leave.
+    default void onFilesDropped(MemoryRows durableRows) {}
 
     /// Returns whether a read can be served without the disk.
     default boolean isCached() {
@@ -286,7 +286,7 @@ public final class MemoryEngine implements StorageEngine {
               rows = rows.with(List.of(drop));
               dropped.add(drop);
             }
-            hooks.onFilesDropped();
+            hooks.onFilesDropped(durableRows);
           }
         });
   }

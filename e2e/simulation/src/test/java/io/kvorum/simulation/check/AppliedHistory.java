@@ -1,7 +1,9 @@
 package io.kvorum.simulation.check;
 
 import static io.kvorum.simulation.check.Violation.Guarantee.EQUAL_REPLICAS;
+import static io.kvorum.simulation.check.Violation.Guarantee.RETAINED_HISTORY;
 
+import io.kvorum.mvcc.rocks.KeyLayout;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.mvcc.rocks.ColumnFamily;
@@ -128,6 +130,17 @@ public final class AppliedHistory {
         listeners.forEach(listener -> listener.accept(revision()));
       }
     }
+  }
+
+  /// Checks that the rows still have the oldest revision that they do not consider compacted.
+  public static void checkRetained(MemoryRows rows) {
+    StateRecord state = MetaTable.state(rows);
+    long oldest = Math.max(2, state.compactedRevision());
+    RETAINED_HISTORY.check(
+        oldest > state.currentRevision()
+            || rows.get(ColumnFamily.HISTORY, KeyLayout.historyKey(oldest, 0)) != null,
+        "a crash would lose revision %s",
+        oldest);
   }
 
   private static int countMembers(MemoryRows rows) {

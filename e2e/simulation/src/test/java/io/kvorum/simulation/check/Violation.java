@@ -17,6 +17,7 @@ public final class Violation extends AssertionError {
   public enum Guarantee {
     STRICT_SERIALIZABILITY,
     EQUAL_REPLICAS,
+    RETAINED_HISTORY,
     WATCH,
     LEASE,
     LOCK,
