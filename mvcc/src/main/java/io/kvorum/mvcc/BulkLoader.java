@@ -25,6 +25,7 @@ public final class BulkLoader {
     this.batch = store.newBatch();
     this.counters = store.view().counters;
     this.keyWriter = store.view().keyWriter;
+    store.view().latestRecords.beginBulkLoad();
     counters.compactedRevision = compactedRevision;
     counters.currentRevision = Math.max(counters.currentRevision, compactedRevision);
     if (compactedRevision >= FIRST_HISTORY_REVISION) {
@@ -92,6 +93,7 @@ public final class BulkLoader {
 
   /// Commits the remaining changes. The store's applied index is still 0.
   public void finish() {
+    store.view().latestRecords.endBulkLoad();
     batch.commit(0, 0);
   }
 }

@@ -11,6 +11,7 @@ final class LatestRecordLookup {
   private final StateView view;
   private final RecordHasher hash;
   private final RecordCache cache;
+  private @Nullable KeyFilter writtenKeys; // null except during a bulk load
 
   LatestRecordLookup(StateView view, RecordHasher hash, RecordCache cache) {
     this.view = view;
@@ -31,7 +32,20 @@ final class LatestRecordLookup {
     }
   }
 
+  /// Skips the lookup of keys that have not been written, until [#endBulkLoad]. The store must be
+  /// empty.
+  void beginBulkLoad() {
+    writtenKeys = new KeyFilter();
+  }
+
+  void endBulkLoad() {
+    writtenKeys = null;
+  }
+
   LatestRecord get(byte[] key) {
+    if (writtenKeys != null && !writtenKeys.mightContain(key)) {
+      return LatestRecord.NONE;
+    }
     RecordCache.Entry entry = cache.find(key);
     if (entry != null) {
       return new LatestRecord(entry.record(), entry.hash());
@@ -55,6 +69,9 @@ final class LatestRecordLookup {
 
   /// Caches a newly written record.
   void update(byte[] key, StoredRecord record, long recordHash) {
+    if (writtenKeys != null) {
+      writtenKeys.add(key);
+    }
     cache.add(key, record, recordHash);
   }
 
