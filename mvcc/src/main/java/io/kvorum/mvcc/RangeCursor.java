@@ -3,8 +3,10 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// Streams a range in chunks, in key order and at a single revision. The chunks are read either
@@ -62,8 +64,22 @@ public final class RangeCursor {
   /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
   /// empty only if the cursor is exhausted.
   public List<KeyValue> next(int maxRows, long maxBytes) {
-    return next(
-        maxRows, maxBytes, (keys, key, record) -> keys.project(key, record, query.projection()));
+    return next(maxRows, maxBytes, query.projection() == Projection.FULL, this::project);
+  }
+
+  private List<KeyValue> project(KeySpace keys, List<Row> rows) {
+    if (query.projection() != Projection.FULL) {
+      return rows.stream()
+          .map(row -> keys.project(row.key(), row.record(), query.projection()))
+          .toList();
+    }
+    List<ByteString> values =
+        ValueTable.getAll(keys.view(), rows.stream().map(Row::record).toList());
+    List<KeyValue> kvs = new ArrayList<>(rows.size());
+    for (int i = 0; i < rows.size(); i++) {
+      kvs.add(KeyValue.of(rows.get(i).key(), rows.get(i).record(), values.get(i)));
+    }
+    return kvs;
   }
 
   /// A key-value whose value may not have been loaded.
@@ -76,27 +92,38 @@ public final class RangeCursor {
     return next(
         maxRows,
         maxBytes,
-        (keys, key, record) ->
-            query.projection() == Projection.FULL && record.valueRef() != null
-                ? new Preview(keys.project(key, record, Projection.METADATA), record.valueSize())
-                : new Preview(keys.project(key, record, query.projection()), 0));
+        /* loadsValues= */ false,
+        (keys, rows) -> rows.stream().map(row -> preview(keys, row)).toList());
   }
 
-  private interface RowMapper<T> {
-    T map(KeySpace keys, byte[] key, StoredRecord record);
+  private Preview preview(KeySpace keys, Row row) {
+    StoredRecord record = row.record();
+    return query.projection() == Projection.FULL && record.valueRef() != null
+        ? new Preview(keys.project(row.key(), record, Projection.METADATA), record.valueSize())
+        : new Preview(keys.project(row.key(), record, query.projection()), 0);
   }
 
-  private <T> List<T> next(int maxRows, long maxBytes, RowMapper<T> mapper) {
+  @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
+  private record Row(byte[] key, StoredRecord record) {}
+
+  private <T> List<T> next(
+      int maxRows,
+      long maxBytes,
+      boolean loadsValues,
+      BiFunction<KeySpace, List<Row>, List<T>> mapper) {
     Invariant.check(maxRows > 0, "maxRows must be positive: %d", maxRows);
     if (exhausted) {
       return List.of();
     }
     CachePolicy cachePolicy = bytesRead < MAX_CACHED_BYTES ? CachePolicy.FILL : CachePolicy.NO_FILL;
-    return source.withKeySpace(cachePolicy, keys -> readChunk(keys, maxRows, maxBytes, mapper));
+    return source.withKeySpace(
+        cachePolicy, keys -> mapper.apply(keys, readChunk(keys, maxRows, maxBytes, loadsValues)));
   }
 
-  private <T> List<T> readChunk(KeySpace keys, int maxRows, long maxBytes, RowMapper<T> mapper) {
-    List<T> chunk = new ArrayList<>((int) Math.min(maxRows, remainingKeys));
+  /// A large value counts toward `maxBytes` only if it will be loaded, because each chunk costs a
+  /// seek.
+  private List<Row> readChunk(KeySpace keys, int maxRows, long maxBytes, boolean loadsValues) {
+    List<Row> chunk = new ArrayList<>((int) Math.min(maxRows, remainingKeys));
     long bytes = 0;
     byte[] lastKey = null;
     try (LiveKeyIterator rows = keys.iterator(remainingRange)) {
@@ -113,12 +140,12 @@ public final class RangeCursor {
           remainingRange = remainingRange.after(ByteString.copyFrom(lastKey));
           return chunk;
         }
-        // Load the value only after the limit check: it can be large, and the next chunk would load
-        // it again.
         StoredRecord record = rows.record();
         lastKey = rows.key();
-        chunk.add(mapper.map(keys, lastKey, record));
-        bytes += lastKey.length + (long) record.valueSize();
+        chunk.add(new Row(lastKey, record));
+        bytes +=
+            lastKey.length
+                + (loadsValues || record.valueRef() == null ? (long) record.valueSize() : 0);
         bytesRead += lastKey.length + (long) record.encodedSize();
         remainingKeys--;
       }

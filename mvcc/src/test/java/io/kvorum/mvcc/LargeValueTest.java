@@ -57,6 +57,21 @@ class LargeValueTest {
   }
 
   @Test
+  void cursor_chunkSize_countsOnlyTheValuesThatItLoads() {
+    putAll(1);
+    RangeQuery all = RangeQuery.all(KeyRange.all());
+
+    try (ReadTxn txn = store.store().read()) {
+      assertThat(txn.cursor(all, 0).next(KEYS, 2 * VALUE_BYTES))
+          .extracting(KeyValue::value)
+          .containsExactly(value(0, 1), value(1, 1));
+      assertThat(txn.cursor(all, 0).nextPreview(KEYS, VALUE_BYTES)).hasSize(KEYS);
+      assertThat(txn.cursor(all.withProjection(Projection.KEYS_ONLY), 0).next(KEYS, VALUE_BYTES))
+          .hasSize(KEYS);
+    }
+  }
+
+  @Test
   void openReader_itsValueIsCompactedAndRelocated_stillReadsIt() {
     put(0, 1);
     try (ReadTxn txn = store.store().read()) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -438,6 +439,29 @@ final class RocksEngine implements StorageEngine {
         ReadLimit.throwIfExceeded(e);
         throw reportFailure("read", e);
       }
+    }
+
+    /// RocksJava reports a key that cannot be read as missing, so such a key is read again by
+    /// itself.
+    @Override
+    public List<byte @Nullable []> getAll(ColumnFamily columnFamily, List<byte[]> keys) {
+      List<byte @Nullable []> values;
+      try {
+        values =
+            new ArrayList<>(
+                db.multiGetAsList(
+                    optionsFor(columnFamily, ReadLimit.Tier.DISK),
+                    Collections.nCopies(keys.size(), handle(columnFamily)),
+                    keys));
+      } catch (RocksDBException e) {
+        throw reportFailure("read", e);
+      }
+      for (int i = 0; i < keys.size(); i++) {
+        if (values.get(i) == null) {
+          values.set(i, get(columnFamily, keys.get(i), ReadLimit.Tier.DISK));
+        }
+      }
+      return values;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
+import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,11 @@ public final class SnapshotView implements StateView, AutoCloseable {
   }
 
   @Override
+  public List<byte @Nullable []> getAll(ColumnFamily columnFamily, List<byte[]> keys) {
+    return snapshot.getAll(columnFamily, keys);
+  }
+
+  @Override
   public RowCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end) {
     return snapshot.scan(columnFamily, from, end);
   }
@@ -33,6 +39,11 @@ public final class SnapshotView implements StateView, AutoCloseable {
       @Override
       public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
         return SnapshotView.this.get(columnFamily, key);
+      }
+
+      @Override
+      public List<byte @Nullable []> getAll(ColumnFamily columnFamily, List<byte[]> keys) {
+        return snapshot.getAll(columnFamily, keys);
       }
 
       @Override

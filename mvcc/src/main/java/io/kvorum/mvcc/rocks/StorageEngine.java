@@ -2,6 +2,8 @@ package io.kvorum.mvcc.rocks;
 
 import java.nio.file.FileSystem;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// An open database of ordered rows, which knows nothing about their encoding. [RocksEngine] is the
@@ -43,6 +45,13 @@ public interface StorageEngine extends StateView, AutoCloseable {
     ///
     /// @throws ReadLimit.ExceededException if the row is not in `tier`
     byte @Nullable [] get(ColumnFamily columnFamily, byte[] key, ReadLimit.Tier tier);
+
+    /// Like [#get] for each key, reading from the disk if necessary.
+    default List<byte @Nullable []> getAll(ColumnFamily columnFamily, List<byte[]> keys) {
+      List<byte @Nullable []> values = new ArrayList<>();
+      keys.forEach(key -> values.add(get(columnFamily, key, ReadLimit.Tier.DISK)));
+      return values;
+    }
 
     DbCursor scan(ColumnFamily columnFamily, byte[] from, byte @Nullable [] end);
 

@@ -3,6 +3,9 @@ package io.kvorum.mvcc.rocks;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Accessors for the `value` column family, which stores each large value once (spec/mvcc.md §10).
 /// RocksDB keeps these values in compressed blob files; see [BlobGarbageCollector].
@@ -39,11 +42,32 @@ public final class ValueTable {
   /// corrupt.
   public static ByteString get(StateView view, StoredRecord record) {
     ValueRef ref = record.valueRef();
-    return ref == null ? record.inlineValue() : UnsafeByteOperations.unsafeWrap(load(view, ref));
+    return ref == null
+        ? record.inlineValue()
+        : verify(ref, view.get(ColumnFamily.VALUE, valueKey(ref.id())));
   }
 
-  private static byte[] load(StateView view, ValueRef ref) {
-    byte[] value = view.get(ColumnFamily.VALUE, valueKey(ref.id()));
+  /// Like [#get] for each record, but with one lookup for all of them.
+  public static List<ByteString> getAll(StateView view, List<StoredRecord> records) {
+    List<byte[]> keys = new ArrayList<>();
+    for (StoredRecord record : records) {
+      ValueRef ref = record.valueRef();
+      if (ref != null) {
+        keys.add(valueKey(ref.id()));
+      }
+    }
+    List<byte @Nullable []> stored =
+        keys.isEmpty() ? List.of() : view.getAll(ColumnFamily.VALUE, keys);
+    List<ByteString> values = new ArrayList<>(records.size());
+    int next = 0;
+    for (StoredRecord record : records) {
+      ValueRef ref = record.valueRef();
+      values.add(ref == null ? record.inlineValue() : verify(ref, stored.get(next++)));
+    }
+    return values;
+  }
+
+  private static ByteString verify(ValueRef ref, byte @Nullable [] value) {
     if (value == null) {
       throw StorageException.corruption("value %d is missing", ref.id());
     }
@@ -51,7 +75,7 @@ public final class ValueTable {
       throw StorageException.corruption(
           "checksum mismatch in value %d of the blob files", ref.id());
     }
-    return value;
+    return UnsafeByteOperations.unsafeWrap(value);
   }
 
   /// Records that main revision `revision` overwrote or deleted a value.

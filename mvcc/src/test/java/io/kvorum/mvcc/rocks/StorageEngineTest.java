@@ -134,6 +134,8 @@ class StorageEngineTest {
 
       assertThat(rows(snapshot.scan(LATEST, MIN_KEY, null))).containsExactly("a=a");
       assertThat(snapshot.get(LATEST, bytes("b"), ReadLimit.Tier.DISK)).isNull();
+      assertThat(snapshot.getAll(LATEST, List.of(bytes("b"), bytes("a"))))
+          .containsExactly(null, bytes("a"));
     }
   }
 
