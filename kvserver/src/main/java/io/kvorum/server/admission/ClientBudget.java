@@ -137,6 +137,10 @@ public final class ClientBudget {
     evicted.forEach(Eviction::execute);
   }
 
+  void recordRejection() {
+    rejections.incrementAndGet();
+  }
+
   void close(ConnectionAccount account) {
     synchronized (lock) {
       if (!account.isClosed()) {
@@ -318,7 +322,7 @@ public final class ClientBudget {
     return usedBytes.get();
   }
 
-  /// Returns how many times a client was denied memory for exceeding its share.
+  /// Returns how many times a client was denied memory for exceeding its share, or had a call shed.
   public long rejectionCount() {
     return rejections.get();
   }

@@ -71,6 +71,11 @@ public final class ConnectionAccount {
     return new CallAccount(this);
   }
 
+  /// Counts a call that was rejected because the member is overloaded.
+  public void recordShedCall() {
+    budget.recordRejection();
+  }
+
   void onCallFinished() {
     openCalls.decrementAndGet();
   }

@@ -1,7 +1,10 @@
 package io.kvorum.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,11 +38,12 @@ public final class FairLimiter {
     void reject();
   }
 
-  private record Waiter(CallAccount call, long cost, Operation operation, long enqueuedNanos) {}
+  private record Waiter(CallAccount call, long cost, Operation operation, long expiryNanos) {}
 
   /// @param capacity operations are admitted while the in-flight cost is below this, so even the
   ///   most expensive one eventually runs
-  /// @param maxWait an operation that has waited this long by the time it is dequeued is rejected
+  /// @param maxWait an operation that has waited this long by the time it is dequeued is rejected,
+  ///   as is one that has used up half of the time until its call's deadline
   public FairLimiter(long capacity, Duration maxWait, LongSupplier nanoClock) {
     this.capacity = capacity;
     this.maxWaitNanos = maxWait.toNanos();
@@ -51,12 +55,23 @@ public final class FairLimiter {
     synchronized (lock) {
       if (inFlight >= capacity || !queue.isEmpty()) {
         call.retain();
-        queue.add(call.client(), new Waiter(call, cost, operation, nanoClock.getAsLong()));
+        queue.add(
+            call.client(),
+            new Waiter(call, cost, operation, nanoClock.getAsLong() + maxWaitNanos()));
         return;
       }
       inFlight += cost;
     }
     operation.start();
+  }
+
+  /// An operation that started just before its call's deadline would use capacity, and still fail.
+  /// Under a lasting overload, all of them would.
+  private long maxWaitNanos() {
+    Deadline deadline = Context.current().getDeadline();
+    return deadline == null
+        ? maxWaitNanos
+        : Math.min(maxWaitNanos, deadline.timeRemaining(TimeUnit.NANOSECONDS) / 2);
   }
 
   /// Releases the capacity of a completed operation and starts queued ones that now fit.
@@ -82,8 +97,7 @@ public final class FairLimiter {
       FairQueue<Waiter>.Entry next = queue.take();
       Waiter waiter = next.item();
       boolean isAdmitted =
-          !waiter.call().isFinished()
-              && nanoClock.getAsLong() - waiter.enqueuedNanos() < maxWaitNanos;
+          !waiter.call().isFinished() && nanoClock.getAsLong() - waiter.expiryNanos() < 0;
       long cost = isAdmitted ? waiter.cost() : 0;
       inFlight += cost;
       queue.complete(next, cost);

@@ -27,7 +27,7 @@ public interface CallStream {
 
   /// The reason the transport stopped accepting a call's messages.
   enum Rejection {
-    /// The client has exceeded its memory share.
+    /// The client has exceeded its memory share, or sends more than the member can process.
     OVER_BUDGET,
     /// A message was not fully received within [#DEADLINE_TICKS].
     TIMED_OUT

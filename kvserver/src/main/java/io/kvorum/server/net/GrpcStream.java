@@ -155,7 +155,8 @@ final class GrpcStream implements CallStream {
     return encoder.connection().local().flowController().unconsumedBytes(stream);
   }
 
-  private void reject(Rejection reason) {
+  /// Discards the rest of the call's input.
+  void reject(Rejection reason) {
     rejection = reason;
     rejectionListener.accept(reason);
   }

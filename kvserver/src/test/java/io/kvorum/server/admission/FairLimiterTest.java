@@ -2,10 +2,14 @@ package io.kvorum.server.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import io.kvorum.replica.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class FairLimiterTest {
@@ -48,6 +52,21 @@ class FairLimiterTest {
     limiter.release(100);
 
     assertThat(events).containsExactly("running started", "late rejected", "fresh started");
+  }
+
+  @Test
+  void queuedOperation_hasUsedHalfOfItsTimeout_isRejected() {
+    submit(heavy, "running", 100);
+    try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        var call = Context.current().withDeadlineAfter(10, TimeUnit.SECONDS, timer)) {
+      call.run(() -> submit(heavy, "impatient", 100));
+      submit(heavy, "patient", 100);
+      clock.advance(Duration.ofSeconds(5));
+
+      limiter.release(100);
+    }
+
+    assertThat(events).containsExactly("running started", "impatient rejected", "patient started");
   }
 
   @Test
