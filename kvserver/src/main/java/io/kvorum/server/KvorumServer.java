@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
@@ -114,6 +115,7 @@ public final class KvorumServer implements AutoCloseable {
                 .error("the server has failed and must be closed", cause);
     private Runnable removalListener = () -> {};
     private ServerHooks hooks = ServerHooks.NONE;
+    private Optional<WarmUpGate> warmUp = Optional.empty();
 
     private Builder(SettingValues settings) {
       this.settings = settings;
@@ -190,6 +192,19 @@ public final class KvorumServer implements AutoCloseable {
       return this;
     }
 
+    /// Sets a task that warms up the JVM. A restarted member runs it before it accepts clients,
+    /// provided that a quorum of other members serves them. Intended for the `kvorum` program.
+    /// Default: none.
+    ///
+    /// @param task gets a directory to create and delete. It must end promptly when interrupted,
+    ///   which happens as soon as the cluster needs this member
+    /// @param timeout after which the task is interrupted; zero disables it
+    @CanIgnoreReturnValue
+    public Builder warmUp(Consumer<Path> task, Duration timeout) {
+      warmUp = timeout.isPositive() ? Optional.of(new WarmUpGate(task, timeout)) : Optional.empty();
+      return this;
+    }
+
     /// Starts the server and blocks until it is serving clients. This requires a leader, so in a
     /// multi-member cluster it waits until a quorum is running: start the members concurrently.
     /// Interrupt the calling thread to abort.
@@ -204,7 +219,8 @@ public final class KvorumServer implements AutoCloseable {
       try {
         MemberConfig config = MemberConfig.of(settings, url -> assignPort(url, ports));
         return new KvorumServer(
-            config, Supervisor.start(config, ports, hooks, failureListener, removalListener));
+            config,
+            Supervisor.start(config, ports, hooks, warmUp, failureListener, removalListener));
       } catch (UncheckedIOException e) {
         ports.close();
         throw new StartupException(e);

@@ -87,6 +87,7 @@ import io.kvorum.server.http.MemberProbes;
 import io.kvorum.server.kv.KvService;
 import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.lock.CoordinationServices;
 import io.kvorum.server.maintenance.MaintenanceService;
 import io.kvorum.server.metrics.ServerMetrics;
@@ -129,7 +130,7 @@ import java.util.function.Supplier;
 /// constructor            files, threads, watches, and the Replica (Raft, the applier, the peers)
 /// buildClusterServices   what the member does for its cluster: leases, integrity, health, versions
 /// buildClientApi         the gRPC services and their request pipeline
-/// start                  replay, attach to the MemberHost, catch up, check, serve
+/// start                  replay, attach to the MemberHost, catch up, check, warm up, serve
 /// scheduleMaintenance    compaction, backups, and the recovery from a full store
 /// ```
 ///
@@ -530,6 +531,7 @@ final class Member implements AutoCloseable {
     try (replay) {
       replica.awaitCommitted();
     }
+    boolean isRestart = hasEverCaughtUp();
     host.autoReplace.ifPresent(this::watchForStaleness);
     replica.open();
     every(TICK_MILLIS, replica::tick);
@@ -546,7 +548,24 @@ final class Member implements AutoCloseable {
     if (config.identity().discovery() instanceof Discovery.Join) {
       every(TICK_MILLIS, now -> cluster.promoter().promoteSelf(now, cluster.validator()));
     }
+    if (isRestart && host.warmUp.isPresent()) {
+      host.warmUp
+          .get()
+          .await(
+              storage.tempDirectory(),
+              () -> canBeSpared(cluster.health()),
+              host.lifecycle,
+              resources,
+              CLOCK);
+    }
     host.onReady();
+  }
+
+  /// Returns whether another member leads, and a quorum of others serves clients.
+  private boolean canBeSpared(HealthReporter health) {
+    return replica.hasLeader()
+        && replica.raft().status().role() != RoleKind.LEADER
+        && health.isQuorumServing().join();
   }
 
   /// Stops the member if another volume takes the place of its own. This has a thread to itself,
@@ -643,7 +662,9 @@ final class Member implements AutoCloseable {
         StartupProgressLogger.begin("a leader, and for this member to catch up with it");
     try (wait) {
       do {
-        host.lifecycle.on(progress());
+        if (host.lifecycle.on(progress()) instanceof ServerState.WaitingForQuorum) {
+          host.warmUp = Optional.empty(); // clients can connect in that state, and are waiting
+        }
       } while (!await(published));
     } catch (ExecutionException e) {
       throw new StartupException(e);

@@ -66,12 +66,17 @@ final class MemberHost implements AutoCloseable {
   /// The directories that the latest start found or opened, and that its failure is about.
   volatile DirectoryPin directories = new DirectoryPin();
 
+  /// Empty once a member has accepted clients.
+  volatile Optional<WarmUpGate> warmUp;
+
   private final MemberResources resources = new MemberResources(failure -> {}, () -> {});
   private final HttpEndpoints http;
   private volatile boolean isAttached;
 
   /// @throws StartupException if a client URL or a certificate is unusable; nothing is left open
-  MemberHost(MemberConfig config, ServerHooks hooks) throws StartupException {
+  MemberHost(MemberConfig config, ServerHooks hooks, Optional<WarmUpGate> warmUp)
+      throws StartupException {
+    this.warmUp = warmUp;
     this.config = config;
     this.hooks = hooks;
     this.metrics = new ServerMetrics(config, lifecycle::state, actions, CLOCK);
@@ -171,6 +176,7 @@ final class MemberHost implements AutoCloseable {
     if (!lifecycle.on(new LifecycleEvent.Ready()).isServing()) {
       return;
     }
+    warmUp = Optional.empty();
     clients.setServing(true);
     for (MemberConfig.Listeners.ServedUrl servedUrl : config.listeners().servedUrls()) {
       log.atInfo().log("ready to serve client requests");

@@ -90,6 +90,7 @@ final class Supervisor {
       MemberConfig config,
       PortReservations ports,
       ServerHooks hooks,
+      Optional<WarmUpGate> warmUp,
       Consumer<Throwable> failureListener,
       Runnable removalListener)
       throws StartupException {
@@ -100,7 +101,7 @@ final class Supervisor {
         .addKeyValue("snapshot-count", config.get(SNAPSHOT_COUNT))
         .addKeyValue("snapshot-catchup-entries", config.get(SNAPSHOT_CATCHUP_ENTRIES))
         .log("starting an etcd server");
-    MemberHost host = new MemberHost(config, hooks);
+    MemberHost host = new MemberHost(config, hooks, warmUp);
     try {
       Supervisor supervisor = new Supervisor(host, ports, failureListener, removalListener);
       supervisor.runUntilServing(Optional.empty());

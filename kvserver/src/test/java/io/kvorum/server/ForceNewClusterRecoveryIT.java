@@ -149,7 +149,7 @@ class ForceNewClusterRecoveryIT {
     List<Integer> exitCodes = new ArrayList<>();
     ManagedChannel channel =
         Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
-    try (MemberHost host = new MemberHost(config, ServerHooks.NONE);
+    try (MemberHost host = new MemberHost(config, ServerHooks.NONE, Optional.empty());
         Member _ =
             Member.start(
                 host, new MemberResources(_ -> exitCodes.add(1), () -> exitCodes.add(0)))) {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -52,7 +53,8 @@ class MemberLifecycleIT {
   }
 
   private AutoCloseable start(MemberResources resources) throws StartupException {
-    MemberHost host = new MemberHost(member.config(List.of(member)), ServerHooks.NONE);
+    MemberHost host =
+        new MemberHost(member.config(List.of(member)), ServerHooks.NONE, Optional.empty());
     try {
       Member started = Member.start(host, resources);
       return () -> {

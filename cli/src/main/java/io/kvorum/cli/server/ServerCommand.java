@@ -13,6 +13,7 @@ import io.kvorum.server.StartupException;
 import io.kvorum.server.config.ConfigException;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
@@ -82,6 +83,7 @@ public final class ServerCommand {
           KvorumServer.builder(settings)
               .onFailure(FatalErrorHandler.forProcess()::stop)
               .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
+              .warmUp(WarmUp::run, settings.get(Settings.WARM_UP_TIMEOUT))
               .start());
       SystemdNotifier.notifyReady(System.getenv());
     } catch (ConfigException e) {

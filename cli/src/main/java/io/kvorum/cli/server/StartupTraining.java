@@ -8,6 +8,7 @@ import io.kvorum.server.KvorumServer;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +17,8 @@ import java.util.Optional;
 
 /// The training run that populates the JVM's startup cache when the launcher is built. It
 /// bootstraps a cluster in the given directory and serves [TrainingLoad], then restores a backup,
-/// starts a learner and sends it a snapshot. The JVM records the loaded classes and the hot
-/// methods.
+/// starts a learner, sends it a snapshot, and runs the [WarmUp]. The JVM records the loaded classes
+/// and the hot methods.
 ///
 /// The first argument is the directory. The remaining ones are a client command line, run with
 /// `ETCDCTL_ENDPOINTS` set to the first member's address, so that `kvorum ctl` is trained as well.
@@ -46,6 +47,7 @@ public final class StartupTraining {
     restore(backup, directory);
     String members = first.initialClusterEntry() + "," + second.initialClusterEntry();
     start(second.flags("existing", members)).close();
+    WarmUp.run(Files.createTempDirectory("kvorum")); // a socket needs a short path
     System.exit(0);
   }
 

@@ -4,11 +4,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.stub.StreamObserver;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.CompactionRequest;
-import io.kvorum.proto.etcd.Compare;
-import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -21,10 +18,6 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.proto.etcd.TxnRequest;
-import io.kvorum.proto.etcd.WatchCreateRequest;
-import io.kvorum.proto.etcd.WatchGrpc;
-import io.kvorum.proto.etcd.WatchRequest;
-import io.kvorum.proto.etcd.WatchResponse;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,28 +29,21 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 
 /// The client workload for [StartupTraining]. It runs in a separate process, which keeps the client
-/// side of gRPC, HTTP and TLS out of the server's cache and profile.
+/// side of gRPC, HTTP and TLS out of the server's profile.
 ///
-/// Most clients put and get small values. The others behave like Kubernetes: they update larger
-/// objects with guarded transactions, watch them with previous values, list them, and compact.
+/// Most clients put and get small values. The others are [SyntheticController]s.
 final class TrainingLoad {
   private static final long DURATION_NANOS = 5_000_000_000L;
   private static final int CONNECTIONS = 4;
   private static final int SMALL_CLIENTS_PER_CONNECTION = 10;
   private static final int OBJECT_CLIENTS_PER_CONNECTION = 6;
   private static final int KEYS_PER_CLIENT = 1000;
-  private static final int OBJECTS_PER_CLIENT = 20;
   private static final int VALUE_BYTES = 256;
 
-  /// The sizes of a Kubernetes lease, pod and node, in roughly their proportions.
-  private static final int[] OBJECT_BYTES = {900, 900, 900, 900, 900, 10_000, 30_000};
-
-  private static final int UPDATES_PER_LIST = 50;
   private static final long LEASE_ID = 1;
   private static final int ATTACHED_KEYS = 20_000;
   private static final int REVOKE_ITERATIONS = 3;
@@ -117,10 +103,10 @@ final class TrainingLoad {
         clients.add(Thread.startVirtualThread(() -> putAndGet(kv, prefix, deadlineNanos)));
       }
       String resource = "registry/" + connection + "/";
-      watch(channel, resource);
+      new SyntheticController(channel, resource).watch();
       for (int client = 0; client < OBJECT_CLIENTS_PER_CONNECTION; client++) {
-        String prefix = resource + client + "/";
-        clients.add(Thread.startVirtualThread(() -> updateAndList(kv, prefix, deadlineNanos)));
+        var controller = new SyntheticController(channel, resource + client + "/");
+        clients.add(Thread.startVirtualThread(() -> control(controller, deadlineNanos)));
       }
     }
     for (Thread client : clients) {
@@ -131,83 +117,22 @@ final class TrainingLoad {
   private static void putAndGet(KVGrpc.KVBlockingStub kv, String prefix, long deadlineNanos) {
     for (int i = 0; System.nanoTime() < deadlineNanos; i++) {
       ByteString key = ByteString.copyFromUtf8(prefix + i % KEYS_PER_CLIENT);
-      var _ = kv.put(PutRequest.newBuilder().setKey(key).setValue(value(VALUE_BYTES)).build());
+      var _ =
+          kv.put(
+              PutRequest.newBuilder()
+                  .setKey(key)
+                  .setValue(SyntheticController.value(VALUE_BYTES))
+                  .build());
       if (i % 4 == 0) {
         var _ = kv.range(RangeRequest.newBuilder().setKey(key).build());
       }
     }
   }
 
-  private static void updateAndList(KVGrpc.KVBlockingStub kv, String prefix, long deadlineNanos) {
-    long[] modRevisions = new long[OBJECTS_PER_CLIENT];
-    for (int i = 1; System.nanoTime() < deadlineNanos; i++) {
-      int object = i % OBJECTS_PER_CLIENT;
-      ByteString key = ByteString.copyFromUtf8(prefix + object);
-      ByteString value = value(OBJECT_BYTES[i % OBJECT_BYTES.length]);
-      modRevisions[object] =
-          kv.txn(putIfUnchanged(key, value, modRevisions[object])).getHeader().getRevision();
-      if (i % UPDATES_PER_LIST == 0) {
-        var _ = kv.txn(putIfUnchanged(key, value, 0)); // a conflict
-        var _ =
-            kv.range(
-                RangeRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8(prefix))
-                    .setRangeEnd(prefixEnd(prefix))
-                    .setLimit(OBJECTS_PER_CLIENT / 2)
-                    .build());
-        var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).setPrevKv(true).build());
-        modRevisions[object] = 0;
-      }
+  private static void control(SyntheticController controller, long deadlineNanos) {
+    while (System.nanoTime() < deadlineNanos) {
+      controller.step();
     }
-  }
-
-  private static ByteString value(int size) {
-    byte[] bytes = new byte[size];
-    ThreadLocalRandom.current().nextBytes(bytes);
-    return ByteString.copyFrom(bytes);
-  }
-
-  /// Returns the range end for a prefix that ends with a slash.
-  private static ByteString prefixEnd(String prefix) {
-    return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + '0');
-  }
-
-  private static TxnRequest putIfUnchanged(ByteString key, ByteString value, long modRevision) {
-    return TxnRequest.newBuilder()
-        .addCompare(
-            Compare.newBuilder()
-                .setKey(key)
-                .setTarget(Compare.CompareTarget.MOD)
-                .setModRevision(modRevision))
-        .addSuccess(
-            RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value)))
-        .addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
-        .build();
-  }
-
-  /// Watches a prefix until the process exits, and discards the events.
-  private static void watch(Channel channel, String prefix) {
-    WatchCreateRequest.Builder create =
-        WatchCreateRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(prefix))
-            .setRangeEnd(prefixEnd(prefix))
-            .setPrevKv(true);
-    WatchGrpc.newStub(channel)
-        .watch(
-            new StreamObserver<>() {
-              @Override
-              public void onNext(WatchResponse response) {}
-
-              @Override
-              public void onError(Throwable error) {
-                throw new IllegalStateException("the watch failed", error);
-              }
-
-              @Override
-              public void onCompleted() {}
-            })
-        .onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
   }
 
   private static void compact(KVGrpc.KVBlockingStub kv) {

@@ -129,6 +129,10 @@ public final class ClusterBuilder {
     return build().start();
   }
 
+  boolean hasDefaultCommand() {
+    return command.isEmpty();
+  }
+
   List<String> serverCommand() throws IOException {
     return command.isPresent() ? command.get() : ServerKind.KVORUM.command();
   }

@@ -134,6 +134,7 @@ final class NemesisRun {
       flags.add("--auto-replace");
       flags.add("--formation-record=" + directory.resolve("formed"));
       flags.add("--scrub-interval=5s");
+      flags.add("--warm-up-timeout=1s");
     }
     return flags;
   }

@@ -553,6 +553,13 @@ public final class Settings {
           "24h0m0s",
           "Interval between verifications of this member's files and stored data. 0 disables"
               + " them.");
+  public static final Setting<Duration> WARM_UP_TIMEOUT =
+      KVORUM.addForProgram(
+          "warm-up-timeout",
+          DURATION.nonNegative(),
+          "5s",
+          "Maximum time for which a restarted member warms up before it accepts clients, provided"
+              + " that a quorum of other members serves them. 0 disables the warm-up.");
   public static final Setting<Boolean> AUTO_REPAIR =
       KVORUM.add(
           "auto-repair",

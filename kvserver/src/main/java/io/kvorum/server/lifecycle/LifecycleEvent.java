@@ -67,6 +67,9 @@ public sealed interface LifecycleEvent {
   /// The member has caught up, and verifies its data before it serves clients.
   record CheckStarted(String detail) implements LifecycleEvent {}
 
+  /// The member could serve clients, but lets its JVM warm up first.
+  record WarmUpStarted() implements LifecycleEvent {}
+
   /// The member can serve clients.
   record Ready() implements LifecycleEvent {}
 

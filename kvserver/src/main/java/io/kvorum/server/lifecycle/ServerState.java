@@ -13,6 +13,7 @@ import io.kvorum.server.lifecycle.LifecycleEvent.Recovered;
 import io.kvorum.server.lifecycle.LifecycleEvent.RepairLimitReached;
 import io.kvorum.server.lifecycle.LifecycleEvent.StepStarted;
 import io.kvorum.server.lifecycle.LifecycleEvent.StopRequested;
+import io.kvorum.server.lifecycle.LifecycleEvent.WarmUpStarted;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -41,6 +42,10 @@ public sealed interface ServerState {
 
   /// Too many voters reject its data directory, for these reasons.
   record Rejected(List<String> reasons) implements ServerState {}
+
+  /// It has caught up after a restart, and leaves the clients to the other members until its JVM is
+  /// warm (decision 65).
+  record WarmingUp() implements ServerState {}
 
   /// It serves clients. It remains in this state if it loses its quorum, as etcd does.
   record Serving() implements ServerState {}
@@ -81,6 +86,7 @@ public sealed interface ServerState {
       case DirectoryChanged() -> this instanceof Removed ? this : initial();
       case RaftProgress progress -> isStarting() ? observe(progress) : this;
       case CheckStarted(var detail) -> isStarting() ? new Checking(detail) : this;
+      case WarmUpStarted() -> isStarting() ? new WarmingUp() : this;
       case Ready() -> isStarting() ? new Serving() : this;
       case MemberFailed failure -> afterFailure(failure);
       case RepairLimitReached(var detail) ->
@@ -100,7 +106,8 @@ public sealed interface ServerState {
         || this instanceof Bootstrapping
         || this instanceof CatchingUp
         || this instanceof WaitingForQuorum
-        || this instanceof Rejected;
+        || this instanceof Rejected
+        || this instanceof WarmingUp;
   }
 
   private ServerState withDetail(String detail) {
@@ -178,6 +185,7 @@ public sealed interface ServerState {
           "waiting for a quorum: " + progress.summary() + progress.obstacles();
       case Rejected(var reasons) ->
           "rejected by its peers: " + String.join("; ", reasons) + "; " + Remedies.CHOOSE_DATA;
+      case WarmingUp() -> "warming up, while the other members serve clients";
       case Serving() -> "serving";
       case Repairing(var detail, var isAtLimit) -> join("repairing its damaged store", detail);
       case Replacing(var detail, var isAtLimit) ->

@@ -3,13 +3,13 @@ package io.kvorum.simulation.check;
 import static io.kvorum.simulation.check.Violation.Guarantee.EQUAL_REPLICAS;
 import static io.kvorum.simulation.check.Violation.Guarantee.RETAINED_HISTORY;
 
-import io.kvorum.mvcc.rocks.KeyLayout;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MemoryRows;
 import io.kvorum.mvcc.rocks.MetaTable;

@@ -93,6 +93,20 @@ public final class HealthReporter {
     return callAll(HealthReportRequest.newBuilder().setBrief(true).build());
   }
 
+  /// Asks all members whether they serve clients, and returns whether those that do are a quorum.
+  /// Completes within a second.
+  public CompletableFuture<Boolean> isQuorumServing() {
+    String serving = new ServerState.Serving().name();
+    return collectBrief()
+        .thenApply(QuorumCheck::new)
+        .thenApply(
+            quorum ->
+                quorum.availableVoters().stream()
+                        .filter(report -> report.getHealth().getState().equals(serving))
+                        .count()
+                    >= quorum.size());
+  }
+
   private CompletableFuture<ClusterReport> callAll(HealthReportRequest request) {
     return method
         .callAll(request)
