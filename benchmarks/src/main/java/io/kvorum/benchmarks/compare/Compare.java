@@ -3,6 +3,7 @@ package io.kvorum.benchmarks.compare;
 import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.benchmarks.RunInfo;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
@@ -18,6 +19,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -40,6 +45,14 @@ public final class Compare implements Callable<Integer> {
 
   /// Additional flags for all servers. Long runs exceed the default quota of 2 GiB.
   private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=34359738368"));
+
+  @Option(
+      names = "--day",
+      description = "measure three members at ordinary load, in a rolling restart, and overloaded")
+  private boolean day;
+
+  @Option(names = "--nodes", description = "find the largest Kubernetes cluster for one member")
+  private boolean nodes;
 
   @Option(
       names = "--loads",
@@ -71,22 +84,13 @@ public final class Compare implements Callable<Integer> {
       description = "directory of the etcd binaries to compare with (the output of e2e/etcd/build)")
   private @Nullable Path etcd;
 
-  @Option(
-      names = "--rounds",
-      description = "rounds per server and case (5; 3 with --values, 2 with --neighbors)")
+  @Option(names = "--rounds", description = "rounds per server and case (usually 5)")
   private @Nullable Integer rounds;
 
-  @Option(
-      names = "--seconds",
-      description =
-          "measurement time per round in seconds (5; 10 with --loads, 3 with --neighbors)")
+  @Option(names = "--seconds", description = "measurement time per round in seconds (usually 5)")
   private @Nullable Integer seconds;
 
-  @Option(
-      names = "--warm-up",
-      description =
-          "warm-up time per server in seconds"
-              + " (20; 10 with --loads, 15 with --values, 1 with --neighbors)")
+  @Option(names = "--warm-up", description = "warm-up time per server in seconds (usually 20)")
   private @Nullable Integer warmUpSeconds;
 
   @Option(
@@ -102,24 +106,40 @@ public final class Compare implements Callable<Integer> {
   @SuppressWarnings("UnusedVariable") // read by picocli
   private boolean help;
 
-  /// A set of cases. Each run measures one suite.
+  /// A set of cases, with its defaults. Each run measures one suite.
   private enum Suite {
-    ONE_MEMBER("--members 1", "compare-1"),
-    THREE_MEMBERS("--members 3", "compare-3"),
-    LOADS("--loads", "compare-loads"),
-    SLOW_DISK("--slow-disk", "compare-slow-disk"),
-    COLD("--cold", "cold"),
-    TLS("--tls", "compare-tls"),
-    AUTH("--auth", "compare-auth"),
-    NEIGHBORS("--neighbors", "compare-neighbors"),
-    VALUES("--values", "compare-values");
+    ONE_MEMBER("--members 1", "compare-1", 1, 5, 5, 20),
+    THREE_MEMBERS("--members 3", "compare-3", 3, 5, 5, 20),
+    DAY("--day", "compare-day", 3, 3, 20, 180),
+    NODES("--nodes", "compare-nodes", 1, 1, 900, 0),
+    LOADS("--loads", "compare-loads", 1, 5, 10, 10),
+    SLOW_DISK("--slow-disk", "compare-slow-disk", 1, 5, 5, 20),
+    COLD("--cold", "cold", 1, 5, 5, 20),
+    TLS("--tls", "compare-tls", 1, 5, 5, 20),
+    AUTH("--auth", "compare-auth", 1, 5, 5, 20),
+    NEIGHBORS("--neighbors", "compare-neighbors", 1, 2, 3, 1),
+    VALUES("--values", "compare-values", 1, 3, 5, 15);
 
     private final String option;
     private final String resultsName;
+    private final int members;
+    private final int rounds;
+    private final int seconds;
+    private final int warmUpSeconds;
 
-    Suite(String option, String resultsName) {
+    Suite(
+        String option,
+        String resultsName,
+        int members,
+        int rounds,
+        int seconds,
+        int warmUpSeconds) {
       this.option = option;
       this.resultsName = resultsName;
+      this.members = members;
+      this.rounds = rounds;
+      this.seconds = seconds;
+      this.warmUpSeconds = warmUpSeconds;
     }
   }
 
@@ -165,6 +185,10 @@ public final class Compare implements Callable<Integer> {
     Map.of(
             Suite.THREE_MEMBERS,
             members == 3,
+            Suite.DAY,
+            day,
+            Suite.NODES,
+            nodes,
             Suite.LOADS,
             loads,
             Suite.SLOW_DISK,
@@ -188,7 +212,7 @@ public final class Compare implements Callable<Integer> {
     if (selected.size() > 1 || (members != 1 && members != 3)) {
       throw new CommandLine.ParameterException(
           new CommandLine(this),
-          "--members must be 1 or 3, and the other suites are mutually exclusive and require 1");
+          "--members must be 1 or 3, and the other suites are mutually exclusive");
     }
     return selected.isEmpty() ? Suite.ONE_MEMBER : selected.getFirst();
   }
@@ -196,6 +220,8 @@ public final class Compare implements Callable<Integer> {
   private List<Stage> stages(Suite suite, Path directory) throws IOException {
     return switch (suite) {
       case ONE_MEMBER, THREE_MEMBERS -> Stage.forClusterSize(members);
+      case DAY -> Stage.ordinaryDay();
+      case NODES -> Stage.nodeCount();
       case LOADS -> Stage.referenceLoads();
       case SLOW_DISK -> Stage.slowDisk();
       case COLD -> Stage.coldStart();
@@ -220,15 +246,15 @@ public final class Compare implements Callable<Integer> {
   }
 
   private int rounds() {
-    return requireNonNullElse(rounds, neighbors ? 2 : values ? 3 : 5);
+    return requireNonNullElse(rounds, suite().rounds);
   }
 
   private int seconds() {
-    return requireNonNullElse(seconds, neighbors ? 3 : loads ? 10 : 5);
+    return requireNonNullElse(seconds, suite().seconds);
   }
 
   private int warmUpSeconds() {
-    return requireNonNullElse(warmUpSeconds, neighbors ? 1 : loads ? 10 : values ? 15 : 20);
+    return requireNonNullElse(warmUpSeconds, suite().warmUpSeconds);
   }
 
   private void run(Stage stage, List<BenchmarkCase> cases, Path directory, Comparison comparison)
@@ -241,7 +267,7 @@ public final class Compare implements Callable<Integer> {
         ClusterBuilder builder =
             Cluster.builder(directory.resolve(kind.name()))
                 .command(serverCommand)
-                .size(members)
+                .size(suite().members)
                 .flags(flags);
         if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file="))) {
           builder.extraTlsPort();
@@ -252,7 +278,7 @@ public final class Compare implements Callable<Integer> {
       }
       // A new process is still JIT-compiling after one warm-up period, so the first warm-up is
       // twice as long.
-      int warmUp = 2 * warmUpSeconds();
+      int warmUp = (day ? 1 : 2) * warmUpSeconds();
       for (BenchmarkCase benchmarkCase : cases) {
         run(benchmarkCase, Duration.ofSeconds(warmUp), clusters, comparison);
         warmUp = warmUpSeconds();
@@ -269,11 +295,7 @@ public final class Compare implements Callable<Integer> {
       Map<ServerKind, Cluster> clusters,
       Comparison comparison)
       throws IOException, InterruptedException {
-    for (Map.Entry<ServerKind, Cluster> entry : clusters.entrySet()) {
-      System.out.println(benchmarkCase.name() + ": warming up " + entry.getKey());
-      comparison.recordWarmUp(
-          benchmarkCase, entry.getKey(), benchmarkCase.warmUp(entry.getValue(), warmUp));
-    }
+    warmUp(benchmarkCase, warmUp, clusters, comparison);
     for (int round = 1; round <= rounds(); round++) {
       for (Map.Entry<ServerKind, Cluster> entry : clusters.entrySet()) {
         Map<BenchmarkMetric, Double> metrics =
@@ -284,6 +306,27 @@ public final class Compare implements Callable<Integer> {
                 .formatted(
                     benchmarkCase.name(), round, entry.getKey(), ComparisonReport.format(metrics)));
       }
+    }
+  }
+
+  /// Light loads take minutes to warm a server up, so both servers run them at the same time.
+  private void warmUp(
+      BenchmarkCase benchmarkCase,
+      Duration duration,
+      Map<ServerKind, Cluster> clusters,
+      Comparison comparison)
+      throws IOException, InterruptedException {
+    System.out.println(benchmarkCase.name() + ": warming up");
+    try (ExecutorService threads = Executors.newFixedThreadPool(day ? clusters.size() : 1)) {
+      Map<ServerKind, Future<List<PerSecondStats>>> results = new EnumMap<>(ServerKind.class);
+      clusters.forEach(
+          (kind, cluster) ->
+              results.put(kind, threads.submit(() -> benchmarkCase.warmUp(cluster, duration))));
+      for (var result : results.entrySet()) {
+        comparison.recordWarmUp(benchmarkCase, result.getKey(), result.getValue().get());
+      }
+    } catch (ExecutionException e) {
+      throw new IOException("the warm-up failed", e);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.grpc.netty.GrpcSslContexts;
 import io.kvorum.benchmarks.load.BenchmarkKeys;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.CompareAndPutWorkload;
+import io.kvorum.benchmarks.load.ControlPlane.Shape;
 import io.kvorum.benchmarks.load.FanOutWorkload;
 import io.kvorum.benchmarks.load.GreedyClient;
 import io.kvorum.benchmarks.load.GreedyWorkload;
@@ -32,6 +33,9 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
   private static final BenchmarkKeys SMALL_KEYSPACE = BenchmarkKeys.of(10_000);
   private static final BenchmarkKeys MILLION_KEYS = BenchmarkKeys.of(1_000_000);
 
+  /// An open-loop load generator must keep to its schedule even if the servers could use all cores.
+  private static final List<String> YIELD_TO_CLIENTS = List.of("nice", "-n", "10");
+
   /// Populates a server.
   @FunctionalInterface
   interface Preload {
@@ -48,6 +52,26 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
         },
         List.of(),
         cases);
+  }
+
+  /// What three members go through on an ordinary day, and on a bad one.
+  static List<Stage> ordinaryDay() {
+    Shape shape = Shape.small(1_000);
+    return List.of(
+        new Stage(
+            "day",
+            _ -> {},
+            YIELD_TO_CLIENTS,
+            List.of(
+                new OrdinaryLoadCase(Shape.small(100)),
+                new OrdinaryLoadCase(shape),
+                new RollingRestartCase(shape),
+                new OverloadCase())));
+  }
+
+  /// The largest Kubernetes cluster that one member sustains.
+  static List<Stage> nodeCount() {
+    return List.of(new Stage("nodes", _ -> {}, YIELD_TO_CLIENTS, List.of(new NodeCountCase())));
   }
 
   /// The reference loads, each at a fixed rate and then at full speed.

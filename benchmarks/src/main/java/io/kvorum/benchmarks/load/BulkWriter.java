@@ -69,12 +69,22 @@ public final class BulkWriter {
   /// Writes every key once, in transactions that stay within etcd's default limits.
   public void fill(BenchmarkKeys keys) throws IOException, InterruptedException {
 
-    write(keys, keys.count(), Math.clamp(TXN_BYTES / valueSize, 1, MAX_PUTS_PER_TXN));
+    fill(keys, 0);
+  }
+
+  /// Like [#fill(BenchmarkKeys)], but skips the keys below the number `first`.
+  void fill(BenchmarkKeys keys, int first) throws IOException, InterruptedException {
+    write(keys, first, keys.count(), Math.clamp(TXN_BYTES / valueSize, 1, MAX_PUTS_PER_TXN));
   }
 
   /// Cycles through the keys until `puts` values are written, `putsPerTxn` per transaction, and
   /// waits for all responses.
   public void write(BenchmarkKeys benchmarkKeys, int puts, int putsPerTxn)
+      throws IOException, InterruptedException {
+    write(benchmarkKeys, 0, puts, putsPerTxn);
+  }
+
+  private void write(BenchmarkKeys benchmarkKeys, int first, int puts, int putsPerTxn)
       throws IOException, InterruptedException {
     List<ManagedChannel> channels = new ArrayList<>();
     for (int i = 0; i < CONNECTIONS; i++) {
@@ -85,7 +95,7 @@ public final class BulkWriter {
     long reportNanos = startNanos + REPORT_INTERVAL_NANOS;
     try {
       int request = 0;
-      for (int put = 0; put < puts; put += putsPerTxn) {
+      for (int put = first; put < puts; put += putsPerTxn) {
         int end = Math.min(put + putsPerTxn, puts);
         acquire(end - put);
         sendBatch(stubs.get(request++ % CONNECTIONS), put, end, benchmarkKeys);

@@ -28,19 +28,15 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
     Path procDirectory = Path.of("/proc", Long.toString(pid));
     return new ProcessUsage(
         cpuSeconds(Files.readString(procDirectory.resolve("stat"))),
-        readStatusBytes(procDirectory, "VmRSS:"),
-        readStatusBytes(procDirectory, "VmHWM:"));
+        readStatus(procDirectory, "VmRSS:") << 10,
+        readStatus(procDirectory, "VmHWM:") << 10);
   }
 
   /// Returns CPU seconds by thread name, summing threads whose names differ only in a numeric
   /// suffix.
   public static Map<String, Double> cpuSecondsByThread(long pid) throws IOException {
-    List<Path> threads;
-    try (Stream<Path> tasks = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
-      threads = tasks.toList();
-    }
     Map<String, Double> seconds = new TreeMap<>();
-    for (Path thread : threads) {
+    for (Path thread : threads(pid)) {
       try {
         String stat = Files.readString(thread.resolve("stat"));
         String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
@@ -50,6 +46,27 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
       }
     }
     return seconds;
+  }
+
+  /// Returns how often each running thread of these processes has blocked and been woken up.
+  public static Map<Path, Long> wakeUpsByThread(List<Long> pids) throws IOException {
+    Map<Path, Long> counts = new TreeMap<>();
+    for (long pid : pids) {
+      for (Path thread : threads(pid)) {
+        try {
+          counts.put(thread, readStatus(thread, "voluntary_ctxt_switches:"));
+        } catch (NoSuchFileException e) {
+          // The thread just exited.
+        }
+      }
+    }
+    return counts;
+  }
+
+  private static List<Path> threads(long pid) throws IOException {
+    try (Stream<Path> tasks = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
+      return tasks.toList();
+    }
   }
 
   private static double cpuSeconds(String stat) {
@@ -71,10 +88,10 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
         peakBytes + other.peakBytes);
   }
 
-  private static long readStatusBytes(Path procDirectory, String name) throws IOException {
+  private static long readStatus(Path procDirectory, String name) throws IOException {
     for (String line : Files.readAllLines(procDirectory.resolve("status"))) {
       if (line.startsWith(name)) {
-        return Long.parseLong(line.replaceAll("\\D", "")) << 10;
+        return Long.parseLong(line.replaceAll("\\D", ""));
       }
     }
     throw new IOException("no " + name + " in " + procDirectory);

@@ -1,0 +1,96 @@
+package io.kvorum.benchmarks.compare;
+
+import io.kvorum.benchmarks.load.ControlPlane;
+import io.kvorum.benchmarks.load.ControlPlane.Shape;
+import io.kvorum.benchmarks.load.ControlPlane.Stats;
+import io.kvorum.e2e.cluster.Cluster;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/// Offers a cluster twice the rate that it can sustain, and then half of it. Measures how many
+/// requests succeed during the overload, and the latency ten seconds after it.
+final class OverloadCase implements BenchmarkCase {
+  /// So many objects that none is updated again while its previous update is in flight.
+  private static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
+
+  private static final double FIRST_RATE = 2_000;
+  private static final double RATE_STEP = 1.2;
+  private static final Duration STEP_TIME = Duration.ofSeconds(6);
+  private static final double MAX_P99_MILLIS = 500;
+
+  /// A rate gets several attempts, because a JVM may still be compiling.
+  private static final int ATTEMPTS = 3;
+
+  private static final Duration SAMPLE_TIME = Duration.ofSeconds(3);
+  private static final Duration RECOVERY_TIME = Duration.ofSeconds(10);
+
+  private final Map<Cluster, Double> sustainableRates = new HashMap<>();
+
+  @Override
+  public String name() {
+    return "overload";
+  }
+
+  @Override
+  public List<Threshold> thresholds() {
+    return List.of(
+        new Threshold(BenchmarkMetric.SUSTAINABLE_RATE, 1),
+        new Threshold(BenchmarkMetric.GOODPUT, 1));
+  }
+
+  @Override
+  public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
+      throws IOException, InterruptedException {
+    if (!sustainableRates.containsKey(cluster)) {
+      ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), SHAPE);
+    }
+    try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
+      if (!sustainableRates.containsKey(cluster)) {
+        sustainableRates.put(cluster, findSustainableRate(load));
+      }
+      double rate = sustainableRates.get(cluster);
+      load.setRate(rate / 2);
+      Thread.sleep(OrdinaryLoadCase.SETTLE_TIME);
+      Stats before = load.measure(SAMPLE_TIME);
+      load.setRate(2 * rate);
+      Thread.sleep(duration.dividedBy(2)); // until the queues are full and deadlines expire
+      Stats during = load.measure(duration.dividedBy(2));
+      load.setRate(rate / 2);
+      Thread.sleep(RECOVERY_TIME);
+      Stats after = load.measure(SAMPLE_TIME);
+      double sustainableCount = rate * duration.toMillis() / 2e3;
+      return Map.of(
+          BenchmarkMetric.SUSTAINABLE_RATE,
+          rate,
+          BenchmarkMetric.GOODPUT,
+          100 * during.successes() / sustainableCount,
+          BenchmarkMetric.OFFERED,
+          100 * (during.successes() + during.failures()) / sustainableCount,
+          BenchmarkMetric.P50_BEFORE,
+          Stats.millis(before.writes(), 50),
+          BenchmarkMetric.P50_AFTER,
+          Stats.millis(after.writes(), 50));
+    }
+  }
+
+  private static double findSustainableRate(ControlPlane load) throws InterruptedException {
+    double rate = FIRST_RATE;
+    for (int failures = 0; failures < ATTEMPTS; ) {
+      load.setRate(rate);
+      Thread.sleep(STEP_TIME);
+      double p99 = Stats.millis(load.drain().writes(), 99);
+      System.out.printf(Locale.ROOT, "%,.0f requests per second: p99 %.0f ms%n", rate, p99);
+      if (p99 <= MAX_P99_MILLIS) {
+        rate *= RATE_STEP;
+        failures = 0;
+      } else {
+        failures++;
+      }
+    }
+    return rate / RATE_STEP;
+  }
+}
