@@ -48,8 +48,11 @@ public final class Compare implements Callable<Integer> {
 
   @Option(
       names = "--day",
-      description = "measure three members at ordinary load, in a rolling restart, and overloaded")
+      description = "measure three members at ordinary load and in a rolling restart")
   private boolean day;
+
+  @Option(names = "--overload", description = "measure three members at twice their capacity")
+  private boolean overload;
 
   @Option(names = "--nodes", description = "find the largest Kubernetes cluster for one member")
   private boolean nodes;
@@ -111,6 +114,7 @@ public final class Compare implements Callable<Integer> {
     ONE_MEMBER("--members 1", "compare-1", 1, 5, 5, 20),
     THREE_MEMBERS("--members 3", "compare-3", 3, 5, 5, 20),
     DAY("--day", "compare-day", 3, 3, 20, 180),
+    OVERLOAD("--overload", "compare-overload", 3, 3, 20, 45),
     NODES("--nodes", "compare-nodes", 1, 1, 900, 0),
     LOADS("--loads", "compare-loads", 1, 5, 10, 10),
     SLOW_DISK("--slow-disk", "compare-slow-disk", 1, 5, 5, 20),
@@ -182,27 +186,18 @@ public final class Compare implements Callable<Integer> {
 
   private Suite suite() {
     List<Suite> selected = new ArrayList<>();
-    Map.of(
-            Suite.THREE_MEMBERS,
-            members == 3,
-            Suite.DAY,
-            day,
-            Suite.NODES,
-            nodes,
-            Suite.LOADS,
-            loads,
-            Suite.SLOW_DISK,
-            slowDisk,
-            Suite.COLD,
-            cold,
-            Suite.TLS,
-            tls,
-            Suite.AUTH,
-            auth,
-            Suite.NEIGHBORS,
-            neighbors,
-            Suite.VALUES,
-            values)
+    Map.ofEntries(
+            Map.entry(Suite.THREE_MEMBERS, members == 3),
+            Map.entry(Suite.DAY, day),
+            Map.entry(Suite.OVERLOAD, overload),
+            Map.entry(Suite.NODES, nodes),
+            Map.entry(Suite.LOADS, loads),
+            Map.entry(Suite.SLOW_DISK, slowDisk),
+            Map.entry(Suite.COLD, cold),
+            Map.entry(Suite.TLS, tls),
+            Map.entry(Suite.AUTH, auth),
+            Map.entry(Suite.NEIGHBORS, neighbors),
+            Map.entry(Suite.VALUES, values))
         .forEach(
             (suite, isSet) -> {
               if (isSet) {
@@ -221,6 +216,7 @@ public final class Compare implements Callable<Integer> {
     return switch (suite) {
       case ONE_MEMBER, THREE_MEMBERS -> Stage.forClusterSize(members);
       case DAY -> Stage.ordinaryDay();
+      case OVERLOAD -> Stage.overload();
       case NODES -> Stage.nodeCount();
       case LOADS -> Stage.referenceLoads();
       case SLOW_DISK -> Stage.slowDisk();

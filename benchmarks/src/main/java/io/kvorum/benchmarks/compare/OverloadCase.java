@@ -1,8 +1,11 @@
 package io.kvorum.benchmarks.compare;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.benchmarks.load.ControlPlane;
 import io.kvorum.benchmarks.load.ControlPlane.Shape;
 import io.kvorum.benchmarks.load.ControlPlane.Stats;
+import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,13 +20,13 @@ final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
   private static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
 
-  private static final double FIRST_RATE = 2_000;
+  private static final double FIRST_RATE = 1_500;
   private static final double RATE_STEP = 1.2;
   private static final Duration STEP_TIME = Duration.ofSeconds(6);
   private static final double MAX_P99_MILLIS = 500;
 
-  /// A rate gets several attempts, because a JVM may still be compiling.
-  private static final int ATTEMPTS = 3;
+  /// A rate gets a second attempt, because one pause can spoil the first.
+  private static final int ATTEMPTS = 2;
 
   private static final Duration SAMPLE_TIME = Duration.ofSeconds(3);
   private static final Duration RECOVERY_TIME = Duration.ofSeconds(10);
@@ -43,16 +46,22 @@ final class OverloadCase implements BenchmarkCase {
   }
 
   @Override
+  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
+      throws IOException, InterruptedException {
+    ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), SHAPE);
+    try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
+      load.setRate(FIRST_RATE);
+      Thread.sleep(duration);
+      sustainableRates.put(cluster, findSustainableRate(load));
+    }
+    return List.of();
+  }
+
+  @Override
   public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    if (!sustainableRates.containsKey(cluster)) {
-      ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), SHAPE);
-    }
     try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
-      if (!sustainableRates.containsKey(cluster)) {
-        sustainableRates.put(cluster, findSustainableRate(load));
-      }
-      double rate = sustainableRates.get(cluster);
+      double rate = requireNonNull(sustainableRates.get(cluster));
       load.setRate(rate / 2);
       Thread.sleep(OrdinaryLoadCase.SETTLE_TIME);
       Stats before = load.measure(SAMPLE_TIME);
@@ -77,7 +86,8 @@ final class OverloadCase implements BenchmarkCase {
     }
   }
 
-  private static double findSustainableRate(ControlPlane load) throws InterruptedException {
+  private static double findSustainableRate(ControlPlane load)
+      throws IOException, InterruptedException {
     double rate = FIRST_RATE;
     for (int failures = 0; failures < ATTEMPTS; ) {
       load.setRate(rate);
@@ -90,6 +100,9 @@ final class OverloadCase implements BenchmarkCase {
       } else {
         failures++;
       }
+    }
+    if (rate == FIRST_RATE) {
+      throw new IOException("the cluster does not sustain the lowest rate");
     }
     return rate / RATE_STEP;
   }

@@ -54,7 +54,7 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
         cases);
   }
 
-  /// What three members go through on an ordinary day, and on a bad one.
+  /// What three members go through on an ordinary day.
   static List<Stage> ordinaryDay() {
     Shape shape = Shape.small(1_000);
     return List.of(
@@ -65,8 +65,12 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
             List.of(
                 new OrdinaryLoadCase(Shape.small(100)),
                 new OrdinaryLoadCase(shape),
-                new RollingRestartCase(shape),
-                new OverloadCase())));
+                new RollingRestartCase(shape))));
+  }
+
+  /// Three members at twice the rate that they sustain.
+  static List<Stage> overload() {
+    return List.of(new Stage("overload", _ -> {}, YIELD_TO_CLIENTS, List.of(new OverloadCase())));
   }
 
   /// The largest Kubernetes cluster that one member sustains.
