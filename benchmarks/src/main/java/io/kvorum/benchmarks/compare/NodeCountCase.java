@@ -72,8 +72,11 @@ final class NodeCountCase implements BenchmarkCase {
       Shape shape = Shape.large(NODE_COUNTS.get(step));
       ControlPlane.grow(cluster.member(0).endpoint(), previous, shape);
       previous = shape;
+      if (passesShortRun(cluster, shape)) {
+        continue;
+      }
       // The first attempt can suffer from the background work that the new objects have caused.
-      if (!passesShortRun(cluster, shape) && !passesShortRun(cluster, shape)) {
+      if (!passesShortRun(cluster, shape)) {
         return step - 1;
       }
     }
