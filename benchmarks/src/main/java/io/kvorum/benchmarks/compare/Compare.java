@@ -114,7 +114,7 @@ public final class Compare implements Callable<Integer> {
     ONE_MEMBER("--members 1", "compare-1", 1, 5, 5, 20),
     THREE_MEMBERS("--members 3", "compare-3", 3, 5, 5, 20),
     DAY("--day", "compare-day", 3, 3, 20, 180),
-    OVERLOAD("--overload", "compare-overload", 3, 3, 20, 45),
+    OVERLOAD("--overload", "compare-overload", 3, 3, 20, 60),
     NODES("--nodes", "compare-nodes", 1, 1, 900, 0),
     LOADS("--loads", "compare-loads", 1, 5, 10, 10),
     SLOW_DISK("--slow-disk", "compare-slow-disk", 1, 5, 5, 20),

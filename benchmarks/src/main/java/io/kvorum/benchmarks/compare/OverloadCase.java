@@ -20,7 +20,7 @@ final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
   private static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
 
-  private static final double FIRST_RATE = 1_500;
+  private static final double FIRST_RATE = 1_000;
   private static final double RATE_STEP = 1.2;
   private static final Duration STEP_TIME = Duration.ofSeconds(6);
   private static final double MAX_P99_MILLIS = 500;
