@@ -52,6 +52,7 @@ final class OverloadCase implements BenchmarkCase {
     try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
       load.setRate(FIRST_RATE);
       Thread.sleep(duration);
+      var _ = load.drain();
       sustainableRates.put(cluster, findSustainableRate(load));
     }
     return List.of();
