@@ -3,7 +3,7 @@ package io.kvorum.mvcc;
 import java.util.BitSet;
 import java.util.zip.CRC32C;
 
-/// A Bloom filter of keys, with one hash function and a fixed size. About 1% of its answers are
+/// A Bloom filter of keys, with one hash function and a fixed size. About 1% of its lookups are
 /// false positives for every 700,000 keys. Not thread-safe.
 final class KeyFilter {
   private static final int BITS = 1 << 26;
