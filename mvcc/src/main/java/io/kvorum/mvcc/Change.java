@@ -25,7 +25,9 @@ public record Change(Kind kind, KeyValue keyValue, Optional<KeyValue> previous) 
     return of(key, record, ValueTable.get(view, record), Optional.empty());
   }
 
-  static Change of(byte[] key, StoredRecord record, ByteString value, Optional<KeyValue> previous) {
+  /// Returns the change that wrote `record`, whose value is `value`.
+  public static Change of(
+      byte[] key, StoredRecord record, ByteString value, Optional<KeyValue> previous) {
     return record.isLive()
         ? new Change(Kind.PUT, KeyValue.of(key, record, value), previous)
         : new Change(

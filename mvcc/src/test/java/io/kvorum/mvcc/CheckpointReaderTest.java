@@ -56,7 +56,7 @@ class CheckpointReaderTest {
     try (CheckpointReader checkpoint = CheckpointReader.open(checkpointDir, directory)) {
       assertThat(checkpoint.metadata().currentRevision()).isEqualTo(model.currentRevision());
       assertThat(checkpoint.metadata().compactedRevision()).isEqualTo(model.compacted());
-      checkpoint.forEachVersion(versions::add);
+      checkpoint.forEachVersion(CheckpointReader.Values.STORED, versions::add);
       checkpoint.forEachLease(leases::add);
     }
 
@@ -107,7 +107,8 @@ class CheckpointReaderTest {
     List<String> versions = new ArrayList<>();
     try (CheckpointReader checkpoint =
         CheckpointReader.open(directory.resolve("checkpoint"), directory)) {
-      checkpoint.forEachVersion(version -> versions.add(format(version)));
+      checkpoint.forEachVersion(
+          CheckpointReader.Values.STORED, version -> versions.add(format(version)));
     }
 
     assertThat(versions)

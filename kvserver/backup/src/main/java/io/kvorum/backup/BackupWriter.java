@@ -58,11 +58,11 @@ final class BackupWriter {
     return cluster.version().map(ClusterVersion::getClusterVersion).orElse("");
   }
 
-  /// Writes all buckets. The output is deterministic for a given checkpoint.
-  BoltWriter.Header write() throws IOException {
+  /// Writes all buckets. The header depends only on the checkpoint, and not on `values`.
+  BoltWriter.Header write(CheckpointReader.Values values) throws IOException {
     for (Bucket bucket : Bucket.values()) {
       switch (bucket) {
-        case KEY -> checkpoint.forEachVersion(this::putVersion);
+        case KEY -> checkpoint.forEachVersion(values, this::putVersion);
         case LEASE -> checkpoint.forEachLease(this::putLease);
         case ALARM, AUTH, AUTH_ROLES, AUTH_USERS, CLUSTER, MEMBERS, MEMBERS_REMOVED, META -> {
           for (Map.Entry<ByteString, ByteString> row : rows(bucket).entrySet()) {

@@ -5,6 +5,7 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.checkpoint.CheckpointReader;
+import io.kvorum.mvcc.checkpoint.CheckpointReader.Values;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
@@ -113,7 +114,7 @@ public final class OnlineBackupSource implements BackupSource {
       Path workDirectory = Files.createTempDirectory(tempDirectory, "backup-");
       try (CheckpointReader checkpoint = createCheckpoint(workDirectory)) {
         BoltWriter sizingWriter = new BoltWriter(chunkedStream(target, bytes -> {}));
-        BoltWriter.Header header = new BackupWriter(checkpoint, sizingWriter).write();
+        BoltWriter.Header header = new BackupWriter(checkpoint, sizingWriter).write(Values.BLANK);
         permit.release(); // the second pass runs at the target's pace
         return send(checkpoint, header, target);
       } finally {
@@ -171,7 +172,7 @@ public final class OnlineBackupSource implements BackupSource {
     BackupWriter writer = new BackupWriter(checkpoint, new BoltWriter(out));
     target.begin(header.fileBytes(), writer.version());
     header.metaPages().writeTo(out);
-    if (!writer.write().equals(header)) {
+    if (!writer.write(Values.STORED).equals(header)) {
       throw new IOException("the checkpoint changed during the backup");
     }
     return ByteString.copyFrom(sha256.digest());

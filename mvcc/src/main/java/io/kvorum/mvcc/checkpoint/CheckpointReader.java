@@ -17,12 +17,13 @@ import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.RowCursor;
-import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import io.kvorum.mvcc.rocks.ValueTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,7 @@ public final class CheckpointReader implements AutoCloseable {
   private final CheckpointView view;
   private final CheckpointMetadata metadata;
   private final Path tempDir;
+  private byte[] zeros = {};
   private @Nullable VersionSorter
       compactedVersions; // the versions at the compacted revision; built lazily
 
@@ -57,12 +59,14 @@ public final class CheckpointReader implements AutoCloseable {
   /// A version of a key.
   ///
   /// @param keyValue the key-value; for a delete, only the key and revision are set
-  public record Version(Revision revision, Change.Kind kind, KeyValue keyValue) {
-    static Version load(StateView view, byte[] key, StoredRecord record) {
-      Revision revision = new Revision(record.modRevision(), record.modSubRevision());
-      Change change = Change.load(view, key, record);
-      return new Version(revision, change.kind(), change.keyValue());
-    }
+  public record Version(Revision revision, Change.Kind kind, KeyValue keyValue) {}
+
+  /// What a [Version] has for its value.
+  public enum Values {
+    /// The stored value.
+    STORED,
+    /// As many zeros as the value has bytes, for callers that only need sizes.
+    BLANK
   }
 
   /// Opens the checkpoint in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException] or
@@ -113,7 +117,7 @@ public final class CheckpointReader implements AutoCloseable {
   ///
   /// The first call sorts the compacted versions, and later calls reuse the result. After a
   /// failure, the checkpoint can only be closed.
-  public void forEachVersion(IoConsumer<Version> consumer) throws IOException {
+  public void forEachVersion(Values values, IoConsumer<Version> consumer) throws IOException {
     long compactedRevision = Math.max(0, metadata.compactedRevision());
     HistoryTable history = new HistoryTable(view);
     try {
@@ -123,17 +127,32 @@ public final class CheckpointReader implements AutoCloseable {
           addCompactedVersions(compactedRevision, history, compactedVersions);
         }
         compactedVersions.forEach(
-            entry -> consumer.accept(Version.load(view, entry.key(), entry.record())));
+            entry -> consumer.accept(load(entry.key(), entry.record(), values)));
       }
       try (HistoryIterator changes =
           history.scan(compactedRevision + 1, metadata.currentRevision())) {
         for (HistoryEntry entry = changes.next(); entry != null; entry = changes.next()) {
-          consumer.accept(Version.load(view, entry.key(), entry.newRecord()));
+          consumer.accept(load(entry.key(), entry.newRecord(), values));
         }
       }
     } catch (HistoryGapException e) {
       throw StorageException.corruption("%s", String.valueOf(e.getMessage()));
     }
+  }
+
+  private Version load(byte[] key, StoredRecord record, Values values) {
+    ByteString value =
+        values == Values.STORED ? ValueTable.get(view, record) : blank(record.valueSize());
+    Change change = Change.of(key, record, value, Optional.empty());
+    Revision revision = new Revision(record.modRevision(), record.modSubRevision());
+    return new Version(revision, change.kind(), change.keyValue());
+  }
+
+  private ByteString blank(int size) {
+    if (zeros.length < size) {
+      zeros = new byte[size];
+    }
+    return UnsafeByteOperations.unsafeWrap(zeros, 0, size);
   }
 
   /// Adds the versions at or below the compacted revision. Keys unchanged since then are read from

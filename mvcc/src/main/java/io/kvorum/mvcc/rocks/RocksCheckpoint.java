@@ -20,7 +20,7 @@ import org.rocksdb.SstFileReader;
 /// A checkpoint that RocksDB has opened read-only.
 final class RocksCheckpoint implements CheckpointView {
   private static final long MEMORY_BYTES = 4 << 20;
-  private static final int MAX_OPEN_FILES = 16;
+  private static final int MAX_OPEN_FILES = 32;
   private static final byte[] MIN_KEY = {};
 
   private final RocksDbConfig config;
@@ -43,6 +43,7 @@ final class RocksCheckpoint implements CheckpointView {
         .options()
         .setCreateIfMissing(false)
         .setMaxOpenFiles(MAX_OPEN_FILES)
+        .setTableCacheNumshardbits(0) // with more shards than files, two files can evict each other
         .setDbLogDir(logDirectory.toString());
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     RocksCheckpoint view;
