@@ -67,6 +67,7 @@ nav:
       - Authentication: operate/auth.md
       - operate/backup.md
       - Migration: operate/migration.md
+      - Standby: operate/standby.md
       - operate/maintenance.md
       - operate/monitoring.md
       - operate/console.md

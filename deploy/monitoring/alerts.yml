@@ -270,6 +270,36 @@ groups:
           summary: '{{ $labels.instance }} has not written a backup for {{ $value | humanizeDuration }}.'
           description: 'Its log gives the reason ("failed to write backup"). Often the --snapshot-dir volume is full: enlarge it, or lower --snapshot-keep and delete old backups.'
 
+  - name: kvorum-standby
+    rules:
+      - alert: KvorumStandbyStopped
+        expr: kvorum_standby_phase{phase="stopped"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The standby of {{ $labels.instance }} has stopped following its source.'
+          description: 'The source was restored, emptied or replaced, and the standby has kept its data. "kvorum ctl doctor" gives the reason and the options.'
+      - alert: KvorumStandbySourceFenced
+        expr: kvorum_standby_source_fenced == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Neither the standby of {{ $labels.instance }} nor its source accepts writes.'
+          description: 'A promotion is unfinished. Run "kvorum promote" again, or "kvorum promote --abort".'
+      - alert: KvorumStandbyLagging
+        expr: kvorum_standby_lag_seconds > 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The standby of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its source.'
+          description: '"kvorum ctl doctor" says what keeps it from following.'
+      - alert: KvorumStandbyUnverified
+        expr: time() - kvorum_standby_verified_timestamp_seconds > 3600 and ignoring (phase) kvorum_standby_phase{phase="following"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The standby of {{ $labels.instance }} has not been compared with its source for more than an hour.'
+          description: 'It does not compact until it has. Run "kvorum promote --dry-run", which compares all keys at full speed.'
+
   - name: kvorum-audit
     rules:
       - alert: KvorumAuditRecordsDropped

@@ -124,6 +124,18 @@ tests:
       - {series: 'kvorum_scrub_last_success_timestamp_seconds{instance="scrub-disabled"}', values: '0x90'}
       - {series: 'kvorum_scrub_interval_seconds{instance="scrub-disabled"}', values: '0x90'}
 
+      - {series: 'kvorum_standby_phase{instance="abandoned", phase="stopped"}', values: '1x90'}
+      - {series: 'kvorum_standby_phase{instance="late-standby", phase="stopped"}', values: '0x90'}
+      - {series: 'kvorum_standby_source_fenced{instance="half-promoted"}', values: '0x80 1x10'}
+      - {series: 'kvorum_standby_source_fenced{instance="promoting"}', values: '0x89 1'}
+      - {series: 'kvorum_standby_lag_seconds{instance="old-standby"}', values: '31x90'}
+      - {series: 'kvorum_standby_lag_seconds{instance="late-standby"}', values: '30x90'}
+      - {series: 'kvorum_standby_phase{instance="old-standby", phase="following"}', values: '1x90'}
+      - {series: 'kvorum_standby_verified_timestamp_seconds{instance="old-standby"}', values: '0x90'}
+      - {series: 'kvorum_standby_phase{instance="late-standby", phase="following"}', values: '1x90'}
+      - {series: 'kvorum_standby_verified_timestamp_seconds{instance="late-standby"}', values: '1800x90'}
+      - {series: 'kvorum_standby_verified_timestamp_seconds{instance="promoted"}', values: '0x90'}
+
       - {series: 'kvorum_audit_dropped_records_total{instance="dropping"}', values: '0x80 1x10'}
       - {series: 'kvorum_audit_dropped_records_total{instance="dropped-earlier"}', values: '0x60 9x30'}
 
@@ -183,6 +195,10 @@ tests:
           - {labels: '{alertname="KvorumQuotaSoonUsedUp", severity="warning", instance="growing-fast"}', value: 1}
           - {labels: '{alertname="KvorumFilesLarge", severity="warning", instance="fragmented"}', value: 1}
           - {labels: '{alertname="KvorumBackupOld", severity="warning", instance="without-backup"}', value: 1}
+          - {labels: '{alertname="KvorumStandbyStopped", severity="critical", instance="abandoned"}', value: 1}
+          - {labels: '{alertname="KvorumStandbySourceFenced", severity="critical", instance="half-promoted"}', value: 1}
+          - {labels: '{alertname="KvorumStandbyLagging", severity="warning", instance="old-standby"}', value: 1}
+          - {labels: '{alertname="KvorumStandbyUnverified", severity="warning", instance="old-standby"}', value: 1}
           - {labels: '{alertname="KvorumAuditRecordsDropped", severity="warning", instance="dropping"}', value: 1}
           - {labels: '{alertname="KvorumCertificateExpires", severity="warning", instance="expires-soon"}', value: 1}
           - {labels: '{alertname="KvorumCertificateUnusable", severity="warning", instance="broken-files"}', value: 1}

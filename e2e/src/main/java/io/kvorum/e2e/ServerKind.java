@@ -32,10 +32,19 @@ public enum ServerKind {
 
   /// Returns the command that restores a Kvorum backup, without arguments.
   public static List<String> restoreCommand() throws IOException {
-    List<String> command = new ArrayList<>(KVORUM.command());
-    String server = command.removeLast();
-    command.add(server.equals("server") ? "snapshot" : "io.kvorum.cli.snapshot.SnapshotCommand");
+    List<String> command = otherCommand("snapshot", "io.kvorum.cli.snapshot.SnapshotCommand");
     command.add("restore");
+    return command;
+  }
+
+  /// Returns the command that runs `kvorum ctl`, without arguments.
+  public static List<String> ctlCommand() throws IOException {
+    return otherCommand("ctl", "io.kvorum.cli.ctl.Ctl");
+  }
+
+  private static List<String> otherCommand(String name, String mainClass) throws IOException {
+    List<String> command = new ArrayList<>(KVORUM.command());
+    command.add(command.removeLast().equals("server") ? name : mainClass);
     return command;
   }
 

@@ -34,7 +34,6 @@ import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.common.DirectoryChangedException;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchHub;
-import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
@@ -103,6 +102,9 @@ import io.kvorum.server.rpc.ReadinessInterceptor;
 import io.kvorum.server.rpc.ResponseHeaders;
 import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.WriteExecutor;
+import io.kvorum.server.standby.Standby;
+import io.kvorum.server.standby.StandbyLimits;
+import io.kvorum.server.standby.StandbyService;
 import io.kvorum.server.watch.WatchService;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -172,6 +174,7 @@ final class Member implements AutoCloseable {
       HealthReporter health,
       ClusterMonitor monitor,
       DiskSpaceGuard diskGuard,
+      Standby standby,
       List<LongConsumer> ticks) {}
 
   /// Starts a member and blocks until it is serving clients, which may require waiting for a
@@ -283,6 +286,15 @@ final class Member implements AutoCloseable {
             threads.pools().background(),
             nowNanos);
     var diskGuard = new DiskSpaceGuard(self, replica.transfers(), host.actions, nowNanos);
+    var standby =
+        new Standby(
+            config,
+            storage,
+            new Standby.Replication(
+                replica.proposals(), cluster, replica::isLeader, diskGuard::rejectsGrowth),
+            host.hooks.tune(StandbyLimits.DEFAULT),
+            CLOCK,
+            resources);
     var sources =
         new HealthReporter.Sources(
             host.lifecycle::state,
@@ -292,6 +304,7 @@ final class Member implements AutoCloseable {
             replica.disk(),
             disks,
             connections,
+            standby::status,
             InstantSource.system());
     var health = new HealthReporter(config, sources, metrics.health(), broadcaster);
     var monitor =
@@ -363,7 +376,16 @@ final class Member implements AutoCloseable {
             disks::tick,
             monitor::tick);
     return new ClusterServices(
-        broadcaster, lessor, validator, promoter, scrubber, health, monitor, diskGuard, ticks);
+        broadcaster,
+        lessor,
+        validator,
+        promoter,
+        scrubber,
+        health,
+        monitor,
+        diskGuard,
+        standby,
+        ticks);
   }
 
   private Set<MemberId> voters() {
@@ -401,6 +423,7 @@ final class Member implements AutoCloseable {
             metrics.backupRecorder(),
             defragmentation());
     var auth = new AuthService(context, tokens, config.get(BCRYPT_COST));
+    var standby = new StandbyService(context, cluster.standby());
     var admin =
         new AdminService(
             new StoreInspector(
@@ -417,13 +440,14 @@ final class Member implements AutoCloseable {
                 watch,
                 new Random()),
             new Doctor(context, auth, cluster.health(), InstantSource.system()),
-            members);
+            members,
+            standby);
 
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
     services.addAll(CoordinationServices.create(context, kv, leases, watches));
     services.addAll(List.of(members, maintenance, auth, admin));
     services.replaceAll(service -> () -> host.hooks.decorate(service.bindService()));
-    services.replaceAll(service -> () -> ServerInterceptors.intercept(service, host.load));
+    services.replaceAll(service -> () -> ServerInterceptors.intercept(service, standby, host.load));
     var calls = new ClientServices(context, sizes, readIndex, metrics.calls(), auditLog);
 
     every(TICK_MILLIS, now -> context.readBudget().tick());
@@ -544,6 +568,7 @@ final class Member implements AutoCloseable {
       checks.checkInitialHash(cluster.scrubber());
     }
     recordFormation();
+    startStandby(cluster.standby());
     scheduleMaintenance();
     if (config.identity().discovery() instanceof Discovery.Join) {
       every(TICK_MILLIS, now -> cluster.promoter().promoteSelf(now, cluster.validator()));
@@ -561,11 +586,25 @@ final class Member implements AutoCloseable {
     host.onReady();
   }
 
+  private void startStandby(Standby standby) throws StartupException {
+    try {
+      if (!standby.begin()) {
+        throw new StartupException(
+            "--standby-of: this cluster has data of its own; a standby starts from empty data directories");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while becoming a standby", e);
+    }
+    if (replica.clusterState().isStandby()) {
+      metrics.register(standby);
+    }
+    resources.add(standby).start();
+  }
+
   /// Returns whether another member leads, and a quorum of others serves clients.
   private boolean canBeSpared(HealthReporter health) {
-    return replica.hasLeader()
-        && replica.raft().status().role() != RoleKind.LEADER
-        && health.isQuorumServing().join();
+    return replica.hasLeader() && !replica.isLeader() && health.isQuorumServing().join();
   }
 
   /// Stops the member if another volume takes the place of its own. This has a thread to itself,
@@ -716,7 +755,7 @@ final class Member implements AutoCloseable {
                   new AutoCompactor(
                       schedule,
                       store::currentRevision,
-                      () -> replica.raft().status().role() == RoleKind.LEADER,
+                      () -> replica.isLeader() && !replica.clusterState().isStandby(),
                       replica.proposals());
               every(TICK_MILLIS, compactor::tick);
             });

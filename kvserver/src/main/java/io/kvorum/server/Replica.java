@@ -17,6 +17,7 @@ import io.kvorum.raft.ProposalRejection;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.RaftRecoveryException;
 import io.kvorum.raft.Ready.SnapshotRequest;
+import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
@@ -288,6 +289,10 @@ final class Replica implements ServingState {
   @Override
   public boolean hasLeader() {
     return raft.status().leader().isPresent();
+  }
+
+  boolean isLeader() {
+    return raft.status().role() == RoleKind.LEADER;
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.kvorum.mvcc.watch.WatchLimits;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.replica.apply.ApplyLimits;
+import io.kvorum.server.standby.StandbyLimits;
 import io.netty.channel.Channel;
 
 /// The points at which `kvorum-embedded` (decision 52) and the simulator (decision 63) extend a
@@ -46,6 +47,10 @@ public interface ServerHooks {
   }
 
   default ApplyLimits tune(ApplyLimits limits) {
+    return limits;
+  }
+
+  default StandbyLimits tune(StandbyLimits limits) {
     return limits;
   }
 

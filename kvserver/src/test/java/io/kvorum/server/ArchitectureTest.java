@@ -89,15 +89,15 @@ class ArchitectureTest {
   }
 
   /// Code that reads keys for a client must declare them and be authorized. [MaintenanceService]
-  /// only hashes the store, and its methods require the `root` role. `MemberProbes` returns nothing
-  /// that it reads.
+  /// only hashes the store, and its methods require the `root` role. `MemberProbes` and a standby
+  /// return nothing that they read.
   @Test
   void keys_readByServices_onlyThroughAccessControl() {
     noClasses()
         .that()
         .doNotHaveFullyQualifiedName(AccessControl.class.getName())
         .and()
-        .haveNameNotMatching(".*[.]MemberProbes")
+        .haveNameNotMatching(".*[.](MemberProbes|standby[.].*)")
         .and()
         .doNotHaveFullyQualifiedName(MaintenanceService.class.getName())
         .should()

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.BlockCountTracker;
+import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.SpilledDeletes;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
@@ -14,10 +15,12 @@ final class ApplierView implements AutoCloseable {
   final StateBatch rows;
   final BlockCountTracker blocks;
   final LatestRecordLookup latestRecords;
-  private final RecordCache cache;
+  private final long cacheBytes;
+  private RecordCache cache;
   final StoreCounters counters;
   final KeyWriter keyWriter;
   MetadataHash metadataHash;
+  boolean isRebasing;
 
   ApplierView(StateDb db, StoreOptions options, StateRecord state) {
     this.db = db;
@@ -28,14 +31,28 @@ final class ApplierView implements AutoCloseable {
     try {
       this.blocks = new BlockCountTracker(rows, options.targetBlockKeys());
       this.metadataHash = MetadataHash.of(rows);
+      this.isRebasing = hasRebaseMarker(rows);
     } catch (RuntimeException e) {
       rows.close(); // or closing the database would wait forever
       throw e;
     }
-    this.cache = new RecordCache(options.recordCacheBytes());
+    this.cacheBytes = options.recordCacheBytes();
+    this.cache = new RecordCache(cacheBytes);
     this.latestRecords = new LatestRecordLookup(rows, hasher, cache);
     this.counters = new StoreCounters(state);
     this.keyWriter = new KeyWriter(rows, blocks, latestRecords, hasher, counters);
+  }
+
+  private static boolean hasRebaseMarker(StateBatch rows) {
+    byte[] marker = MetaTable.get(rows, StoreRebase.MARKER);
+    return marker != null && marker.length > 0;
+  }
+
+  /// Leaves the cache to the states that are already pinned. A reader takes any cached record that
+  /// is no newer than its state for its own, which does not hold for the records of a rebase.
+  void replaceCache() {
+    cache = new RecordCache(cacheBytes);
+    latestRecords.setCache(cache);
   }
 
   CurrentKeySpace currentKeys() {
@@ -62,7 +79,13 @@ final class ApplierView implements AutoCloseable {
   /// Pins the last written state for publication.
   PinnedState pin(StateRecord committedState, DecodedAuth auth) {
     return new PinnedState(
-        committedState, db.newSnapshotView(), blocks.publish(), cache, auth, metadataHash.sum());
+        committedState,
+        db.newSnapshotView(),
+        blocks.publish(),
+        isRebasing ? new RecordCache(0) : cache,
+        auth,
+        metadataHash.sum(),
+        isRebasing);
   }
 
   /// Discards all changes since the last write.
@@ -73,6 +96,7 @@ final class ApplierView implements AutoCloseable {
     latestRecords.clear();
     counters.reset(committedState);
     metadataHash = MetadataHash.of(rows);
+    isRebasing = hasRebaseMarker(rows);
   }
 
   @Override

@@ -139,6 +139,17 @@ public final class ApplyBatch {
     return new CompactResult.Success();
   }
 
+  /// Returns the means to begin or continue a rebase.
+  public StoreRebase rebase() {
+    checkNoOpenTxn();
+    return new StoreRebase(this, view);
+  }
+
+  public StagingArea staging() {
+    checkOpen();
+    return new StagingArea(view.rows);
+  }
+
   /// Inserts or updates a lease.
   public void putLease(LeaseRecord lease) {
     checkOpen();

@@ -27,11 +27,8 @@ public final class BulkLoader {
     this.keyWriter = store.view().keyWriter;
     store.view().latestRecords.beginBulkLoad();
     counters.compactedRevision = compactedRevision;
-    counters.currentRevision = Math.max(counters.currentRevision, compactedRevision);
     if (compactedRevision >= FIRST_HISTORY_REVISION) {
-      // History must not start with a gap, and this revision's events may be gone. Use the empty
-      // key, which cannot be watched, as a placeholder.
-      keyWriter.restoreDelete(ByteString.EMPTY, compactedRevision);
+      keyWriter.beginRestore(compactedRevision);
     }
   }
 

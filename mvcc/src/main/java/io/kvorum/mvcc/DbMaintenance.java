@@ -324,6 +324,7 @@ final class DbMaintenance implements AutoCloseable {
   }
 
   private void compactNow(StateDb db, StateRecord durableState, CompletableFuture<Void> future) {
+    db.engine().dropStagedChunks();
     if (durableState.compactedRevision() <= 0) {
       future.complete(null);
       return;

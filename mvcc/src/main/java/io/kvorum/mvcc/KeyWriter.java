@@ -134,6 +134,36 @@ final class KeyWriter {
     updateLeaseAttachment(key, liveRecord.lease(), 0);
   }
 
+  /// Makes `revision` the current and the compacted revision, so that keys can be restored at it.
+  void beginRestore(long revision) {
+    counters.currentRevision = revision;
+    counters.compactedRevision = revision;
+    counters.compactedHistoryBytes = counters.cumulativeHistoryBytes;
+    restoredEvents = 0;
+    // History must not start with a gap, and this revision's events may be gone. Use the empty
+    // key, which cannot be watched, as a placeholder.
+    restoreDelete(ByteString.EMPTY, revision);
+  }
+
+  /// Continues a restore whose compacted revision already has this many events.
+  void resumeRestore(int events) {
+    restoredEvents = events;
+  }
+
+  /// Removes a key, if it is live, without an event or a tombstone.
+  ///
+  /// @param revision the revision that releases its value
+  void evict(byte[] key, long revision) {
+    LatestRecord previous = latestRecords.get(key);
+    StoredRecord liveRecord = previous.liveRecord();
+    if (liveRecord != null) {
+      rows.remove(ColumnFamily.LATEST, key);
+      onKeyRemoved(key, liveRecord, revision);
+      counters.liveHashSum -= previous.hash();
+      latestRecords.invalidate(key);
+    }
+  }
+
   /// Restores a key-value as it existed in the source store at the compacted revision (spec/mvcc.md
   /// §11.6).
   void restore(KeyValue kv) {
@@ -158,14 +188,7 @@ final class KeyWriter {
   /// revision. Older versions of the key may already have been restored.
   void restoreDelete(ByteString userKey, long revision) {
     byte[] key = userKey.toByteArray();
-    LatestRecord previous = latestRecords.get(key);
-    StoredRecord liveRecord = previous.liveRecord();
-    if (liveRecord != null) {
-      rows.remove(ColumnFamily.LATEST, key);
-      onKeyRemoved(key, liveRecord, revision);
-      counters.liveHashSum -= previous.hash();
-      latestRecords.invalidate(key);
-    }
+    evict(key, revision);
     if (revision == counters.compactedRevision) {
       StoredRecord tombstone =
           RecordEncoder.forRevision(revision, restoredEvents++, counters.compactedRevision)

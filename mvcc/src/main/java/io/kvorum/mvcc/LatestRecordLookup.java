@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class LatestRecordLookup {
   private final StateView view;
   private final RecordHasher hash;
-  private final RecordCache cache;
+  private RecordCache cache;
   private @Nullable KeyFilter writtenKeys; // null except during a bulk load
 
   LatestRecordLookup(StateView view, RecordHasher hash, RecordCache cache) {
@@ -77,6 +77,10 @@ final class LatestRecordLookup {
 
   void invalidate(byte[] key) {
     cache.invalidate(key);
+  }
+
+  void setCache(RecordCache replacement) {
+    cache = replacement;
   }
 
   void clear() {

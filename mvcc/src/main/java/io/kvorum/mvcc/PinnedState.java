@@ -19,6 +19,7 @@ final class PinnedState {
   private final RecordCache cache;
   private final DecodedAuth auth;
   private final long metadataHash;
+  private final boolean isRebasing;
   private final AtomicInteger refCount = new AtomicInteger(1);
 
   PinnedState(
@@ -27,13 +28,15 @@ final class PinnedState {
       BlockCounts counts,
       RecordCache cache,
       DecodedAuth auth,
-      long metadataHash) {
+      long metadataHash,
+      boolean isRebasing) {
     this.state = state;
     this.view = view;
     this.counts = counts;
     this.cache = cache;
     this.auth = auth;
     this.metadataHash = metadataHash;
+    this.isRebasing = isRebasing;
   }
 
   /// Increments the reference count. Returns false if it has already dropped to zero, in which case
@@ -57,6 +60,10 @@ final class PinnedState {
 
   StateRecord state() {
     return state;
+  }
+
+  boolean isRebasing() {
+    return isRebasing;
   }
 
   SnapshotView view() {

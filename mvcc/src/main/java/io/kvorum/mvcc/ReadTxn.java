@@ -54,6 +54,11 @@ public final class ReadTxn implements AutoCloseable {
     return pinnedState.state().currentRevision();
   }
 
+  /// Returns whether the pinned state is in the middle of a [StoreRebase], and thus lacks keys.
+  public boolean isRebasing() {
+    return pinnedState.isRebasing();
+  }
+
   /// Returns the latest published compacted revision, which can be newer than the pinned state.
   public long compactedRevision() {
     return store.compactedRevision();

@@ -99,7 +99,7 @@ class GoldenBytesTest {
       byte[] state = view.get(ColumnFamily.META, KeyLayout.stateKey());
       assertThat(hex(state))
           .isEqualTo(
-              "02"
+              "03"
                   + fixed64(5) // applied index
                   + fixed64(3) // applied term
                   + fixed64(5) // current revision

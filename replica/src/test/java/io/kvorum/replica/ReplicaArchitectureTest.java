@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaArchitectureTest {
   /// The classes that run when a command is applied.
   private static final String STATE_MACHINE =
-      "io.kvorum.replica.((apply|auth|command|kv|state)[.].*|lease[.](?!ForwardingLessor).*|.*Commands([$].*)?)";
+      "io.kvorum.replica.((apply|auth|command|kv|standby|state)[.].*|lease[.](?!ForwardingLessor).*|.*Commands([$].*)?)";
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

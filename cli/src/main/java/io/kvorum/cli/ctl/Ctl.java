@@ -25,7 +25,8 @@ import picocli.CommandLine.ScopeType;
     description = "A command-line client with etcdctl's commands, flags and output.")
 public final class Ctl {
   /// etcdctl lacks these commands, so they must not claim its abbreviations.
-  private static final Set<String> NEVER_ABBREVIATED = Set.of("leave", "mirror", "console");
+  private static final Set<String> NEVER_ABBREVIATED =
+      Set.of("leave", "mirror", "promote", "console");
 
   private Ctl() {}
 
@@ -55,6 +56,7 @@ public final class Ctl {
             new DefragCommand(context),
             new SnapshotGroup(),
             new MirrorCommand(context),
+            new PromoteCommand(context),
             new ConsoleCommand(context),
             new AuthCommand(context),
             new UserCommand(context),

@@ -27,6 +27,11 @@ class ClusterSimulationIT {
         .isEqualTo(traceAfterOthers);
   }
 
+  @Test
+  void standbySeeds_run_violateNothing() throws Exception {
+    assertThat(lastTrace("--standby", "--seeds", "2")).isNotEmpty();
+  }
+
   private String lastTrace(String... arguments) throws IOException, InterruptedException {
     Path log = directory.resolve("log");
     Process runner =

@@ -8,7 +8,6 @@ import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.machine.SimulatedNetwork;
 import io.kvorum.simulation.machine.SimulatedProcess;
 import io.kvorum.simulation.workload.Client;
-import io.kvorum.simulation.workload.Workloads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,12 +31,14 @@ final class Nemesis {
           "truncating torn write at the end of the log",
           "the store is damaged; repairing it",
           "the cluster has replaced this member",
-          "took an automatic action");
+          "took an automatic action",
+          "downloading a snapshot of the source",
+          "fenced and drained the source");
 
   private final Scheduler scheduler = Scheduler.current();
   private final SimulatedCluster cluster;
   private final SimulatedNetwork network;
-  private final Workloads workloads;
+  private final Runnable burst;
   private final Client client;
   private final List<Fault> enabled =
       Arrays.stream(Fault.values()).filter(_ -> scheduler.chance(0.5)).toList();
@@ -70,10 +71,11 @@ final class Nemesis {
     }
   }
 
-  Nemesis(SimulatedCluster cluster, Workloads workloads, Client client) {
+  /// @param burst makes the clients busy for a moment
+  Nemesis(SimulatedCluster cluster, Runnable burst, Client client) {
     this.cluster = cluster;
     this.network = cluster.network();
-    this.workloads = workloads;
+    this.burst = burst;
     this.client = client;
   }
 
@@ -83,7 +85,7 @@ final class Nemesis {
     DELICATE_MOMENTS.stream().filter(_ -> scheduler.chance(0.4)).forEach(this::cutPowerAfter);
     while (scheduler.nowNanos() < endNanos) {
       scheduler.sleepMillis(maxGapMillis / 10, maxGapMillis);
-      workloads.burst();
+      burst.run();
       if (!enabled.isEmpty()) {
         Fault fault = enabled.get(scheduler.random().nextInt(enabled.size()));
         active.add(
@@ -140,7 +142,7 @@ final class Nemesis {
     } else {
       scheduler.sleepMillis(300, 12_000);
     }
-    workloads.burst();
+    burst.run();
     end.run();
   }
 

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// A host that runs a server, and restarts it whenever it exits, unless it is being held down.
 final class Node {
@@ -35,15 +36,16 @@ final class Node {
   private final SimulatedHost host;
   private final Map<String, String> settings;
   private final TinyLimits limits;
-  private final AppliedHistory history;
+  private final Supplier<Consumer<MemoryRows>> observers;
   private Optional<SimulatedProcess> process = Optional.empty();
   private Optional<KvorumServer> server = Optional.empty();
   private int holds;
 
-  Node(SimulatedHost host, TinyLimits limits, AppliedHistory history) {
+  /// @param observers supplies the observer for each database that is opened
+  Node(SimulatedHost host, TinyLimits limits, Supplier<Consumer<MemoryRows>> observers) {
     this.host = host;
     this.limits = limits;
-    this.history = history;
+    this.observers = observers;
     this.settings = limits.settings();
     settings.put("name", host.name());
     settings.put("data-dir", DATA_DIRECTORY);
@@ -86,7 +88,7 @@ final class Node {
       SimulatedProcess started = host.newProcess();
       process = Optional.of(started);
       server = Optional.empty();
-      host.disk().setEngineHooks(() -> new EngineHooks(history.newObserver()));
+      host.disk().setEngineHooks(() -> new EngineHooks(observers.get()));
       started.start("main", () -> run(started));
     }
   }

@@ -61,15 +61,19 @@ final class SeedRunner {
   private final SortedMap<String, Long> counts = new TreeMap<>();
   private final List<Long> failedSeeds = new ArrayList<>();
   private final int load;
+  private final boolean isStandby;
   private Duration simulatedTime = Duration.ZERO;
   private long seeds;
   private long lastTrace;
 
-  private SeedRunner(int load) {
+  private SeedRunner(int load, boolean isStandby) {
     this.load = load;
+    this.isStandby = isStandby;
   }
 
-  static void main(String[] arguments) {
+  static void main(String[] allArguments) {
+    String[] arguments =
+        Stream.of(allArguments).filter(it -> !it.equals("--standby")).toArray(String[]::new);
     LogManager.getLogManager().reset(); // gRPC reports the channels of killed processes
     Map<String, Long> options = new HashMap<>();
     for (int i = 0; i < arguments.length; i += 2) {
@@ -81,7 +85,10 @@ final class SeedRunner {
       }
       options.put(arguments[i], Long.parseLong(arguments[i + 1]));
     }
-    SeedRunner runner = new SeedRunner(Math.clamp(options.getOrDefault("--load", 1L), 1, MAX_LOAD));
+    SeedRunner runner =
+        new SeedRunner(
+            Math.clamp(options.getOrDefault("--load", 1L), 1, MAX_LOAD),
+            arguments.length < allArguments.length);
     boolean hasPassed =
         options.containsKey("--seed")
             ? runner.replay(options.get("--seed"))
@@ -117,7 +124,7 @@ final class SeedRunner {
                 Stream.of(Nemesis.Fault.values()),
                 Stream.of(Operator.Action.values()))
             .flatMap(events -> events.map(Object::toString))
-            .filter(event -> !counts.containsKey(event))
+            .filter(event -> !isStandby && !counts.containsKey(event))
             .toList();
     unreached.forEach(event -> out.println("not reached: " + event));
     summarize();
@@ -134,7 +141,8 @@ final class SeedRunner {
           }
         };
     watchdog.schedule(alarm, MAX_SEED_TIME.toMillis() * load);
-    Outcome outcome = Simulation.run(seed, load, timeline);
+    Outcome outcome =
+        isStandby ? StandbySimulation.run(seed, timeline) : Simulation.run(seed, load, timeline);
     alarm.cancel();
 
     seeds++;
@@ -147,12 +155,12 @@ final class SeedRunner {
   private void report(long seed, Duration time, Throwable failure) {
     failedSeeds.add(seed);
     out.printf(
-        "seed %d failed at %.3f s: %s%n  replay: e2e/sim --seed %d --load %d%n",
+        "seed %d failed at %.3f s: %s%n  replay: e2e/sim --seed %d %s%n",
         seed,
         time.toNanos() / 1e9,
         failure instanceof Violation ? failure.getMessage() : failure,
         seed,
-        load);
+        isStandby ? "--standby" : "--load " + load);
     if (!(failure instanceof Violation)) {
       failure.printStackTrace(out);
     }

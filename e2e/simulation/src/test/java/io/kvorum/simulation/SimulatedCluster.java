@@ -1,11 +1,11 @@
 package io.kvorum.simulation;
 
+import io.kvorum.mvcc.rocks.MemoryRows;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.check.LeaseChecker;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
@@ -14,13 +14,16 @@ import io.kvorum.simulation.workload.Client;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// The nodes that are meant to be members, and the other hosts of their network.
 final class SimulatedCluster {
   private final Scheduler scheduler = Scheduler.current();
   private final SimulatedNetwork network;
-  private final AppliedHistory history;
+  private final String namePrefix;
+  private final Supplier<Consumer<MemoryRows>> observers;
   private final TinyLimits limits = new TinyLimits();
   private final List<SimulatedHost> hosts = new ArrayList<>();
   private final List<Node> nodes = new ArrayList<>();
@@ -30,9 +33,11 @@ final class SimulatedCluster {
   private int lastNodeNumber;
 
   /// Creates three or five nodes that will form a cluster.
-  SimulatedCluster(SimulatedNetwork network, AppliedHistory history) {
+  SimulatedCluster(
+      SimulatedNetwork network, String namePrefix, Supplier<Consumer<MemoryRows>> observers) {
     this.network = network;
-    this.history = history;
+    this.namePrefix = namePrefix;
+    this.observers = observers;
     for (int size = scheduler.chance(0.75) ? 3 : 5; nodes.size() < size; ) {
       add(newNode());
     }
@@ -43,7 +48,7 @@ final class SimulatedCluster {
 
   /// Returns a node that is not yet part of the cluster.
   Node newNode() {
-    Node node = new Node(addHost("n" + ++lastNodeNumber), limits, history);
+    Node node = new Node(addHost(namePrefix + ++lastNodeNumber), limits, observers);
     if (hasAutoReplace) {
       node.settings().put("auto-replace", "true");
     }
@@ -83,6 +88,16 @@ final class SimulatedCluster {
     node.hold();
     nodes.remove(node);
     memberHosts = nodes.stream().map(Node::host).toList();
+  }
+
+  /// Restarts the nodes that exit, forever.
+  void supervise() {
+    while (true) {
+      for (Node node : nodes()) {
+        node.supervise();
+        scheduler.sleepMillis(10, 400);
+      }
+    }
   }
 
   SimulatedNetwork network() {

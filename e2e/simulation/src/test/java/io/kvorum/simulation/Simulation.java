@@ -44,7 +44,7 @@ final class Simulation {
     this.scheduler = Scheduler.activate(seed, timeline);
     scheduler.slowDown(load);
     SimulatedNetwork network = new SimulatedNetwork();
-    this.cluster = new SimulatedCluster(network, history);
+    this.cluster = new SimulatedCluster(network, "n", history::newObserver);
     this.process = cluster.addHost("admin").newProcess();
   }
 
@@ -57,20 +57,11 @@ final class Simulation {
     Timeline timeline = new Timeline(out);
     Simulation simulation = new Simulation(seed, load, timeline);
     Scheduler scheduler = simulation.scheduler;
-    simulation.process.start("supervisor", simulation::supervise);
+    simulation.process.start("supervisor", simulation.cluster::supervise);
     Thread main = simulation.process.start("main", simulation::main);
     Optional<Throwable> failure = scheduler.run(load * MAX_EVENTS, () -> !main.isAlive());
     return new Outcome(
         failure, simulation.trace, Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
-  }
-
-  private void supervise() {
-    while (true) {
-      for (Node node : cluster.nodes()) {
-        node.supervise();
-        scheduler.sleepMillis(10, 400);
-      }
-    }
   }
 
   private void main() {
@@ -87,7 +78,7 @@ final class Simulation {
 
     Operator operator = new Operator(cluster, history, client);
     Thread actions = process.start("operator", operator::run);
-    new Nemesis(cluster, workloads, client).run(FAULT_TIME);
+    new Nemesis(cluster, workloads::burst, client).run(FAULT_TIME);
     operator.stop();
     scheduler.timeline().print(() -> "the faults have ended");
 

@@ -8,6 +8,7 @@ import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.replica.apply.ApplyLimits;
 import io.kvorum.replica.lease.LessorLimits;
 import io.kvorum.server.ServerHooks;
+import io.kvorum.server.standby.StandbyLimits;
 import io.kvorum.simulation.machine.Scheduler;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -80,6 +81,11 @@ final class TinyLimits implements ServerHooks {
             pick(1, 500),
             lessor.deadlines()),
         limits.tokenTtl());
+  }
+
+  @Override
+  public StandbyLimits tune(StandbyLimits limits) {
+    return new StandbyLimits(pick(100, 50_000), pick(2, 200), Duration.ofMillis(pick(100, 10_000)));
   }
 
   @Override

@@ -20,15 +20,13 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   private final ServerSocket serverSocket;
-  private final InetSocketAddress target;
   private final Link forward = new Link();
   private final Link backward = new Link();
-  private final Relay relay;
+  private volatile Relay relay;
   private volatile boolean isRefusing;
 
   private TcpProxy(ServerSocket serverSocket, InetSocketAddress target) {
     this.serverSocket = serverSocket;
-    this.target = target;
     this.relay = new Relay(target, forward, backward);
   }
 
@@ -57,6 +55,13 @@ public final class TcpProxy implements AutoCloseable {
   /// Resets all connections.
   public void reset() {
     relay.reset();
+  }
+
+  /// Resets all connections, and forwards new ones to another target, as a load balancer does.
+  public void redirect(InetSocketAddress target) {
+    Relay previous = relay;
+    relay = new Relay(target, forward, backward);
+    previous.close();
   }
 
   /// Resets new connections as soon as they are accepted.
@@ -102,7 +107,8 @@ public final class TcpProxy implements AutoCloseable {
       }
     } catch (IOException e) {
       if (!serverSocket.isClosed()) {
-        throw new UncheckedIOException("the proxy to " + target + " cannot accept connections", e);
+        throw new UncheckedIOException(
+            "the proxy on port " + port() + " cannot accept connections", e);
       }
     }
   }

@@ -105,10 +105,10 @@ class BadDataDirectoryIT {
     long revision = bootstrap();
     Path database = directory.resolve("default.etcd").resolve("member").resolve("db");
 
-    byte[] state = replaceMetaRecord(database, "state", record -> record.put(0, (byte) 3));
+    byte[] state = replaceMetaRecord(database, "state", record -> record.put(0, (byte) 4));
     assertThat(startExpectingFailure())
         .startsWith("server exited with status 1:")
-        .contains("has format 3, this version reads format 2");
+        .contains("has format 4, this version reads format 3");
     Files.delete(directory.resolve("server.log"));
     byte[] _ = replaceMetaRecord(database, "state", record -> record.put(0, state));
     byte[] members = replaceMetaRecord(database, "membership", record -> record.put(1, (byte) 2));

@@ -24,6 +24,8 @@ import io.kvorum.proto.admin.ClientsRequest;
 import io.kvorum.proto.admin.DisconnectRequest;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.JoinRequest;
+import io.kvorum.proto.admin.PromoteRequest;
+import io.kvorum.proto.admin.StandbyRequest;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
@@ -136,6 +138,10 @@ final class ClusterLimits {
     burst(() -> admin().top(TopRequest.newBuilder().setLimit(100).build()));
     burst(() -> admin().clients(ClientsRequest.newBuilder().setLimit(1_000).build()));
     burst(() -> admin().doctor(DoctorRequest.getDefaultInstance()));
+    burst(() -> admin().standby(StandbyRequest.getDefaultInstance()));
+    assertFails(
+        Status.Code.FAILED_PRECONDITION,
+        () -> admin().promote(PromoteRequest.getDefaultInstance()));
     assertFails(
         Status.Code.NOT_FOUND,
         () -> admin().disconnect(DisconnectRequest.newBuilder().setId(-1).build()));

@@ -115,6 +115,10 @@ final class ChangeArchive implements WatchObserver, AutoCloseable {
     return Optional.ofNullable(error);
   }
 
+  synchronized NavigableMap<Long, List<Change>> revisions() {
+    return new TreeMap<>(revisions);
+  }
+
   synchronized CommittedHistory committed() {
     CommittedHistory committed = new CommittedHistory();
     revisions.forEach(committed::add);

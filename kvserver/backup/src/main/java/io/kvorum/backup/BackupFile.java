@@ -263,7 +263,7 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /// Returns the ID of the incarnation that wrote the file, or an empty string if it names none.
-  String incarnation() throws CorruptBackupException {
+  public String incarnation() throws CorruptBackupException {
     return new String(value(Bucket.META, INCARNATION_KEY), StandardCharsets.ISO_8859_1);
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.mvcc.checkpoint.CheckpointReader.Values;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
+import io.kvorum.replica.state.ClusterState;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -113,6 +114,9 @@ public final class OnlineBackupSource implements BackupSource {
       requireFreeSpace(estimateRequiredBytes());
       Path workDirectory = Files.createTempDirectory(tempDirectory, "backup-");
       try (CheckpointReader checkpoint = createCheckpoint(workDirectory)) {
+        if (ClusterState.load(checkpoint.metadata()::find).isCopying()) {
+          throw new IOException("the standby has no complete copy of its source yet");
+        }
         BoltWriter sizingWriter = new BoltWriter(chunkedStream(target, bytes -> {}));
         BoltWriter.Header header = new BackupWriter(checkpoint, sizingWriter).write(Values.BLANK);
         permit.release(); // the second pass runs at the target's pace

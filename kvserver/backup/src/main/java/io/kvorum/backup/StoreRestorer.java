@@ -1,10 +1,5 @@
 package io.kvorum.backup;
 
-import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
-
-import com.google.protobuf.Parser;
-import com.google.protobuf.UnknownFieldSet;
-import io.kvorum.lease.Lease;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.BulkLoader;
 import io.kvorum.mvcc.KeyRange;
@@ -16,15 +11,8 @@ import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.StoreOptions;
-import io.kvorum.proto.auth.Role;
-import io.kvorum.proto.auth.User;
-import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.proto.storage.AuthStatus;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
@@ -39,16 +27,11 @@ public final class StoreRestorer {
 
   private static final int CHUNK_KEYS = 1_000;
   private static final int CHUNK_BYTES = 1 << 20;
-  private static final byte[] ENABLED = {1};
-  private static final Parser<UnknownFieldSet> ANY_MESSAGE =
-      UnknownFieldSet.getDefaultInstance().getParserForType();
 
-  private final BackupFile file;
   private final MvccStore store;
   private ApplyBatch batch;
 
-  private StoreRestorer(BackupFile file, MvccStore store) {
-    this.file = file;
+  private StoreRestorer(MvccStore store) {
     this.store = store;
     this.batch = store.newBatch();
   }
@@ -80,12 +63,13 @@ public final class StoreRestorer {
     try {
       restoreKeys(
           file, new BulkLoader(store, revisions.compacted()), revisions, progress, keySizes);
-      StoreRestorer restorer = new StoreRestorer(file, store);
-      restorer.restoreLeases(grantIndex);
+      StoreRestorer restorer = new StoreRestorer(store);
+      BackupContents contents = new BackupContents(file);
+      contents.forEachLease(grantIndex, restorer::restoreLease);
       if (revisions.last() < file.latestRevision()) {
         restorer.recreateMissingLeases(grantIndex);
       }
-      restorer.restoreUsers();
+      contents.authRecords().forEach(restorer.batch::putAuth);
       restorer.commit();
       return store;
     } catch (Throwable failure) {
@@ -160,25 +144,9 @@ public final class StoreRestorer {
     batch.commit(0, 0);
   }
 
-  /// Restores the leases. Each row is a `leasepb.Lease`.
-  private void restoreLeases(long grantIndex) throws CorruptBackupException {
-    file.forEach(
-        Bucket.LEASE,
-        (key, value) -> {
-          UnknownFieldSet lease = BackupFile.parse(value, ANY_MESSAGE);
-          long id = varintField(lease, 1);
-          long ttlSeconds = varintField(lease, 2);
-          long remainingSeconds = varintField(lease, 3);
-          if (id == 0 || ttlSeconds < 1 || ttlSeconds > Lease.MAX_TTL_SECONDS) {
-            throw new CorruptBackupException(
-                "invalid lease %x with TTL %d s".formatted(id, ttlSeconds));
-          }
-          boolean hasRemainingTtl = remainingSeconds > 0 && remainingSeconds < ttlSeconds;
-          batch.putLease(
-              new LeaseRecord(
-                  id, ttlSeconds, hasRemainingTtl ? 1000 * remainingSeconds : 0, grantIndex));
-          commitIfLarge();
-        });
+  private void restoreLease(LeaseRecord lease) {
+    batch.putLease(lease);
+    commitIfLarge();
   }
 
   /// Recreates the leases that ended after the restored revision. Leases have no history, so their
@@ -195,42 +163,6 @@ public final class StoreRestorer {
           commitIfLarge();
         }
       }
-    }
-  }
-
-  /// Returns the last value of an integer field, or 0 if it is absent.
-  private static long varintField(UnknownFieldSet fields, int field) {
-    List<Long> values = fields.getField(field).getVarintList();
-    return values.isEmpty() ? 0 : values.getLast();
-  }
-
-  private void restoreUsers() throws CorruptBackupException {
-    file.forEach(
-        Bucket.AUTH_USERS,
-        (key, value) -> {
-          User user = BackupFile.parse(value, User.parser());
-          batch.putAuth(AuthState.userKey(user.getName().toStringUtf8()), user.toByteString());
-        });
-    file.forEach(
-        Bucket.AUTH_ROLES,
-        (key, value) -> {
-          Role role = BackupFile.parse(value, Role.parser());
-          batch.putAuth(AuthState.roleKey(role.getName().toStringUtf8()), role.toByteString());
-        });
-    restoreAuthStatus();
-  }
-
-  private void restoreAuthStatus() throws CorruptBackupException {
-    AuthStatus initial = AuthState.of(new TreeMap<>(KEY_ORDER)).status();
-    byte[] revision = file.value(Bucket.AUTH, "authRevision");
-    long storedRevision = revision.length == Long.BYTES ? ByteBuffer.wrap(revision).getLong() : 0;
-    AuthStatus status =
-        initial.toBuilder()
-            .setEnabled(Arrays.equals(file.value(Bucket.AUTH, "authEnabled"), ENABLED))
-            .setRevision(Math.max(initial.getRevision(), storedRevision))
-            .build();
-    if (!status.equals(initial)) { // a new cluster has no status record
-      batch.putAuth(AuthState.statusKey(), status.toByteString());
     }
   }
 }

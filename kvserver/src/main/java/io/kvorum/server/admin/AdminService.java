@@ -20,6 +20,7 @@ import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
+import io.kvorum.proto.admin.PromoteRequest;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -28,12 +29,15 @@ import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.SearchResponse;
 import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ShowResponse;
+import io.kvorum.proto.admin.StandbyRequest;
+import io.kvorum.proto.admin.StandbyResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.server.admin.clients.ClientInspector;
 import io.kvorum.server.admin.doctor.Doctor;
 import io.kvorum.server.admin.inspect.StoreInspector;
 import io.kvorum.server.cluster.ClusterService;
+import io.kvorum.server.standby.StandbyService;
 
 /// The `kvorum.v1.Admin` service. Its methods run on the call's event loop.
 public final class AdminService extends AdminGrpc.AdminImplBase {
@@ -41,13 +45,19 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final ClientInspector clients;
   private final Doctor doctor;
   private final ClusterService cluster;
+  private final StandbyService standby;
 
   public AdminService(
-      StoreInspector store, ClientInspector clients, Doctor doctor, ClusterService cluster) {
+      StoreInspector store,
+      ClientInspector clients,
+      Doctor doctor,
+      ClusterService cluster,
+      StandbyService standby) {
     this.store = store;
     this.clients = clients;
     this.doctor = doctor;
     this.cluster = cluster;
+    this.standby = standby;
   }
 
   @Override
@@ -118,5 +128,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void join(JoinRequest request, StreamObserver<JoinResponse> observer) {
     cluster.join(request, observer);
+  }
+
+  @Override
+  public void standby(StandbyRequest request, StreamObserver<StandbyResponse> observer) {
+    standby.status(observer);
+  }
+
+  @Override
+  public void promote(PromoteRequest request, StreamObserver<StandbyResponse> observer) {
+    standby.promote(request, observer);
   }
 }

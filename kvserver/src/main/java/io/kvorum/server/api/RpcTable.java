@@ -12,6 +12,7 @@ import static io.kvorum.server.api.MethodAuthPolicy.ROOT_MUTATION;
 import static io.kvorum.server.api.RpcTable.Trait.CRITICAL;
 import static io.kvorum.server.api.RpcTable.Trait.IN_ANY_STATE;
 import static io.kvorum.server.api.RpcTable.Trait.LONG_LIVED;
+import static io.kvorum.server.api.RpcTable.Trait.NEEDS_DEADLINES;
 import static io.kvorum.server.api.RpcTable.Trait.NO_QUORUM;
 import static io.kvorum.server.api.RpcTable.Trait.NO_QUORUM_READ;
 import static io.kvorum.server.api.RpcTable.Trait.ON_LEARNER;
@@ -44,7 +45,10 @@ public final class RpcTable {
     /// It is served by a member that is waiting for its first quorum.
     NO_QUORUM,
     /// Like [#NO_QUORUM], but it reads keys, so the member must have applied its whole log.
-    NO_QUORUM_READ
+    NO_QUORUM_READ,
+
+    /// It needs lease deadlines, which a standby does not have.
+    NEEDS_DEADLINES
   }
 
   /// The rules for one method.
@@ -73,8 +77,13 @@ public final class RpcTable {
     var lease = new Service("etcdserverpb.Lease", "/v3/");
     lease.add("LeaseGrant", "lease/grant", ON_APPLY, ALWAYS);
     lease.add("LeaseRevoke", "lease/revoke kv/lease/revoke", ON_APPLY, ALWAYS);
-    lease.add("LeaseKeepAlive", "lease/keepalive", ANY_USER, IF_DENIED, CRITICAL);
-    lease.add("LeaseTimeToLive", "lease/timetolive kv/lease/timetolive", ANY_USER, IF_DENIED);
+    lease.add("LeaseKeepAlive", "lease/keepalive", ANY_USER, IF_DENIED, CRITICAL, NEEDS_DEADLINES);
+    lease.add(
+        "LeaseTimeToLive",
+        "lease/timetolive kv/lease/timetolive",
+        ANY_USER,
+        IF_DENIED,
+        NEEDS_DEADLINES);
     lease.add("LeaseLeases", "lease/leases kv/lease/leases", ANY_USER, IF_DENIED);
 
     var cluster = new Service("etcdserverpb.Cluster", "/v3/cluster/");
@@ -138,6 +147,8 @@ public final class RpcTable {
     admin.add("Clients", "clients", ROOT, ALWAYS, NO_QUORUM);
     admin.add("Disconnect", "disconnect", ROOT_MUTATION, ALWAYS);
     admin.add("Join", "join", ROOT_MUTATION, ALWAYS);
+    admin.add("Standby", "standby", ANY_USER, IF_DENIED);
+    admin.add("Promote", "promote", ROOT_MUTATION, ALWAYS, CRITICAL);
     admin.add("Doctor", "doctor", ON_READ, IF_DENIED, ON_LEARNER, CRITICAL, IN_ANY_STATE);
 
     var health = new Service("grpc.health.v1.Health", "");

@@ -10,6 +10,7 @@ import io.kvorum.proto.admin.DisconnectRequest;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.JoinRequest;
+import io.kvorum.proto.admin.PromoteRequest;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.ShowRequest;
@@ -175,6 +176,7 @@ final class RecordEncoder {
         writeId("member", update.getID());
         writeText("peer_urls", String.join(",", update.getPeerURLsList()));
       }
+      case PromoteRequest promote -> writeText("action", promote.getAction().name());
       case JoinRequest join -> {
         if (join.getReplacedId() != 0) {
           writeId("member", join.getReplacedId());

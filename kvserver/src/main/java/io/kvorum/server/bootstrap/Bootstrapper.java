@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,8 +108,15 @@ public final class Bootstrapper {
 
   /// Returns a new client for a running cluster.
   public static RpcClient connect(Discovery.ClientConfig cluster) throws DataDirectoryException {
+    return connect(cluster, client -> {});
+  }
+
+  /// Like [#connect(Discovery.ClientConfig)], with further settings.
+  public static RpcClient connect(
+      Discovery.ClientConfig cluster, Consumer<RpcClient.Builder> settings)
+      throws DataDirectoryException {
     try {
-      return DiscoveryClientFactory.create(cluster);
+      return DiscoveryClientFactory.create(cluster, settings);
     } catch (DiscoveryException e) {
       throw new DataDirectoryException(e);
     }

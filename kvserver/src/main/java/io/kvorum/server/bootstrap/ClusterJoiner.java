@@ -54,7 +54,7 @@ final class ClusterJoiner {
       throws DiscoveryException {
     StartupProgressLogger wait = StartupProgressLogger.begin("the cluster to add this member");
     try (wait;
-        RpcClient client = DiscoveryClientFactory.create(join.cluster())) {
+        RpcClient client = DiscoveryClientFactory.create(join.cluster(), builder -> {})) {
       return new ClusterJoiner(
               MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()), tls, client)
           .joinCluster();

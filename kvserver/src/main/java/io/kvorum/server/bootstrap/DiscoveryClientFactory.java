@@ -4,6 +4,7 @@ import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.Threads;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
+import java.util.function.Consumer;
 
 /// Creates clients for connecting to a running cluster.
 final class DiscoveryClientFactory {
@@ -12,7 +13,8 @@ final class DiscoveryClientFactory {
   /// Returns a new client for the cluster.
   ///
   /// @throws DiscoveryException if the configured certificates are unusable
-  static RpcClient create(Discovery.ClientConfig cluster) throws DiscoveryException {
+  static RpcClient create(Discovery.ClientConfig cluster, Consumer<RpcClient.Builder> settings)
+      throws DiscoveryException {
     RpcClient.Builder client =
         RpcClient.builder(cluster.endpoints().toArray(String[]::new))
             .callTimeout(cluster.requestTimeout())
@@ -25,6 +27,7 @@ final class DiscoveryClientFactory {
       client.insecureSkipVerify();
     }
     cluster.credentials().ifPresent(user -> setCredentials(client, user));
+    settings.accept(client);
     try {
       return client.build();
     } catch (IllegalArgumentException e) {

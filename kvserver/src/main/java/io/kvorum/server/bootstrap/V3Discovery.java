@@ -56,7 +56,7 @@ final class V3Discovery {
   ///   invalid
   static InitialCluster join(Identity identity, Discovery.Registry registry)
       throws DiscoveryException {
-    try (RpcClient client = DiscoveryClientFactory.create(registry.service())) {
+    try (RpcClient client = DiscoveryClientFactory.create(registry.service(), builder -> {})) {
       return new V3Discovery(identity, registry, client).join();
     }
   }

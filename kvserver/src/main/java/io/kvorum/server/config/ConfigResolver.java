@@ -81,7 +81,14 @@ record ConfigResolver(SettingValues settings) {
     MemberConfig.TlsSettings tls = new TlsResolver(settings).resolve(listeners, dataDir);
     Identity identity = new IdentityResolver(settings).resolve(dataDir, listeners, tls.clients());
     var config =
-        new MemberConfig(Map.copyOf(values), identity, listeners, tls, tokens(), compaction());
+        new MemberConfig(
+            Map.copyOf(values),
+            identity,
+            listeners,
+            tls,
+            tokens(),
+            compaction(),
+            new IdentityResolver(settings).standbySource());
     warnAboutSizes(config);
     return config;
   }

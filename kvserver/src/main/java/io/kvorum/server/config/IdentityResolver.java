@@ -45,10 +45,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// Combines the settings that tell a new member who it is and how to find its cluster:
-/// `--initial-*`, `--discovery-*`, and `--join*`.
+/// `--initial-*`, `--discovery-*`, and `--join*`. Also `--standby-*`, which have the same form.
 record IdentityResolver(SettingValues settings) {
   /// Exceeds the 7 seconds that a member needs to report a failed membership change.
   private static final Duration JOIN_REQUEST_TIMEOUT = Duration.ofSeconds(10);
+
+  /// Exceeds the time that a cluster needs to elect a leader.
+  private static final Duration SOURCE_REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
   Identity resolve(Path dataDir, Listeners listeners, TlsConfig clientTls) {
     List<ListenUrl> peerUrls = advertised(INITIAL_ADVERTISE_PEER_URLS, listeners.peerUrls());
@@ -152,6 +155,19 @@ record IdentityResolver(SettingValues settings) {
         token.isEmpty()
             ? user(JOIN_USER, JOIN_PASSWORD)
             : Optional.of(new UserCredentials.WithToken(token)));
+  }
+
+  /// Returns how to reach the cluster that a standby follows.
+  Optional<ClientConfig> standbySource() {
+    var connection =
+        new ClientConfig(
+            endpoints(Settings.STANDBY_OF),
+            SOURCE_REQUEST_TIMEOUT,
+            settings.get(Settings.STANDBY_CACERT),
+            new TlsResolver(settings).keyPair(Settings.STANDBY_CERT, Settings.STANDBY_KEY),
+            /* insecureSkipVerify= */ false,
+            user(Settings.STANDBY_USER, Settings.STANDBY_PASSWORD));
+    return Optional.of(connection).filter(source -> !source.endpoints().isEmpty());
   }
 
   private ClientConfig discoveryConnection() {

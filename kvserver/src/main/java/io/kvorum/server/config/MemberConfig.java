@@ -38,7 +38,8 @@ public record MemberConfig(
     Listeners listeners,
     TlsSettings tls,
     TokenKind tokens,
-    AutoCompaction compaction) {
+    AutoCompaction compaction,
+    Optional<Discovery.ClientConfig> standbySource) {
   /// Well above what peer connection buffers need.
   private static final long PEER_RESERVE_BYTES = 32L << 20;
 

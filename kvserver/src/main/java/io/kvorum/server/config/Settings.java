@@ -566,6 +566,26 @@ public final class Settings {
           BOOL,
           "true",
           "Replace a damaged or diverged store with a snapshot from another member.");
+  public static final Setting<List<String>> STANDBY_OF =
+      KVORUM.add(
+          "standby-of",
+          LIST,
+          "",
+          "Endpoints of the cluster that a new cluster follows as a standby.");
+  public static final Setting<Optional<Path>> STANDBY_CACERT =
+      KVORUM.add("standby-cacert", PATH, "", "Path to the CA bundle for verifying `--standby-of`.");
+  public static final Setting<Optional<Path>> STANDBY_CERT =
+      KVORUM.add("standby-cert", PATH, "", "Path to the client certificate for `--standby-of`.");
+  public static final Setting<Optional<Path>> STANDBY_KEY =
+      KVORUM.add("standby-key", PATH, "", "Path to the key of `--standby-cert`.");
+  public static final Setting<String> STANDBY_USER =
+      KVORUM.add(
+          "standby-user",
+          TEXT,
+          "",
+          "User with the `root` role on `--standby-of`, as `name` or `name:password`.");
+  public static final Setting<String> STANDBY_PASSWORD =
+      KVORUM.add("standby-password", TEXT, "", "Password for `--standby-user`.");
   public static final Setting<Optional<Path>> SNAPSHOT_DIR =
       KVORUM.add(
           "snapshot-dir",

@@ -7,6 +7,7 @@ import io.kvorum.backup.BackupDirectory;
 import io.kvorum.backup.BackupScheduler;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchStats;
+import io.kvorum.proto.admin.StandbyStatus;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
@@ -33,8 +34,10 @@ import io.kvorum.server.config.MemberConfig.FeatureGates;
 import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.rpc.CallRecorder;
 import io.kvorum.server.rpc.WriteExecutor;
+import io.kvorum.server.standby.Standby;
 import io.kvorum.server.tls.Tls;
 import io.micrometer.core.instrument.Counter;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -494,6 +497,41 @@ public final class ServerMetrics {
         () -> backups.latest().map(BackupDirectory.Backup::bytes).orElse(0L));
     memberMeters.functionCounter(
         "kvorum_backup_failures_total", "Total number of failed backups.", backups::failures);
+  }
+
+  /// Registers the metrics of a standby.
+  public void register(Standby standby) {
+    for (StandbyStatus.Phase phase : StandbyStatus.Phase.values()) {
+      if (phase != StandbyStatus.Phase.NONE && phase != StandbyStatus.Phase.UNRECOGNIZED) {
+        memberMeters.gauge(
+            "kvorum_standby_phase",
+            "1 for the phase that the standby is in.",
+            () -> standby.status().getPhase() == phase ? 1 : 0,
+            "phase",
+            phase.name().toLowerCase(Locale.ROOT));
+      }
+    }
+    memberMeters.gauge(
+        "kvorum_standby_lag_seconds",
+        "On the leader, the age from which the standby has all of its source's writes; otherwise 0.",
+        () -> standby.status().getProgress().getLagMillis() / 1e3);
+    memberMeters.gauge(
+        "kvorum_standby_lag_revisions",
+        "On the leader, the number of revisions that the standby is known to lack; otherwise 0.",
+        () -> standby.status().getProgress().getLagRevisions());
+    memberMeters.gauge(
+        "kvorum_standby_verified_timestamp_seconds",
+        "Unix time at which all keys were last found equal to the source's, or 0.",
+        () -> standby.status().getVerifiedTimeMillis() / 1e3);
+    memberMeters.gauge(
+        "kvorum_standby_source_fenced",
+        "1 if the source may be rejecting writes although the standby has not been promoted.",
+        () -> {
+          StandbyStatus status = standby.status();
+          return status.getSourceFenced() && status.getPhase() != StandbyStatus.Phase.PROMOTED
+              ? 1
+              : 0;
+        });
   }
 
   /// Registers the metrics of the audit log.

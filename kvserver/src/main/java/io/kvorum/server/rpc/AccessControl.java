@@ -15,6 +15,7 @@ import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.StandbyError;
 import io.kvorum.server.admission.CallAccount;
 import java.util.List;
 import java.util.Optional;
@@ -247,9 +248,14 @@ public final class AccessControl {
   /// Pins the latest store state for the current call's range or transaction. The caller must close
   /// it.
   ///
-  /// @throws io.grpc.StatusRuntimeException if the auth state in that same view denies the read
+  /// @throws io.grpc.StatusRuntimeException if the auth state in that same view denies the read, or
+  ///   a standby is replacing its keys
   public ReadTxn pin(MessageLite request) {
     ReadTxn txn = store.read();
+    if (txn.isRebasing()) {
+      txn.close();
+      throw GrpcErrors.toStatus(StandbyError.COPYING).asRuntimeException();
+    }
     if (!txn.auth(AuthState::of).isEnabled()) {
       return txn;
     }

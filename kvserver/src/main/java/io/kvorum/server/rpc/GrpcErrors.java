@@ -5,6 +5,7 @@ import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.MembershipError;
 import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.command.StandbyError;
 import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.proposal.ProposalFailure;
@@ -135,6 +136,21 @@ public final class GrpcErrors {
           Status.DATA_LOSS.withDescription("etcdserver: corrupt cluster");
       case Rejection.Membership(var error) -> toStatus(error);
       case Rejection.Auth(var error) -> toStatus(error);
+      case Rejection.Standby(var error) -> toStatus(error);
+    };
+  }
+
+  static Status toStatus(StandbyError error) {
+    return switch (error) {
+      case READ_ONLY ->
+          failedPrecondition(
+              "kvorum: the cluster is a standby, which serves only reads and watches");
+      case PROMOTING -> ReadinessInterceptor.NOT_EXECUTED;
+      case NOT_A_STANDBY -> failedPrecondition("kvorum: the cluster is not a standby");
+      case IN_USE -> failedPrecondition("kvorum: the cluster has data of its own");
+      case COPYING ->
+          Status.UNAVAILABLE.withDescription("kvorum: the standby is copying its source");
+      case OUT_OF_ORDER -> failedPrecondition("kvorum: the standby is in another phase");
     };
   }
 

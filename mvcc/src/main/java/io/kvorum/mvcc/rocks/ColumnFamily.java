@@ -13,6 +13,7 @@ package io.kvorum.mvcc.rocks;
 /// | `LEASE` | `L` id 8 B; `A` id 8 B user key | lease record; `01` |
 /// | `COUNT` | fence key | varint: live keys from this fence to the next |
 /// | `AUTH` | opaque | opaque |
+/// | `STAGING` | chunk number 8 B | opaque; see [io.kvorum.mvcc.StagingArea] |
 ///
 /// User keys are stored verbatim, so RocksDB's bytewise order matches the API's key order.
 public enum ColumnFamily {
@@ -23,7 +24,8 @@ public enum ColumnFamily {
   VALUE("value"),
   LEASE("lease"),
   COUNT("count"),
-  AUTH("auth");
+  AUTH("auth"),
+  STAGING("staging");
 
   private final String dbName;
 

@@ -247,6 +247,19 @@ final class RocksEngine implements StorageEngine {
   }
 
   @Override
+  public void dropStagedChunks() {
+    if (property(ColumnFamily.STAGING, "rocksdb.live-sst-files-size") == 0) {
+      return;
+    }
+    try (RowCursor chunks = scan(ColumnFamily.STAGING, new byte[0], null)) {
+      if (chunks.isValid()) {
+        return;
+      }
+    }
+    compact(ColumnFamily.STAGING);
+  }
+
+  @Override
   public boolean collectGarbage() {
     return BlobGarbageCollector.step(this);
   }

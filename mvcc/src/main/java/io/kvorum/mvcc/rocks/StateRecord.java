@@ -35,7 +35,7 @@ public record StateRecord(
   public static final StateRecord EMPTY =
       new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-  static final int FORMAT_VERSION = 2;
+  static final int FORMAT_VERSION = 3;
 
   /// The least that etcd spends on a key-value, in addition to its key and value.
   private static final int VERSION_OVERHEAD_BYTES = 48;

@@ -87,6 +87,9 @@ public interface StorageEngine extends StateView, AutoCloseable {
   /// Drops the files whose large values have all been deleted, if the disk has room to find them.
   void dropUnreferencedValues();
 
+  /// Drops the files of the `staging` column family if all of its rows have been deleted.
+  void dropStagedChunks();
+
   /// Reclaims some of the space of deleted large values, and returns whether there may be more.
   /// Calls must not overlap.
   boolean collectGarbage();

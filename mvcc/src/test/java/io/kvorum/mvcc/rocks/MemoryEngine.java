@@ -295,6 +295,9 @@ public final class MemoryEngine implements StorageEngine {
   public void dropUnreferencedValues() {}
 
   @Override
+  public void dropStagedChunks() {}
+
+  @Override
   public boolean collectGarbage() {
     return false;
   }

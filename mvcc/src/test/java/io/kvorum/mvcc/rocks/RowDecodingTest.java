@@ -81,7 +81,7 @@ class RowDecodingTest {
         () ->
             HistoryEntry.parse(
                 KeyLayout.historyKey(5, 1), parseHex("024207000161080105010001010178")));
-    assertCorrupt(() -> StateRecord.parse(parseHex("03")));
+    assertCorrupt(() -> StateRecord.parse(parseHex("04")));
   }
 
   @Test

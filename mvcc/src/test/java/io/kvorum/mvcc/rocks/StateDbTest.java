@@ -119,7 +119,7 @@ class StateDbTest {
       List<ColumnFamilyDescriptor> families =
           Stream.of(
                   "default", "meta", "latest", "deleted", "history", "value", "lease", "count",
-                  "auth", "x")
+                  "auth", "staging", "x")
               .map(name -> new ColumnFamilyDescriptor(KeyLayout.metaKey(name), familyOptions))
               .toList();
       RocksDB.open(options, temporary.resolve("db").toString(), families, new ArrayList<>())

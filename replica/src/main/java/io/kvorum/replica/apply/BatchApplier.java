@@ -133,10 +133,11 @@ public final class BatchApplier {
   ///   must not see a lease as revoked while its keys are still visible
   void apply(List<Entry> entries, LongSupplier clock, Runnable yieldHook) {
     long previousCompactedRevision = store.compactedRevision();
+    boolean wasLoading = isLoading(publishedState);
     ApplyBatch batch = store.newBatch(yieldHook);
     isBatchOpen = true;
     long batchDeadlineNanos = clock.getAsLong() + MAX_BATCH_NANOS;
-    boolean hasRevokedLeases = false;
+    boolean endsBatch = false;
     List<Completion> completions = new ArrayList<>();
     for (Entry entry : entries) {
       if (entry.index() <= lastApplied.index()) {
@@ -144,7 +145,7 @@ public final class BatchApplier {
       }
       Optional<LogCommand> command = decodeCommand(entry);
       if (lastApplied.index() > appliedIndex.get()
-          && (hasRevokedLeases
+          && (endsBatch
               || batch.isFull()
               || clock.getAsLong() > batchDeadlineNanos
               || (command.isPresent() && LargeCommands.isLarge(command.get(), batch)))) {
@@ -156,20 +157,27 @@ public final class BatchApplier {
       }
       batch.yieldNow();
       apply(entry, command, batch, clock, completions);
-      hasRevokedLeases = command.isPresent() && revokesLeases(command.get());
+      endsBatch = command.isPresent() && endsBatch(command.get());
     }
     isBatchOpen = false;
     commit(batch, clock);
     publish(batch::changes, completions);
-    if (store.compactedRevision() > previousCompactedRevision) {
+    if (store.compactedRevision() > previousCompactedRevision
+        || (wasLoading && !isLoading(publishedState))) {
       // Failures are reported through MvccStore.onFailure.
       store.compactPhysically(store.compactedRevision());
     }
   }
 
-  private static boolean revokesLeases(LogCommand command) {
-    return CommandTraits.of(command.getCommandCase()).effect()
-        == CommandTraits.Effect.REVOKES_LEASES;
+  private static boolean isLoading(ClusterState state) {
+    return state.standby().isPresent() && state.standby().get().hasLoad();
+  }
+
+  /// A load writes history at the published revision, which a later command must not spill.
+  private static boolean endsBatch(LogCommand command) {
+    return command.getStandbyStep().hasLoad()
+        || CommandTraits.of(command.getCommandCase()).effect()
+            == CommandTraits.Effect.REVOKES_LEASES;
   }
 
   /// Commits an empty batch so that the store can write its internal data. Does nothing while
@@ -259,9 +267,12 @@ public final class BatchApplier {
   }
 
   private void publish(Supplier<List<ChangeSet>> changes, List<Completion> completions) {
-    listener.onChanges(changes, store.currentRevision(), store.compactedRevision());
     ClusterState previous = publishedState;
-    publishedState = stateMachine.clusterState();
+    ClusterState next = stateMachine.clusterState();
+    if (!isLoading(next)) { // the events of the new revision are incomplete until then
+      listener.onChanges(changes, store.currentRevision(), store.compactedRevision());
+    }
+    publishedState = next;
     for (ConfigChange change : configChanges) {
       listener.onConfigurationApplied(change.index(), change.configuration());
     }

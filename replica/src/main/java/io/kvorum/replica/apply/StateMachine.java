@@ -14,6 +14,7 @@ import io.kvorum.replica.lease.LeaseCommands;
 import io.kvorum.replica.maintenance.AlarmCommands;
 import io.kvorum.replica.membership.MembershipCommands;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.standby.StandbyCommands;
 import io.kvorum.replica.state.ClusterState;
 import java.util.Optional;
 
@@ -33,6 +34,7 @@ final class StateMachine {
   private final AlarmCommands alarms;
   private final MembershipCommands members;
   private final AuthCommands auth;
+  private final StandbyCommands standby;
 
   /// Loads the state from the store.
   ///
@@ -45,6 +47,7 @@ final class StateMachine {
     this.alarms = new AlarmCommands(state.alarms());
     this.members = new MembershipCommands(state);
     this.auth = new AuthCommands(store.auth(AuthState::of), tokens);
+    this.standby = new StandbyCommands(state.standby(), leases, auth);
   }
 
   LeaseCommands leases() {
@@ -53,7 +56,8 @@ final class StateMachine {
 
   /// Returns the current replicated state other than keys and leases.
   ClusterState clusterState() {
-    return new ClusterState(alarms.alarms(), members.membership(), members.version());
+    return new ClusterState(
+        alarms.alarms(), members.membership(), members.version(), standby.record());
   }
 
   ApplyResult execute(ApplyContext applyContext) {
@@ -61,6 +65,9 @@ final class StateMachine {
     Optional<Rejection> rejection = alarms.check(command);
     if (rejection.isEmpty()) {
       rejection = auth.authorize(command, applyContext.batch());
+    }
+    if (rejection.isEmpty()) {
+      rejection = standby.check(command);
     }
     if (rejection.isPresent()) {
       return new ApplyResult.Rejected(rejection.get());
@@ -82,6 +89,8 @@ final class StateMachine {
       case CLUSTER_VERSION -> members.execute(command.getClusterVersion(), applyContext);
       case AUTH_CHANGE -> auth.execute(command.getAuthChange(), applyContext);
       case AUTHENTICATE -> auth.execute(command.getAuthenticate(), applyContext);
+      case STANDBY_STEP -> standby.execute(command.getStandbyStep(), applyContext);
+      case PROMOTION -> standby.execute(command.getPromotion(), applyContext);
       case COMMAND_NOT_SET ->
           throw new IncompatibleVersionException(
               "entry "

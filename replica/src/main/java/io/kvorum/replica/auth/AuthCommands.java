@@ -33,6 +33,7 @@ import io.kvorum.replica.proto.storage.AuthStatus;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 
 /// Authorizes commands before they take effect, and applies changes to users, roles and permissions
@@ -140,6 +141,36 @@ public final class AuthCommands {
     return rejection.isPresent()
         ? new ApplyResult.Rejected(new Rejection.Auth(rejection.get()))
         : new ApplyResult.Applied(AuthChange.getDefaultInstance(), batch.currentRevision());
+  }
+
+  /// Replaces all users and roles with those of another cluster.
+  ///
+  /// @param records the input of [AuthState#of]
+  public void replaceAll(NavigableMap<ByteString, ByteString> records, ApplyBatch batch) {
+    AuthState next = AuthState.of(records);
+    for (User user : state.users()) {
+      String name = user.getName().toStringUtf8();
+      batch.removeAuth(AuthState.userKey(name));
+      if (!next.user(name).map(User::getPassword).equals(Optional.of(user.getPassword()))) {
+        tokens.invalidateUser(name);
+      }
+    }
+    state
+        .roles()
+        .forEach(role -> batch.removeAuth(AuthState.roleKey(role.getName().toStringUtf8())));
+    batch.removeAuth(AuthState.statusKey());
+    if (!next.isEnabled()) {
+      tokens.invalidateAll();
+    }
+    records.forEach(batch::putAuth);
+    state = next;
+    batch.cacheDecodedAuth(state);
+    leaseWriterCache.invalidateAll();
+  }
+
+  /// Returns whether no user or role has ever been created.
+  public boolean isUnused() {
+    return state.revision() == 1;
   }
 
   /// Revoking access and changing a password always remain possible.

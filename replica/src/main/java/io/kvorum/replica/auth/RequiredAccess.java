@@ -171,13 +171,14 @@ public sealed interface RequiredAccess {
           new Leases(AccessType.WRITE, List.of(new LeaseId(command.getLeaseRevoke().getID())));
       case ALARM ->
           command.getAlarm().getAction() == AlarmRequest.AlarmAction.GET ? ANY_USER : ROOT;
-      case COMPACTION, MEMBER_CHANGE, MEMBER_ADDRESSES, AUTH_CHANGE -> ROOT;
+      case COMPACTION, MEMBER_CHANGE, MEMBER_ADDRESSES, AUTH_CHANGE, PROMOTION -> ROOT;
       case LEASE_EXPIRY,
           LEASE_CHECKPOINTS,
           MEMBER_ATTRIBUTES,
           CLUSTER_VERSION,
           AUTHENTICATE,
-          QUOTA_ALARM ->
+          QUOTA_ALARM,
+          STANDBY_STEP ->
           MEMBERS_ONLY;
       case COMMAND_NOT_SET -> NONE; // the state machine stops the member
     };

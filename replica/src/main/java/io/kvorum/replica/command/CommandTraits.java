@@ -77,7 +77,7 @@ public record CommandTraits(
 
   /// How many keys a command can change.
   public enum Effect {
-    /// At most one.
+    /// At most one, or only those that the command or a staged one lists.
     BOUNDED,
     /// Any number of keys in the specified ranges.
     RANGES,
@@ -108,6 +108,8 @@ public record CommandTraits(
       case MEMBER_CHANGE, MEMBER_ADDRESSES -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
       case AUTH_CHANGE -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
       case AUTHENTICATE -> etcdCommand("Authenticate", RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case STANDBY_STEP -> internalCommand(RESERVED, FAIL_FAST, CORRUPT, BOUNDED);
+      case PROMOTION -> internalCommand(RESERVED, RETRY, ANY_ALARM, BOUNDED);
       // Written by a newer build. The state machine stops the member.
       case COMMAND_NOT_SET -> internalCommand(NORMAL, FAIL_FAST, NO_ALARM, BOUNDED);
     };

@@ -42,6 +42,9 @@ public sealed interface Rejection {
   /// The principal lacks permission, or the user or role change is invalid.
   record Auth(AuthError error) implements Rejection {}
 
+  /// The command is invalid for a standby, for its current phase, or for a cluster that is none.
+  record Standby(StandbyError error) implements Rejection {}
+
   /// The requested revision and the bound it violates: the compacted or the current revision.
   record RevisionBounds(long requested, long bound) {}
 }

@@ -20,6 +20,7 @@ import io.kvorum.raft.peer.UnusableKnownPeersException;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.IncompatibleVersionException;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -213,8 +214,12 @@ public record MemberStorage(
   }
 
   private static boolean mayChangeAuth(Entry entry) {
+    if (entry.payload().isEmpty()) {
+      return false;
+    }
     try {
-      return !entry.payload().isEmpty() && CommandCodec.decode(entry.payload()).hasAuthChange();
+      LogCommand command = CommandCodec.decode(entry.payload());
+      return command.hasAuthChange() || command.getStandbyStep().hasAuth();
     } catch (InvariantViolationException | IncompatibleVersionException e) {
       return true; // the applier reports it if it is ever committed
     }

@@ -39,6 +39,7 @@ public final class LeaseCommands {
 
   private final LeaseRegistry leaseRegistry = new LeaseRegistry();
   private Optional<LeaderLeases> leader = Optional.empty();
+  private boolean isSuspended;
 
   /// Loads the leases from the store.
   public LeaseCommands(MvccStore store) {
@@ -65,6 +66,36 @@ public final class LeaseCommands {
   /// Called when this member loses leadership.
   void demote() {
     leader = Optional.empty();
+  }
+
+  /// Sets whether the leader goes without deadlines, as on a standby. When the suspension ends, all
+  /// leases have their full TTL.
+  public void setSuspended(boolean suspended) {
+    isSuspended = suspended;
+  }
+
+  boolean isSuspended() {
+    return isSuspended;
+  }
+
+  /// Creates a lease that another cluster has granted, or changes its TTL. Requires a suspension.
+  public void adopt(long leaseId, long ttlSeconds, ApplyContext applyContext) {
+    LeaseId id = new LeaseId(leaseId);
+    Lease lease =
+        Lease.create(
+            id,
+            Math.clamp(ttlSeconds, MIN_TTL_SECONDS, Lease.MAX_TTL_SECONDS),
+            new LeaseGeneration(applyContext.entry().index()));
+    leaseRegistry.revoke(id);
+    leaseRegistry.grant(lease);
+    store(lease, applyContext);
+  }
+
+  /// Removes a lease that another cluster has revoked, unless its keys have yet to be deleted.
+  public void release(long leaseId, ApplyContext applyContext) {
+    if (!applyContext.batch().hasAttachedKeys(leaseId, 1)) {
+      removeLease(new LeaseId(leaseId), applyContext);
+    }
   }
 
   public ApplyResult grant(LeaseGrantRequest request, ApplyContext applyContext) {

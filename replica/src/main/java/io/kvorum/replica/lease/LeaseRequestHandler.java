@@ -128,8 +128,12 @@ public final class LeaseRequestHandler {
   }
 
   /// Creates the lease deadlines if this member is the leader and has applied the first entry of
-  /// its term.
+  /// its term, unless they are [suspended][LeaseCommands#setSuspended].
   public void maybePromote(long appliedTerm, long nowNanos) {
+    if (leases.isSuspended()) {
+      stepDown();
+      return;
+    }
     if (leases.leader().isPresent() || !isLeaderInTerm(appliedTerm)) {
       return;
     }

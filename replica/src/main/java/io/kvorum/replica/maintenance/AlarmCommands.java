@@ -1,5 +1,6 @@
 package io.kvorum.replica.maintenance;
 
+import io.kvorum.proto.admin.PromoteRequest;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
@@ -76,7 +77,7 @@ public final class AlarmCommands {
   /// Returns a rejection if an active alarm blocks the command. CORRUPT takes precedence over
   /// NOSPACE.
   public Optional<Rejection> check(LogCommand command) {
-    if (alarms.isEmpty()) {
+    if (alarms.isEmpty() || isLastResort(command)) {
       return Optional.empty();
     }
     BlockedBy blockedBy = CommandTraits.of(command.getCommandCase()).blockedBy();
@@ -90,6 +91,12 @@ public final class AlarmCommands {
       return Optional.of(new Rejection.NoSpace());
     }
     return Optional.empty();
+  }
+
+  /// An alarm must not keep a standby's source fenced, or prevent a recovery from its loss.
+  private static boolean isLastResort(LogCommand command) {
+    PromoteRequest.Action action = command.getPromotion().getAction();
+    return action == PromoteRequest.Action.ABORT || action == PromoteRequest.Action.FORCE;
   }
 
   private boolean exceedsLimit(AlarmRequest request) {

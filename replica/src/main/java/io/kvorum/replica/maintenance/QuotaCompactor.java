@@ -66,6 +66,7 @@ public final class QuotaCompactor {
   public void maybeCompact() {
     if (bytesToFree(store.sizeBytes(), store.historyBytes()) > 0
         && !cluster.get().isLearner(self)
+        && !cluster.get().isStandby()
         && !cluster.get().alarms().isActive(AlarmType.CORRUPT)
         && state.compareAndSet(State.IDLE, State.COMPACTING)) {
       try {

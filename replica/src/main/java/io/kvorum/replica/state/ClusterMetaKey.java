@@ -12,6 +12,7 @@ public enum ClusterMetaKey {
   ALARMS("alarms"),
   MEMBERSHIP("membership"),
   CLUSTER_VERSION("cluster-version"),
+  STANDBY("standby"),
   /// See [io.kvorum.raft.recovery.TermHistory#encodeStarts].
   TERM_HISTORY("term-history");
 

@@ -3,6 +3,7 @@ package io.kvorum.replica.state;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.proto.admin.StandbyStatus;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
@@ -11,6 +12,7 @@ import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.proto.storage.StandbyRecord;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -20,12 +22,22 @@ import java.util.function.Function;
 ///
 /// @param membership the members, sorted by ID
 /// @param version the cluster version; empty until one is set
-public record ClusterState(Alarms alarms, Membership membership, Optional<ClusterVersion> version) {
-  /// The storage format version of the membership and cluster version records.
+/// @param standby present if the cluster is or was a standby
+public record ClusterState(
+    Alarms alarms,
+    Membership membership,
+    Optional<ClusterVersion> version,
+    Optional<StandbyRecord> standby) {
+  /// The storage format version of the membership, cluster version and standby records.
   public static final int FORMAT_VERSION = 1;
 
   private static final Comparator<Member> BY_ID =
       (a, b) -> Long.compareUnsigned(a.getId(), b.getId());
+
+  /// Creates the state of a cluster that has never been a standby.
+  public ClusterState(Alarms alarms, Membership membership, Optional<ClusterVersion> version) {
+    this(alarms, membership, version, Optional.empty());
+  }
 
   /// Loads the state from a store.
   ///
@@ -47,7 +59,22 @@ public record ClusterState(Alarms alarms, Membership membership, Optional<Cluste
           FeatureLevel.checkSupported(stored.getFeatureLevel());
         });
     Alarms alarms = meta.apply(ClusterMetaKey.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
-    return new ClusterState(alarms, membership, version);
+    Optional<StandbyRecord> standby =
+        meta.apply(ClusterMetaKey.STANDBY.key())
+            .map(bytes -> ClusterMetaKey.STANDBY.parse(bytes, StandbyRecord.parser()));
+    standby.ifPresent(
+        stored -> ClusterMetaKey.STANDBY.checkFormat(stored.getVersion(), FORMAT_VERSION));
+    return new ClusterState(alarms, membership, version, standby);
+  }
+
+  /// Returns whether the cluster is a standby that has not been promoted.
+  public boolean isStandby() {
+    return standby.isPresent() && standby.get().getPhase() != StandbyStatus.Phase.PROMOTED;
+  }
+
+  /// Returns whether the cluster is a standby that has only a part of its source's keys.
+  public boolean isCopying() {
+    return standby.isPresent() && (!standby.get().getHasCopy() || standby.get().hasLoad());
   }
 
   /// Returns a copy of `membership` with the given members, sorted by ID.

@@ -17,6 +17,7 @@ import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
+import io.kvorum.proto.admin.PromoteRequest;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -25,10 +26,11 @@ import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.SearchResponse;
 import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ShowResponse;
+import io.kvorum.proto.admin.StandbyRequest;
+import io.kvorum.proto.admin.StandbyResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.proto.etcd.AuthenticateRequest;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -39,16 +41,13 @@ import java.util.function.Consumer;
 /// consumer applies backpressure to the member, and canceling the future stops the call. Streams
 /// have no timeout and do not fail over, so find a working member with a unary call first.
 public final class AdminClient {
-  /// Effectively infinite, yet small enough to convert to nanoseconds.
-  static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
-
   private final CallExecutor calls;
   private final CallExecutor streams;
   private final Optional<AuthenticateRequest> password;
 
   AdminClient(CallExecutor calls, Optional<AuthenticateRequest> password) {
     this.calls = calls;
-    this.streams = calls.withTimeout(NO_TIMEOUT);
+    this.streams = calls.withTimeout(CallExecutor.NO_TIMEOUT);
     this.password = password;
   }
 
@@ -110,6 +109,14 @@ public final class AdminClient {
     return calls.write(
         AdminGrpc.getDisconnectMethod(),
         DisconnectRequest.newBuilder().setId(connectionId).build());
+  }
+
+  public CompletableFuture<StandbyResponse> standby() {
+    return calls.read(AdminGrpc.getStandbyMethod(), StandbyRequest.getDefaultInstance());
+  }
+
+  public CompletableFuture<StandbyResponse> promote(PromoteRequest request) {
+    return calls.write(AdminGrpc.getPromoteMethod(), request);
   }
 
   /// Checks the health of the cluster. Obtaining a token requires a quorum, so a client with a

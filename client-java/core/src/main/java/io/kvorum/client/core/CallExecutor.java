@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /// A member that hangs reports no error. Therefore, if another member is available, a read waits
 /// for only half of its timeout before it fails over.
 final class CallExecutor {
+  /// Effectively infinite, yet small enough to convert to nanoseconds.
+  static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+
   /// Maximum number of re-authentications per call. Users and roles can change between
   /// authentication and the call.
   private static final int MAX_REAUTHENTICATIONS = 3;

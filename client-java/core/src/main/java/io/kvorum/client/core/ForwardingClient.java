@@ -69,6 +69,6 @@ public final class ForwardingClient {
   /// first. Blocking in `consumer` applies backpressure, and canceling the future stops the call.
   public <ReqT, R> CompletableFuture<R> stream(
       MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
-    return calls.withTimeout(AdminClient.NO_TIMEOUT).writeStream(method, request, consumer);
+    return calls.withTimeout(CallExecutor.NO_TIMEOUT).writeStream(method, request, consumer);
   }
 }

@@ -18,6 +18,7 @@ import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -28,6 +29,11 @@ public final class MaintenanceClient {
 
   MaintenanceClient(CallExecutor callExecutor) {
     this.callExecutor = callExecutor;
+  }
+
+  /// Returns a view whose calls time out after `timeout`, including their retries.
+  public MaintenanceClient withTimeout(Duration timeout) {
+    return new MaintenanceClient(callExecutor.withTimeout(timeout));
   }
 
   public CompletableFuture<StatusResponse> status() {
@@ -82,12 +88,21 @@ public final class MaintenanceClient {
         AlarmRequest.newBuilder().setAction(AlarmAction.GET).build());
   }
 
+  /// Raises an alarm, whose member need not exist.
+  public CompletableFuture<AlarmResponse> raise(AlarmMember alarm) {
+    return update(AlarmAction.ACTIVATE, alarm);
+  }
+
   /// Disarms an alarm. The response contains the alarm if it was active.
   public CompletableFuture<AlarmResponse> disarm(AlarmMember alarm) {
+    return update(AlarmAction.DEACTIVATE, alarm);
+  }
+
+  private CompletableFuture<AlarmResponse> update(AlarmAction action, AlarmMember alarm) {
     return callExecutor.write(
         MaintenanceGrpc.getAlarmMethod(),
         AlarmRequest.newBuilder()
-            .setAction(AlarmAction.DEACTIVATE)
+            .setAction(action)
             .setMemberID(alarm.getMemberID())
             .setAlarm(alarm.getAlarm())
             .build());

@@ -6,6 +6,9 @@ import io.kvorum.client.core.tls.ClientTls;
 import io.kvorum.client.core.tls.KeyStores;
 import io.kvorum.client.core.tls.ReloadingTlsContext;
 import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
 import java.net.URI;
@@ -15,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
@@ -128,6 +132,18 @@ public final class RpcClient implements AutoCloseable {
 
   public WatchClient watch() {
     return watch;
+  }
+
+  /// Watches on a stream of its own, without resuming it or joining its fragments. Blocking in
+  /// `consumer` applies backpressure, and canceling the future ends the watch.
+  public CompletableFuture<WatchResponse> watchOnce(
+      WatchSpec spec, Consumer<WatchResponse> consumer) {
+    return callExecutor
+        .withTimeout(CallExecutor.NO_TIMEOUT)
+        .readStream(
+            WatchGrpc.getWatchMethod(),
+            WatchRequest.newBuilder().setCreateRequest(spec.request()).build(),
+            consumer);
   }
 
   public LeaseClient lease() {

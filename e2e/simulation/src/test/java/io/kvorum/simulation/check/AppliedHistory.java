@@ -52,6 +52,11 @@ public final class AppliedHistory {
     return store;
   }
 
+  /// Returns the keys in `[key, end)` at a revision.
+  public List<KeyValue> range(ByteString key, ByteString end, long revision) {
+    return store.range(key, end, revision);
+  }
+
   public long revision() {
     return store.revision();
   }

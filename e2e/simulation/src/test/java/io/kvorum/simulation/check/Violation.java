@@ -22,6 +22,7 @@ public final class Violation extends AssertionError {
     LEASE,
     LOCK,
     PERMISSION,
+    STANDBY,
     BUDGET,
     LIVENESS,
     NO_UNEXPLAINED_FAILURE;

@@ -54,6 +54,7 @@ public final class Client {
   private final String user;
   private Optional<String> token = Optional.empty();
   private boolean isAuthenticating;
+  private boolean expectsFence;
 
   /// The outcome of a call, which has a response if its status is OK.
   public record Reply<T>(Status status, Optional<T> response) {
@@ -70,6 +71,12 @@ public final class Client {
   public Client(Supplier<List<SimulatedHost>> members, String user) {
     this.members = members;
     this.user = user;
+  }
+
+  /// Makes the error of a CORRUPT alarm an ordinary failure, and returns this client.
+  public Client expectingFence() {
+    expectsFence = true;
+    return this;
   }
 
   /// Returns a random member, but rarely one that could not be reached the last time.
@@ -203,7 +210,7 @@ public final class Client {
   void recover(SimulatedHost member, Status status) {
     String error = String.valueOf(status.getDescription());
     NO_UNEXPLAINED_FAILURE.check(
-        status.getCode() != Status.Code.DATA_LOSS, "%s returned %s", member, error);
+        expectsFence || status.getCode() != Status.Code.DATA_LOSS, "%s returned %s", member, error);
     if (error.contains("auth token")
         || error.contains("user name is empty")
         || error.contains("auth store is old")) {

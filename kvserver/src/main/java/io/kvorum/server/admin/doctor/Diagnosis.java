@@ -26,6 +26,7 @@ final class Diagnosis {
                 MemberChecks.disks(cluster),
                 MemberChecks.leader(cluster),
                 MemberChecks.lag(cluster),
+                StandbyCheck.standby(cluster),
                 ClockCheck.clocks(cluster),
                 StorageChecks.alarms(cluster),
                 StorageChecks.quota(cluster),
@@ -39,7 +40,9 @@ final class Diagnosis {
             .sorted(Comparator.comparingInt(Finding::getSeverityValue).reversed())
             .toList();
     Severity severity = findings.getFirst().getSeverity();
-    return DoctorResponse.newBuilder()
+    DoctorResponse.Builder response = DoctorResponse.newBuilder();
+    StandbyCheck.status(cluster).ifPresent(response::setStandby);
+    return response
         .setSeverity(severity)
         .setVerdict(verdict(severity, quorum))
         .addAllFindings(findings)

@@ -9,6 +9,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.admin.LeaderChange;
 import io.kvorum.proto.admin.MemberHealth;
 import io.kvorum.proto.admin.MemberRef;
+import io.kvorum.proto.admin.StandbyStatus;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
@@ -59,6 +60,7 @@ public final class HealthReporter {
       DiskMonitor disk,
       DiskSpaceMonitor diskSpace,
       PeerConnectionTracker connections,
+      Supplier<StandbyStatus> standby,
       InstantSource clock) {}
 
   public HealthReporter(
@@ -156,6 +158,7 @@ public final class HealthReporter {
     return briefReport().toBuilder()
         .setHistory(history())
         .setBackups(backups())
+        .setStandby(sources.standby().get())
         .addAllCertificates(
             recorder.certificates().stream().flatMap(tls -> certificates(tls).stream()).toList())
         .addAllListeners(listeners())

@@ -1,0 +1,282 @@
+package io.kvorum.cli.ctl;
+
+import static io.kvorum.cli.command.Rpcs.await;
+
+import io.grpc.Status;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.Rpcs;
+import io.kvorum.client.core.AdminClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.admin.PromoteRequest;
+import io.kvorum.proto.admin.PromoteRequest.Action;
+import io.kvorum.proto.admin.StandbyStatus;
+import io.kvorum.proto.admin.StandbyStatus.Phase;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Promotes a standby (decision 67). All progress is recorded in the standby, so the command can be
+/// killed and run again. It logs to stderr, and prints a single line to stdout for scripts.
+@Command(
+    name = "promote",
+    description =
+        "Make a standby the primary: fence its source, catch up, and start accepting writes.")
+final class PromoteCommand implements Callable<Integer> {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(2);
+
+  /// Exceeds the time that a standby needs to notice that its source is gone.
+  private static final Duration DISCONNECT_TIMEOUT = Duration.ofSeconds(15);
+
+  private static final String STILL_FENCED =
+      ". The source stays fenced until you run this command again, or with --abort";
+
+  private final CommandContext context;
+
+  @Option(
+      names = "--cutover",
+      paramLabel = "<command>",
+      description =
+          "Shell command that takes the source out of the clients' reach. It runs while writes are"
+              + " paused. Without it, you are asked to do that by hand.")
+  private @Nullable String cutover;
+
+  @Option(
+      names = "--drain-timeout",
+      paramLabel = "<duration>",
+      description =
+          "Abort if the standby has not caught up this long after the fence (default: 30s).")
+  private Duration drainTimeout = Duration.ofSeconds(30);
+
+  @Option(names = "--dry-run", description = "Only verify that the standby is ready.")
+  private boolean dryRun;
+
+  @Option(names = "--abort", description = "Lift the fence of an unfinished promotion.")
+  private boolean abort;
+
+  @Option(names = "--force", description = "Promote without the source, which must be gone.")
+  private boolean force;
+
+  @Option(
+      names = "--bump-revision",
+      paramLabel = "<amount>",
+      description = "With --force, the amount to add to the revision (default: 1000000000).")
+  private long revisionBump = 1_000_000_000;
+
+  PromoteCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (Stream.of(cutover != null, dryRun, abort, force).filter(isSet -> isSet).count() > 1) {
+      throw CommandException.badArguments(
+          "--cutover, --dry-run, --abort and --force are mutually exclusive");
+    }
+    AdminClient admin = context.client().admin();
+    StandbyStatus status = await(admin.standby()).getStatus();
+    if (status.getPhase() == Phase.NONE) {
+      throw new CommandException("the cluster is not a standby");
+    } else if (status.getPhase() == Phase.PROMOTED) {
+      if (abort) {
+        throw new CommandException("the promotion has been committed, and cannot be aborted");
+      }
+      context.println("promoted revision=" + status.getRevision());
+    } else if (abort) {
+      abort(admin);
+      context.println("aborted");
+    } else if (force) {
+      context.println("promoted revision=" + force(admin).getRevision());
+    } else if (dryRun) {
+      context.println("verified revision=" + verify(admin, status).getVerifiedRevision());
+    } else {
+      context.println("promoted revision=" + promote(admin, status).getRevision());
+    }
+    return 0;
+  }
+
+  private StandbyStatus promote(AdminClient admin, StandbyStatus initial)
+      throws InterruptedException {
+    if (cutover == null && !context.host().isTerminal().getAsBoolean()) {
+      throw CommandException.badArguments(
+          "--cutover is required: a fenced source still serves reads and renews leases, so clients must lose access to it");
+    }
+    boolean isResumed = isPromoting(initial);
+    long fenceId = isResumed ? initial.getFenceId() : verify(admin, initial).getFenceId();
+    context.warn(
+        isResumed
+            ? "resuming the promotion"
+            : "fencing the source; writes are paused from here on");
+    Optional<StandbyStatus> drained =
+        advance(admin, fenceId, Phase.FOLLOWING, Action.FENCE, Phase.DRAINED);
+    if (drained.isEmpty()) {
+      if (isResumed) { // clients may already have been moved
+        throw new CommandException("the standby has not caught up" + STILL_FENCED);
+      }
+      abort(admin);
+      throw new CommandException(
+          "the standby did not catch up in time, so the promotion was aborted");
+    }
+    context.warn(
+        "the standby has all %d revisions of the source".formatted(drained.get().getRevision()));
+    if (drained.get().getPhase() != Phase.PROMOTED) {
+      cutOver();
+    }
+    return advance(admin, fenceId, Phase.DRAINED, Action.COMMIT, Phase.PROMOTED)
+        .orElseThrow(
+            () -> new CommandException("the commit is unconfirmed; run this command again"));
+  }
+
+  private static boolean isPromoting(StandbyStatus status) {
+    return status.getPhase() == Phase.FENCING || status.getPhase() == Phase.DRAINED;
+  }
+
+  private StandbyStatus verify(AdminClient admin, StandbyStatus initial)
+      throws InterruptedException {
+    checkNotStopped(initial);
+    if (isPromoting(initial)) {
+      throw new CommandException("a promotion is in progress" + STILL_FENCED);
+    }
+    context.warn("comparing all keys with the source");
+    await(admin.promote(PromoteRequest.newBuilder().setAction(Action.VERIFY).build()));
+    StandbyStatus verified =
+        poll(
+                admin,
+                ChronoUnit.CENTURIES.getDuration(),
+                status -> {
+                  checkNotStopped(status);
+                  return !status.getVerificationPending();
+                })
+            .orElseThrow();
+    if (!verified.getVerificationError().isEmpty()) {
+      throw new CommandException("the standby is not ready: " + verified.getVerificationError());
+    }
+    return verified;
+  }
+
+  /// Requests `action` for as long as the attempt is in the phase `from`, and waits for the phase
+  /// `to`.
+  private Optional<StandbyStatus> advance(
+      AdminClient admin, long fenceId, Phase from, Action action, Phase to)
+      throws InterruptedException {
+    PromoteRequest request =
+        PromoteRequest.newBuilder().setAction(action).setFenceId(fenceId).build();
+    return poll(
+        admin,
+        drainTimeout,
+        status -> {
+          checkNotStopped(status);
+          if (status.getFenceId() != fenceId) {
+            throw new CommandException("someone has aborted the promotion");
+          }
+          if (status.getPhase() == from) {
+            await(admin.promote(request));
+          }
+          return status.getPhase() == to || status.getPhase() == Phase.PROMOTED;
+        });
+  }
+
+  private void cutOver() {
+    if (cutover != null) {
+      int status = ChildProcess.run(List.of("sh", "-c", cutover), Map.of());
+      if (status != 0) {
+        throw new CommandException(
+            "the cutover command exited with status " + status + STILL_FENCED);
+      }
+      return;
+    }
+    context.warn("Take the source out of the clients' reach now, and then type 'yes'.");
+    try {
+      if (!InputLines.read(context.host().in()).equals("yes")) {
+        throw new CommandException("not confirmed" + STILL_FENCED);
+      }
+    } catch (IOException e) {
+      throw new CommandException(e);
+    }
+  }
+
+  private void abort(AdminClient admin) throws InterruptedException {
+    await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ABORT).build()));
+    if (poll(admin, drainTimeout, status -> !status.getSourceFenced()).isEmpty()) {
+      throw new CommandException(
+          "the promotion was aborted, but the standby has not lifted the fence yet; `etcdctl alarm disarm` on the source does");
+    }
+  }
+
+  private StandbyStatus force(AdminClient admin) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    while (isSourceAlive(await(admin.doctor()).getStandby())) {
+      if (System.nanoTime() - startNanos > DISCONNECT_TIMEOUT.toNanos()) {
+        throw new CommandException(
+            "the source still responds; stop it, or promote without --force");
+      }
+      Thread.sleep(POLL_INTERVAL.multipliedBy(10));
+    }
+    var request = PromoteRequest.newBuilder().setAction(Action.FORCE).setRevisionBump(revisionBump);
+    StandbyStatus status = await(admin.promote(request.build())).getStatus();
+    context.warn(
+        """
+        The source was NOT fenced. If it returns, it accepts writes, so keep it away from clients.
+        Any writes after revision %d are lost. The history is compacted, so that clients relist.\
+        """
+            .formatted(status.getRevision() - revisionBump));
+    return status;
+  }
+
+  /// A leader that has neither reached the source nor failed to is still trying.
+  private static boolean isSourceAlive(StandbyStatus status) {
+    StandbyStatus.Progress progress = status.getProgress();
+    return status.getPhase() != Phase.STOPPED
+        && (progress.getConnected() || progress.getProblem().isEmpty());
+  }
+
+  private static void checkNotStopped(StandbyStatus status) {
+    if (status.getPhase() == Phase.STOPPED) {
+      throw new CommandException("the standby has stopped following: " + status.getStopReason());
+    }
+  }
+
+  /// Returns the first status that satisfies `isDone`, or empty after the timeout. It rides out
+  /// elections and restarts, and reports what keeps the standby from making progress.
+  private Optional<StandbyStatus> poll(
+      AdminClient admin, Duration timeout, Predicate<StandbyStatus> isDone)
+      throws InterruptedException {
+    long startNanos = System.nanoTime();
+    long reportedNanos = startNanos;
+    String reported = "";
+    while (System.nanoTime() - startNanos < timeout.toNanos()) {
+      String problem = reported;
+      try {
+        StandbyStatus status = await(admin.standby()).getStatus();
+        if (isDone.test(status)) {
+          return Optional.of(status);
+        }
+        if (System.nanoTime() - reportedNanos > REPORT_INTERVAL.toNanos()) {
+          problem = await(admin.doctor()).getStandby().getProgress().getProblem();
+          reportedNanos = System.nanoTime();
+        }
+      } catch (RpcException e) {
+        if (e.code() == Status.Code.PERMISSION_DENIED || e.code() == Status.Code.UNAUTHENTICATED) {
+          throw e;
+        }
+        problem = Rpcs.describe(e);
+      }
+      if (!problem.isEmpty() && !problem.equals(reported)) {
+        context.warn("waiting: " + problem);
+      }
+      reported = problem;
+      Thread.sleep(POLL_INTERVAL);
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,272 @@
+package io.kvorum.server.standby;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.proto.admin.StandbyStatus.Phase;
+import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.replica.proto.command.StandbyStep;
+import io.kvorum.replica.proto.storage.StandbyRecord;
+import io.kvorum.replica.standby.StandbyCommands;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Follows the source over one watch, until something fails. It first establishes that the source
+/// still has the standby's history, and copies a snapshot if the watch cannot continue that.
+///
+/// Between events, it polls what watches do not report, verifies, and carries out a promotion.
+final class FollowSession {
+  private static final Logger log = LoggerFactory.getLogger(FollowSession.class);
+
+  /// How long keys are compared while the source is fenced. All of them were compared just before.
+  private static final Duration FENCED_VERIFICATION_TIME = Duration.ofMillis(500);
+
+  private final StandbyAgent.Environment environment;
+  private final MvccStore store;
+  private final SourceCluster source;
+  private final StepLog steps;
+  private final SourceFence fence;
+  private final SnapshotCopier snapshots;
+  private final LeaseReconciler leases;
+  private final DutyCycle everySecond;
+  private Optional<SourceWatch> watch = Optional.empty();
+  private OptionalLong fencedRevision = OptionalLong.empty();
+  private long polledRevision = Long.MAX_VALUE;
+  private long lastActiveNanos;
+
+  FollowSession(StandbyAgent.Environment environment, SourceCluster source) {
+    this.environment = environment;
+    this.store = environment.store();
+    this.source = source;
+    this.steps = source.steps();
+    this.fence = new SourceFence(source, steps.fenceId());
+    this.snapshots = new SnapshotCopier(environment, source, this::confirmSource);
+    this.leases = new LeaseReconciler(store, environment.capacity(), source, this::confirmSource);
+    this.everySecond = new DutyCycle(Duration.ofSeconds(1), environment.nanoClock());
+  }
+
+  /// Returns only if the standby has stopped following.
+  void run() {
+    liftAbortedFences();
+    if (steps.record().getPhase() == Phase.STOPPED) {
+      return;
+    }
+    confirmSource();
+    if (!steps.record().hasSnapshot() || !source.retains(store.currentRevision())) {
+      copySnapshot();
+    }
+    // The watch comes first, because a restore after the probe would break it.
+    try (SourceWatch opened =
+        new SourceWatch(source, store.currentRevision() + 1, environment.watches())) {
+      watch = Optional.of(opened);
+      probe();
+      log.atInfo().addKeyValue("revision", store.currentRevision()).log("following the source");
+      follow(opened);
+    }
+  }
+
+  private void liftAbortedFences() {
+    StandbyRecord record = steps.record();
+    if (source.head().getClusterId() == record.getSnapshot().getClusterId()) {
+      fence.liftAborted();
+      if (record.getSourceFenced() && !StandbyCommands.isPromoting(record.getPhase())) {
+        fence.report(StandbyStep.Fence.State.LIFTED);
+      }
+    }
+  }
+
+  /// Returns the header of a linearizable read, unless the source is evidently another cluster than
+  /// before. Whatever was read from the source earlier can then be trusted.
+  @CanIgnoreReturnValue
+  private ResponseHeader confirmSource() {
+    long revision = store.currentRevision();
+    long requestedNanos = now();
+    ResponseHeader head = source.head();
+    StandbyRecord record = steps.record();
+    if (record.hasSnapshot() && head.getClusterId() != record.getSnapshot().getClusterId()) {
+      if (head.getClusterId() == environment.clusterId()) { // as a cutover can make it
+        environment.lag().setConnected(false);
+        throw new StallException("--standby-of leads to the standby itself");
+      }
+      throw new SourceMismatchException(
+          "the source is cluster %x instead of %x"
+              .formatted(head.getClusterId(), record.getSnapshot().getClusterId()));
+    }
+    if (head.getRevision() < revision) {
+      throw new SourceMismatchException(
+          "the source has been restored or emptied: it is at revision %d, and the standby at %d"
+              .formatted(head.getRevision(), revision));
+    }
+    environment.lag().onSourceRevision(requestedNanos, head.getRevision());
+    watch.ifPresent(SourceWatch::checkOpen);
+    return head;
+  }
+
+  private void copySnapshot() {
+    if (steps.record().getPhase() != Phase.FOLLOWING) {
+      throw new StallException(
+          "the source has compacted revisions that the standby lacks; abort the promotion");
+    }
+    while (!environment.copies().isDue()) {
+      everySecond.runIfDue(this::confirmSource);
+      steps.pause();
+    }
+    environment.copies().run(snapshots::copyAll);
+  }
+
+  private void probe() {
+    if (!CopyVerifier.probe(store, source)) {
+      throw new StallException(
+          "the source compacts revisions before the standby has copied them; have it keep more history");
+    }
+  }
+
+  private void follow(SourceWatch events) {
+    RevisionBatcher batcher =
+        new RevisionBatcher(
+            store.currentRevision() + 1,
+            environment.limits().chunkBytes(),
+            RevisionBatcher.Origin.WATCH,
+            steps::propose);
+    DutyCycle occasionally = new DutyCycle(Duration.ofSeconds(10), environment.nanoClock());
+    VerificationSchedule verification = environment.verification();
+    lastActiveNanos = now();
+    while (true) {
+      replay(events.poll(!verification.isDue(steps.record())), batcher);
+      steps.checkCurrent();
+      Phase phase = steps.record().getPhase();
+      if (phase == Phase.STOPPED) {
+        return;
+      } else if (phase == Phase.FENCING) {
+        drain();
+      } else {
+        occasionally.runIfDue(this::pollThroughLog);
+        if (verification.isDue(steps.record())) {
+          verification.advance(source, this::checkPromotable);
+        }
+      }
+      everySecond.runIfDue(this::poll);
+      environment.lag().onFollowing(store.currentRevision());
+    }
+  }
+
+  private void replay(List<WatchResponse> responses, RevisionBatcher batcher) {
+    List<Event> events = responses.stream().flatMap(it -> it.getEventsList().stream()).toList();
+    if (!events.isEmpty()) {
+      events.forEach(event -> environment.capacity().check(event.getKv()));
+      leases.copyFor(events);
+    }
+    for (WatchResponse response : responses) {
+      if (response.getCanceled()) {
+        batcher.flush();
+        throw new StallException(
+            "the source has canceled the watch: "
+                + (response.getCompactRevision() > 0
+                    ? "it is compacted"
+                    : response.getCancelReason()));
+      }
+      response.getEventsList().forEach(batcher::add);
+      if (response.getEventsCount() > 0 && !response.getFragment()) {
+        batcher.endRevision();
+      }
+    }
+    batcher.flush();
+    if (!events.isEmpty()) {
+      lastActiveNanos = now();
+    }
+  }
+
+  private void poll() {
+    WatchPolicy policy = environment.watches();
+    boolean hasCaughtUp = store.currentRevision() >= polledRevision;
+    polledRevision = confirmSource().getRevision();
+    if (hasCaughtUp) {
+      lastActiveNanos = now();
+      if (policy.onCaughtUp()) {
+        throw new CancellationException(); // for a watch without fragments
+      }
+    } else if (now() - lastActiveNanos > policy.timeout().toNanos()) {
+      policy.onStalled();
+      throw new StallException("the source's watch has stalled");
+    }
+    if (steps.record().getPhase() == Phase.DRAINED
+        && !(fence.isRaised()
+            && snapshots.isAuthCurrent())) { // an alarm does not block auth changes
+      fence.report(StandbyStep.Fence.State.LOST);
+    }
+    leases.reconcileIds();
+    followCompaction();
+  }
+
+  /// Never compacts unverified history, which is the only way back if the source has changed
+  /// unnoticed.
+  private void followCompaction() {
+    long compacted = Math.max(1, store.compactedRevision());
+    long limit = steps.record().getVerifiedRevision();
+    long target = limit > compacted ? source.oldestRevision(compacted, limit) : compacted;
+    if (target > compacted) {
+      confirmSource();
+      steps.propose(StandbyStep.newBuilder().setCompact(target));
+    }
+  }
+
+  /// Makes the calls for which etcd appends an entry to its log.
+  private void pollThroughLog() {
+    fence.liftAborted(); // a request to raise one can arrive after the abort
+    if (environment.authCopies().isDue()) {
+      copyAuthIfChanged();
+    }
+  }
+
+  private void copyAuthIfChanged() {
+    if (!snapshots.isAuthCurrent()) {
+      environment.authCopies().run(snapshots::copyAuth);
+      lastActiveNanos = now();
+    }
+  }
+
+  /// Does whatever could take long, or fail, once the source is fenced.
+  private void checkPromotable() {
+    copyAuthIfChanged();
+    followCompaction();
+    environment.capacity().checkSize(store.sizeBytes());
+  }
+
+  /// Takes the next step from `FENCING` to `DRAINED`.
+  private void drain() {
+    if (fencedRevision.isEmpty()) {
+      fence.raise();
+      fencedRevision = OptionalLong.of(confirmSource().getRevision());
+    }
+    if (store.currentRevision() < fencedRevision.getAsLong()) {
+      return;
+    }
+    fencedRevision = OptionalLong.empty(); // the next attempt, if any, starts over
+    copyAuthIfChanged();
+    leases.reconcileAll();
+    probe();
+    CopyVerifier keys = new CopyVerifier(store, environment.limits().pageKeys());
+    long endNanos = now() + FENCED_VERIFICATION_TIME.toNanos();
+    while (!keys.isDone() && now() - endNanos < 0) {
+      keys.comparePage(source);
+    }
+    if (snapshots.isAuthCurrent()
+        && fence.isRaised()
+        && confirmSource().getRevision() == store.currentRevision()) {
+      fence.report(StandbyStep.Fence.State.DRAINED);
+      log.atInfo()
+          .addKeyValue("revision", store.currentRevision())
+          .log("fenced and drained the source");
+    }
+  }
+
+  private long now() {
+    return environment.nanoClock().getAsLong();
+  }
+}

@@ -1,0 +1,70 @@
+package io.kvorum.server.standby;
+
+import io.kvorum.proto.admin.StandbyStatus;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/// Measures how far the standby is behind, from samples of the source's revision. Written by the
+/// `standby` thread and read by any.
+final class LagTracker {
+  private final LongSupplier nanoClock;
+  private volatile long caughtUpNanos;
+  private volatile long sourceRevision;
+  private volatile boolean isConnected;
+  private volatile String problem = "";
+  private Optional<Sample> oldestUnmet = Optional.empty();
+
+  private record Sample(long requestedNanos, long revision) {}
+
+  LagTracker(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    reset();
+  }
+
+  /// Forgets everything, as a member must while another one leads.
+  void reset() {
+    caughtUpNanos = nanoClock.getAsLong();
+    sourceRevision = 0;
+    isConnected = false;
+    problem = "";
+    oldestUnmet = Optional.empty();
+  }
+
+  /// Records a linearizable read of the source that was sent at `requestedNanos`.
+  void onSourceRevision(long requestedNanos, long revision) {
+    isConnected = true;
+    sourceRevision = revision;
+    if (oldestUnmet.isEmpty()) {
+      oldestUnmet = Optional.of(new Sample(requestedNanos, revision));
+    }
+  }
+
+  void onFollowing(long revision) {
+    problem = "";
+    if (oldestUnmet.isPresent() && oldestUnmet.get().revision() <= revision) {
+      caughtUpNanos = oldestUnmet.get().requestedNanos();
+      oldestUnmet = Optional.empty();
+    }
+  }
+
+  void setConnected(boolean connected) {
+    isConnected = connected;
+  }
+
+  /// Records what has ended a session, and returns whether the previous one had no problem.
+  boolean onProblem(String description) {
+    boolean isFirst = problem.isEmpty();
+    problem = description;
+    return isFirst;
+  }
+
+  StandbyStatus.Progress progress(long revision) {
+    return StandbyStatus.Progress.newBuilder()
+        .setConnected(isConnected)
+        .setLagMillis(Duration.ofNanos(nanoClock.getAsLong() - caughtUpNanos).toMillis())
+        .setLagRevisions(Math.max(0, sourceRevision - revision))
+        .setProblem(problem)
+        .build();
+  }
+}

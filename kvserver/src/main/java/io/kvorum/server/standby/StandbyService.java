@@ -1,0 +1,97 @@
+package io.kvorum.server.standby;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.admin.PromoteRequest;
+import io.kvorum.proto.admin.StandbyResponse;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.command.StandbyError;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.storage.StandbyRecord;
+import io.kvorum.replica.standby.StandbyCommands;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.api.MethodAuthPolicy;
+import io.kvorum.server.api.RpcTable;
+import io.kvorum.server.rpc.GrpcErrors;
+import io.kvorum.server.rpc.Reply;
+import io.kvorum.server.rpc.ServiceContext;
+import java.util.Optional;
+
+/// Serves the Standby and Promote calls, and rejects the calls that a standby cannot serve although
+/// they do not go through its log. Runs on the call's event loop.
+public record StandbyService(ServiceContext context, Standby standby) implements ServerInterceptor {
+  private static final long MAX_REVISION_BUMP = 1L << 60;
+
+  public void status(StreamObserver<StandbyResponse> observer) {
+    Reply<StandbyResponse> reply = Reply.to(observer);
+    context
+        .reads()
+        .runLinearizable(
+            reply,
+            () ->
+                reply.send(
+                    StandbyResponse.newBuilder()
+                        .setStatus(standby.status())
+                        .setHeader(context.headers().at(context.store().currentRevision()))
+                        .build()));
+  }
+
+  public void promote(PromoteRequest request, StreamObserver<StandbyResponse> observer) {
+    Reply<StandbyResponse> reply = Reply.to(observer);
+    long bump = request.getRevisionBump();
+    if (request.getAction() == PromoteRequest.Action.UNRECOGNIZED) {
+      reply.fail(Status.INVALID_ARGUMENT.withDescription("kvorum: unknown action"));
+    } else if (request.getAction() == PromoteRequest.Action.FORCE
+        && (bump < 1 || bump > MAX_REVISION_BUMP)) {
+      reply.fail(
+          Status.INVALID_ARGUMENT.withDescription(
+              "kvorum: the revision bump must be between 1 and 2^60"));
+    } else {
+      PromoteRequest known =
+          PromoteRequest.newBuilder()
+              .setAction(request.getAction())
+              .setFenceId(request.getFenceId())
+              .setRevisionBump(bump)
+              .build(); // without unknown fields, which would enter the log
+      context
+          .writes()
+          .propose(
+              LogCommand.newBuilder().setPromotion(known),
+              reply,
+              (record, header) ->
+                  StandbyResponse.newBuilder()
+                      .setHeader(header)
+                      .setStatus(Standby.toStatus((StandbyRecord) record, header.getRevision()))
+                      .build());
+    }
+  }
+
+  @Override
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    ClusterState cluster = context.clusterState().get();
+    Optional<StandbyError> error =
+        cluster.isStandby()
+            ? check(RpcTable.row(call.getMethodDescriptor()), cluster)
+            : Optional.empty();
+    if (error.isEmpty()) {
+      return next.startCall(call, headers);
+    }
+    call.close(GrpcErrors.toStatus(new Rejection.Standby(error.get())), new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
+  private static Optional<StandbyError> check(RpcTable.Row row, ClusterState cluster) {
+    if (row.is(RpcTable.Trait.NEEDS_DEADLINES)) {
+      boolean isPromoting = StandbyCommands.isPromoting(cluster.standby().orElseThrow().getPhase());
+      return Optional.of(isPromoting ? StandbyError.PROMOTING : StandbyError.READ_ONLY);
+    }
+    boolean readsCopy =
+        row.auth() == MethodAuthPolicy.ON_READ && !row.is(RpcTable.Trait.IN_ANY_STATE);
+    return readsCopy && cluster.isCopying() ? Optional.of(StandbyError.COPYING) : Optional.empty();
+  }
+}

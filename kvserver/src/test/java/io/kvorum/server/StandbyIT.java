@@ -1,0 +1,307 @@
+package io.kvorum.server;
+
+import static io.kvorum.server.RunningMember.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.Op;
+import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.Txn;
+import io.kvorum.common.FileOperations;
+import io.kvorum.proto.admin.Finding;
+import io.kvorum.proto.admin.PromoteRequest;
+import io.kvorum.proto.admin.PromoteRequest.Action;
+import io.kvorum.proto.admin.StandbyStatus;
+import io.kvorum.proto.admin.StandbyStatus.Phase;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.server.standby.StandbyLimits;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// A standby of one member that follows another Kvorum. `SwitchoverIT` has etcd as the source, and
+/// the simulator has the faults.
+class StandbyIT {
+  private static final StandbyLimits SMALL_LIMITS =
+      new StandbyLimits(4 << 10, 16, Duration.ofMillis(200));
+
+  @TempDir private Path directory;
+  private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+  private RunningMember source;
+  private RpcClient primary;
+
+  @BeforeEach
+  void startSource() throws Exception {
+    source = track(new RunningMember(directory.resolve("source")));
+    primary = connect(source);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    for (AutoCloseable resource : resources) {
+      resource.close();
+    }
+  }
+
+  private <T extends AutoCloseable> T track(T resource) {
+    resources.push(resource);
+    return resource;
+  }
+
+  private RpcClient connect(RunningMember member) {
+    return track(
+        RpcClient.builder(member.endpoint())
+            .credentials("root", "pw")
+            .allowPlaintextCredentials()
+            .build());
+  }
+
+  private RunningMember startStandby(String name, String... settings) throws Exception {
+    return track(
+        RunningMember.cluster(
+                directory.resolve(name),
+                1,
+                builder -> {
+                  for (int i = 0; i < settings.length; i += 2) {
+                    builder.set(settings[i], settings[i + 1]);
+                  }
+                  return builder
+                      .set("standby-of", source.endpoint())
+                      .set("standby-user", "root:pw")
+                      .hooks(
+                          new ServerHooks() {
+                            @Override
+                            public StandbyLimits tune(StandbyLimits limits) {
+                              return SMALL_LIMITS;
+                            }
+                          });
+                })
+            .getFirst());
+  }
+
+  private static StandbyStatus status(RpcClient standby) {
+    return standby.admin().standby().join().getStatus();
+  }
+
+  private static void request(RpcClient standby, Action action) {
+    var request = PromoteRequest.newBuilder().setAction(action).setRevisionBump(1_000);
+    var _ =
+        standby.admin().promote(request.setFenceId(status(standby).getFenceId()).build()).join();
+  }
+
+  private static void awaitPhase(RpcClient standby, Phase phase) {
+    eventually(() -> assertThat(status(standby).getPhase()).isEqualTo(phase));
+  }
+
+  private static void awaitProblem(RpcClient standby, String text) {
+    eventually(() -> assertThat(status(standby).getProgress().getProblem()).contains(text));
+  }
+
+  private static List<KeyValue> keys(RpcClient client, long revision) {
+    return client.kv().get(Get.of(KeyRange.all()).revision(revision)).join().getKvsList();
+  }
+
+  private static long revision(RpcClient client) {
+    return client.kv().get("k").join().getHeader().getRevision();
+  }
+
+  @CanIgnoreReturnValue
+  private long put(String key, String value) {
+    return primary.kv().put(key, value).join().getHeader().getRevision();
+  }
+
+  private void awaitCaughtUp(RpcClient standby) {
+    eventually(() -> assertThat(revision(standby)).isEqualTo(revision(primary)));
+    assertThat(keys(standby, 0)).isEqualTo(keys(primary, 0));
+  }
+
+  /// Writes revisions of all sizes, some of them far larger than a step.
+  private void writeHistory(String prefix) {
+    long lease = primary.lease().grant(Duration.ofHours(1)).join().getID();
+    for (int round = 0; round < 4; round++) {
+      String parent = prefix + "/" + round + "/" + "long".repeat(20);
+      Op[] puts =
+          IntStream.range(0, 100)
+              .mapToObj(i -> Put.of(parent + i, "v".repeat(i * 30)).lease(i % 3 == 0 ? lease : 0))
+              .toArray(Op[]::new);
+      var _ = primary.kv().txn(Txn.when().then(puts)).join();
+      put("counter", prefix + round);
+    }
+    var _ = primary.kv().delete(Delete.prefix(prefix + "/1/")).join();
+    var _ = primary.lease().revoke(lease).join();
+  }
+
+  @Test
+  void standby_copiesThenFollows_hasTheSameHistoryAndCompaction() throws Exception {
+    writeHistory("compacted");
+    long first = revision(primary) - 3;
+    var _ = primary.kv().compact(first).join();
+    RpcClient standby = connect(startStandby("standby"));
+    awaitCaughtUp(standby);
+
+    writeHistory("watched");
+    awaitCaughtUp(standby);
+
+    for (long revision = first; revision <= revision(primary); revision++) {
+      assertThat(keys(standby, revision)).isEqualTo(keys(primary, revision));
+    }
+    assertThatThrownBy(() -> standby.kv().put("k", "v").join())
+        .hasMessageContaining("is a standby");
+    assertThatThrownBy(() -> standby.lease().renew(7).join()).hasMessageContaining("is a standby");
+    var _ = primary.kv().compact(first + 5).join();
+    eventually(
+        () -> assertThatThrownBy(() -> keys(standby, first + 4)).hasMessageContaining("compacted"));
+    assertThat(keys(standby, first + 5)).isEqualTo(keys(primary, first + 5));
+    eventually(() -> assertThat(standby.lease().list().join().getLeasesList()).isEmpty());
+    assertThat(standby.admin().doctor().join().getFindingsList())
+        .anyMatch(finding -> finding.getMessage().contains("last found equal to the source's"));
+  }
+
+  @Test
+  void source_compactsPastAStoppedStandby_isCopiedAgain() throws Exception {
+    writeHistory("old");
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    awaitCaughtUp(standby);
+    member.stop();
+    var _ = primary.kv().delete(Delete.prefix("old/2/")).join();
+    writeHistory("new");
+    var _ = primary.kv().compact(revision(primary) - 2).join();
+
+    member.launch();
+
+    awaitCaughtUp(standby);
+    eventually(
+        () -> assertThat(status(standby).getVerifiedRevision()).isEqualTo(revision(primary)));
+    assertThat(member.metric("kvorum_standby_phase{phase=\"following\"}")).isOne();
+  }
+
+  /// The new source has the same cluster ID, and is behind, level, ahead, or ahead and compacted.
+  @ParameterizedTest
+  @CsvSource({"0, false", "3, false", "9, false", "9, true"})
+  void source_isEmptiedAndReused_standbyStopsAndKeepsItsData(int puts, boolean compacts)
+      throws Exception {
+    IntStream.range(0, 3).forEach(i -> put("k", "old" + i));
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    awaitCaughtUp(standby);
+    List<KeyValue> copy = keys(standby, 0);
+    member.stop();
+    source.stop();
+    FileOperations.deleteTree(source.embedded().data());
+    source.launch();
+    IntStream.range(0, puts).forEach(i -> put("k", "new" + i));
+    if (compacts) {
+      var _ = primary.kv().compact(revision(primary)).join();
+    }
+
+    member.launch();
+
+    awaitPhase(standby, Phase.STOPPED);
+    assertThat(keys(standby, 0)).isEqualTo(copy);
+    assertThat(standby.admin().doctor().join().getSeverity()).isEqualTo(Finding.Severity.CRITICAL);
+    request(standby, Action.FORCE);
+    assertThat(keys(standby, 1_004)).isEqualTo(copy);
+    assertThatThrownBy(() -> keys(standby, 4)).hasMessageContaining("compacted");
+  }
+
+  @Test
+  void source_exceedsALimit_standbySaysWhichAndServesNothing() throws Exception {
+    put("k".repeat(2_000), "v");
+
+    RpcClient standby = connect(startStandby("standby", "max-key-bytes", "1024"));
+
+    awaitProblem(standby, "raise --max-key-bytes");
+    assertThatThrownBy(() -> standby.kv().withTimeout(Duration.ofMillis(300)).get("k").join());
+    assertThatThrownBy(() -> standby.maintenance().snapshot(_ -> {}).join())
+        .hasMessageContaining("no complete copy");
+    assertThatThrownBy(() -> request(standby, Action.FORCE)).hasMessageContaining("is copying");
+  }
+
+  @Test
+  void usedCluster_startedAsAStandby_failsAndKeepsItsData() throws Exception {
+    put("k", "v");
+    source.stop();
+
+    source.launch(builder -> builder.set("standby-of", "127.0.0.1:1"));
+
+    assertThatThrownBy(source::server).hasMessageContaining("has data of its own");
+    source.launch();
+    assertThat(keys(primary, 0)).hasSize(1);
+  }
+
+  @Test
+  void promotion_abortedThenRepeated_carriesOverLeasesAndUsers() throws Exception {
+    RpcClient standby = connect(startStandby("standby"));
+    awaitPhase(standby, Phase.FOLLOWING);
+    request(standby, Action.FENCE);
+    awaitPhase(standby, Phase.DRAINED);
+    assertThatThrownBy(() -> put("k", "fenced")).hasMessageContaining("corrupt cluster");
+    request(standby, Action.ABORT);
+    eventually(() -> assertThat(status(standby).getSourceFenced()).isFalse());
+    var _ = primary.auth().addUser("root", "pw").join();
+    var _ = primary.auth().grantRole("root", "root").join();
+    var _ = primary.auth().enable().join();
+    long lease = primary.lease().grant(Duration.ofSeconds(777)).join().getID();
+    long last = put("k", "last");
+
+    request(standby, Action.FENCE);
+    awaitPhase(standby, Phase.DRAINED);
+    request(standby, Action.COMMIT);
+
+    assertThat(standby.kv().put("k", "first").join().getHeader().getRevision()).isEqualTo(last + 1);
+    assertThat(standby.lease().renew(lease).join().getTTL()).isEqualTo(777);
+    assertThat(standby.auth().status().join().getEnabled()).isTrue();
+    assertThatThrownBy(() -> put("k", "fenced")).hasMessageContaining("corrupt cluster");
+  }
+
+  @Test
+  void fence_disarmedByAnOperator_isRaisedAgain() throws Exception {
+    RpcClient standby = connect(startStandby("standby"));
+    awaitPhase(standby, Phase.FOLLOWING);
+    request(standby, Action.FENCE);
+    awaitPhase(standby, Phase.DRAINED);
+    AlarmMember fence = primary.maintenance().alarms().join().getAlarms(0);
+
+    var _ = primary.maintenance().disarm(fence).join();
+
+    eventually(
+        () ->
+            assertThat(primary.maintenance().alarms().join().getAlarmsList())
+                .containsExactly(fence));
+    awaitPhase(standby, Phase.DRAINED);
+  }
+
+  @Test
+  void secondStandby_fencesTheSameSource_neverDrains() throws Exception {
+    RpcClient first = connect(startStandby("first"));
+    RpcClient second = connect(startStandby("second"));
+    awaitPhase(first, Phase.FOLLOWING);
+    awaitPhase(second, Phase.FOLLOWING);
+    request(first, Action.FENCE);
+    awaitPhase(first, Phase.DRAINED);
+    request(first, Action.COMMIT);
+
+    request(second, Action.FENCE);
+
+    awaitProblem(second, "another standby has fenced it");
+    request(second, Action.ABORT);
+    eventually(() -> assertThat(status(second).getSourceFenced()).isFalse());
+    assertThatThrownBy(() -> put("k", "fenced")).hasMessageContaining("corrupt cluster");
+  }
+}

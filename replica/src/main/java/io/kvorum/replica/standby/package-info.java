@@ -1,0 +1,9 @@
+/// The replicated side of a standby (decision 67). The apply thread owns all of its state.
+///
+/// [io.kvorum.replica.standby.StandbyCommands] has the phases, and
+/// [io.kvorum.replica.standby.RevisionReplayer] applies the source's revisions. The commands come
+/// from `io.kvorum.server.standby`.
+@NullMarked
+package io.kvorum.replica.standby;
+
+import org.jspecify.annotations.NullMarked;
