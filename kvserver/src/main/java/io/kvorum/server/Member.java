@@ -73,6 +73,7 @@ import io.kvorum.server.admin.doctor.Doctor;
 import io.kvorum.server.admin.doctor.HealthReporter;
 import io.kvorum.server.admin.inspect.StoreInspector;
 import io.kvorum.server.admission.ReadBudget;
+import io.kvorum.server.adoption.Adoption;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.bootstrap.Bootstrapper;
@@ -227,6 +228,7 @@ final class Member implements AutoCloseable {
         StartupProgressLogger.begin("the data directory to be opened or bootstrapped");
     try (wait) {
       LogOptions options = host.logOptions().withListener(metrics.walListener());
+      Adoption.run(config, host.peers, host.lifecycle, options, minLeaseTtlSeconds());
       return host.autoReplace.isPresent()
           ? host.autoReplace.get().open(host.storeOptions(), options)
           : Bootstrapper.open(config, host.storeOptions(), options, host.lifecycle);
@@ -503,11 +505,14 @@ final class Member implements AutoCloseable {
         CLOCK);
   }
 
+  private long minLeaseTtlSeconds() {
+    return (3 * config.get(ELECTION_TIMEOUT).toMillis() + 1999) / 2000;
+  }
+
   private LeaseService.GrantPolicy grantPolicy() {
-    long minTtlSeconds = (3 * config.get(ELECTION_TIMEOUT).toMillis() + 1999) / 2000;
     long maxLeases = HeapLimits.forCurrentJvm().maxLeases();
     return new LeaseService.GrantPolicy(
-        minTtlSeconds, new Random(CLOCK.getAsLong()), () -> store.leaseCount() >= maxLeases);
+        minLeaseTtlSeconds(), new Random(CLOCK.getAsLong()), () -> store.leaseCount() >= maxLeases);
   }
 
   /// The member keeps serving during a defragmentation, but steers clients to other members if

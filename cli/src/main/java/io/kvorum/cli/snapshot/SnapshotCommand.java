@@ -41,7 +41,8 @@ public record SnapshotCommand(CommandContext context) {
   private static CommandLine commands(CommandContext context, List<String> arguments) {
     return new CommandLine(new SnapshotCommand(context))
         .addSubcommand(new SaveCommand(context))
-        .addSubcommand(new RestoreCommand(context));
+        .addSubcommand(new RestoreCommand(context))
+        .addSubcommand(new RevertCommand(context));
   }
 
   @Command(description = "Verify a backup and summarize its contents.")

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Starts Kvorum on directories written by etcdutl or etcd (decision 45).
+/// Starts Kvorum on directories written by etcdutl or etcd (decisions 45 and 66).
 @Tag("slow")
 class EtcdImportIT {
   private static final String LOG = "0000000000000000-0000000000000000.wal";
@@ -138,6 +138,9 @@ class EtcdImportIT {
   void interruptedImport_restarted_completes() throws Exception {
     restore();
     Path importing = Files.createDirectory(data().resolve("member/importing"));
+    Path movedWal = Files.createDirectory(data().resolve("member/wal/etcd-original"));
+    Files.move(data().resolve("member/wal").resolve(LOG), movedWal.resolve(LOG));
+    Files.deleteIfExists(data().resolve("member/wal/0.tmp"));
     Files.move(data().resolve("member/snap"), importing.resolve("snap"));
 
     try (ServerProcess kvorum = ServerProcess.kvorum(directory)) {
@@ -172,14 +175,16 @@ class EtcdImportIT {
   }
 
   @Test
-  void restoredAndThenUsedByEtcd_started_isRejected() throws Exception {
+  void restoredAndThenUsedByEtcd_started_hasTheNewerWrites() throws Exception {
     restore();
     try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), directory)) {
       put(etcd, "newer");
       etcd.kill();
     }
 
-    assertStartFails();
+    try (ServerProcess kvorum = ServerProcess.kvorum(directory)) {
+      assertServes(kvorum, 3, "newer", "saved");
+    }
   }
 
   @Test

@@ -44,7 +44,7 @@ public record BackupRestore(
   /// The log position of every restored member. Members bootstrapped without a backup start empty
   /// at (1, 1); a restored leader lacks the entry after that, so it sends them a snapshot
   /// (raft-M14).
-  private static final EntryId RESTORED_ENTRY_ID = new EntryId(1, 2);
+  public static final EntryId RESTORED_ENTRY_ID = new EntryId(1, 2);
 
   /// The member to create.
   ///
@@ -93,7 +93,7 @@ public record BackupRestore(
         } finally {
           backup.awaitDigestCheck();
         }
-        createLog(directory, bootstrapInfo, logOptions);
+        createLog(directory, bootstrapInfo, RESTORED_ENTRY_ID, logOptions);
       }
       staging.commit();
       return revision;
@@ -135,21 +135,21 @@ public record BackupRestore(
     }
   }
 
-  /// Creates the log for a restored store, which completes the data directory.
-  static void createLog(DataDirectory directory, BootstrapInfo bootstrapInfo, LogOptions logOptions)
+  /// Creates the log for a store that is at `applied`, which completes the data directory.
+  public static void createLog(
+      DataDirectory directory, BootstrapInfo bootstrapInfo, EntryId applied, LogOptions logOptions)
       throws IOException {
     directory.pin().check();
     SegmentedLog.create(
         DirectoryFiles.openDirectory(directory.wal()),
         directory.identity().toLogIdentity(),
         logOptions,
-        new SnapshotMetadata(
-            RESTORED_ENTRY_ID, ClusterState.toConfiguration(bootstrapInfo.members())));
+        new SnapshotMetadata(applied, ClusterState.toConfiguration(bootstrapInfo.members())));
     directory.markBootstrapped();
   }
 
   /// Creates the store from a backup and returns its current revision.
-  static long restoreStore(
+  public static long restoreStore(
       DataDirectory directory,
       BootstrapInfo bootstrapInfo,
       BackupFile backup,

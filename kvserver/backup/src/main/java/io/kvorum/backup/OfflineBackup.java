@@ -41,7 +41,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
   /// Directory entries that are not copied. Copying `LOCK` would release the lock when the file is
   /// closed.
   private static final Set<String> EXCLUDED_ENTRIES =
-      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, EtcdImporter.STAGING_DIR);
+      Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, "importing");
 
   /// Durably writes the backup, renaming it into place only when it is complete.
   ///
@@ -123,7 +123,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     try (Stream<Path> entries = Files.list(from)) {
       for (Path entry : entries.toList()) {
         String name = String.valueOf(entry.getFileName());
-        if (EXCLUDED_ENTRIES.contains(name) || name.startsWith(EtcdImporter.ARCHIVE_DIR)) {
+        if (EXCLUDED_ENTRIES.contains(name) || name.startsWith(DataDirectory.ETCD_ARCHIVE)) {
           continue;
         }
         if (Files.isDirectory(entry)) {

@@ -3,7 +3,7 @@
 ///
 /// [OnlineBackupSource] writes a backup of a running member, [OfflineBackup] of a stopped one, and
 /// [BackupScheduler] does so periodically. [BackupVerifier] verifies a file, and [BackupRestore]
-/// creates a data directory from it. [EtcdImporter] converts a directory restored by etcdutl.
+/// creates a data directory from it. The `adoption` package takes over etcd's directories.
 @NullMarked
 package io.kvorum.backup;
 

@@ -3,7 +3,6 @@ package io.kvorum.server.bootstrap;
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
 
-import io.kvorum.backup.EtcdImporter;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.mvcc.StoreOptions;
@@ -39,7 +38,7 @@ public final class Bootstrapper {
 
   private Bootstrapper() {}
 
-  /// Opens a member's storage. A data directory restored by etcdutl is converted first.
+  /// Opens a member's storage.
   ///
   /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
   ///   cluster
@@ -63,7 +62,6 @@ public final class Bootstrapper {
     Path defaultWal = identity.dataDirectory().resolve("member").resolve("wal");
     Optional<Path> wal =
         Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
-    EtcdImporter.convertIfPresent(identity.dataDirectory(), wal, logOptions);
     return MemberStorage.open(
         DataDirectory.open(
             identity.dataDirectory(),

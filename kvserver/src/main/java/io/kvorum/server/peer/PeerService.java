@@ -3,6 +3,7 @@ package io.kvorum.server.peer;
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.backup.adoption.AdoptionStatuses;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.membership.MemberId;
@@ -185,6 +186,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       Supplier<TermHistory> history,
       SnapshotConnectionHandler snapshots)
       throws IOException {
+    Optional<String> adoption = AdoptionStatuses.stored(config.identity().dataDirectory());
     transport.links().setHistory(history);
     transport.links().updateIncarnation(cluster.get().incarnation());
     transport.serve(
@@ -194,7 +196,10 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
                 member -> cluster.get().isRemoved(member),
                 this::onMessageReceived,
                 rpc::onMessage,
-                path -> serveHttp(path, config, knownPeers, cluster.get(), history.get()))
+                path ->
+                    path.equals(AdoptionStatuses.PATH)
+                        ? adoption
+                        : serveHttp(path, config, knownPeers, cluster.get(), history.get()))
             .withSnapshots(snapshots)
             .withVoters(
                 () ->

@@ -74,6 +74,13 @@ final class LogRecovery {
         headers, scan, hardState, findUsableSnapshot(scan.contents(), storeAppliedIndex));
   }
 
+  /// Returns the last entry, without changing any file.
+  EntryId readLast() throws IOException {
+    LogContents contents = LogScan.scanAll(files, readHeaders()).contents();
+    dropEntryAfterUnknownTerm(contents);
+    return contents.last();
+  }
+
   /// Returns the last entry that is known to be committed, without changing any file. It has no
   /// checksum if the beginning of its term has been compacted.
   TermHistory.Position readLastCommitted() throws IOException {

@@ -109,6 +109,11 @@ public final class SegmentedLog implements LogStore {
     return new LogRecovery(files, identity, LogOptions.defaults(() -> 0)).readLastCommitted();
   }
 
+  /// Returns the last entry of a log that is not open, without changing any file.
+  public static EntryId readLast(LogFiles files, LogIdentity identity) throws IOException {
+    return new LogRecovery(files, identity, LogOptions.defaults(() -> 0)).readLast();
+  }
+
   /// Returns whether the files `names` provably hold no entries, because they are at most what
   /// [#create] writes for `identity`, and that log has never been opened.
   public static boolean isUnused(LogFiles files, List<String> names, LogIdentity identity)

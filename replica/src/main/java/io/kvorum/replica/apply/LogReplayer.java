@@ -3,9 +3,11 @@ package io.kvorum.replica.apply;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.Entry;
+import io.kvorum.raft.EntryId;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyContext.ResponseMode;
+import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.time.Duration;
@@ -34,5 +36,15 @@ public final class LogReplayer {
       }
       batch.commit(entry.index(), entry.id().term());
     }
+  }
+
+  /// Applies a command that comes from another log.
+  public ApplyResult apply(EntryId entry, LogCommand command) {
+    ApplyBatch batch = store.newBatch();
+    ApplyResult result =
+        stateMachine.execute(
+            new ApplyContext(batch, entry, command, ResponseMode.DISCARDED, () -> 0));
+    batch.commit(entry.index(), entry.term());
+    return result;
   }
 }

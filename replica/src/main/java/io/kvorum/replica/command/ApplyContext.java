@@ -28,6 +28,9 @@ public record ApplyContext(
 
   /// Begins a write transaction whose revision records the command's time, user and cause.
   public WriteTxn beginWrite() {
+    if (command.getVersion() == 0) {
+      return batch.beginWrite(); // translated from etcd's log, which has no times
+    }
     return batch.beginWrite(
         new RevisionMetadata(command.getTimeMillis(), command.getUser().getName(), cause()));
   }

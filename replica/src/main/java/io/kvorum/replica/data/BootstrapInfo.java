@@ -77,7 +77,8 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
   /// Every initial member starts from the same state: a snapshot at index 1, term 1 that contains
   /// only the configuration (raft-M14). A joining member starts empty and receives a snapshot from
   /// the leader.
-  StoreAndLog initialize(DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
+  public StoreAndLog initialize(
+      DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
       throws IOException {
     SnapshotMetadata initialSnapshot =
         switch (kind) {

@@ -45,6 +45,12 @@ public final class DataDirectory implements AutoCloseable {
   /// `*.wal` file, but refuses to start if it cannot parse the name of any such file (decision 41).
   public static final String ETCD_GUARD_FILE = "kvorum.wal";
 
+  /// Holds etcd's files after they were adopted, in the member directory or the log directory.
+  public static final String ETCD_ARCHIVE = "etcd-original";
+
+  /// Present in a member directory that is being, or has been, handed back to etcd (decision 66).
+  public static final String REVERT_RECORD = "reverted";
+
   /// Present at the root of every ext4 file system. Always ignored.
   public static final String LOST_AND_FOUND = "lost+found";
 
@@ -474,7 +480,8 @@ public final class DataDirectory implements AutoCloseable {
     return FileOperations.isDirectory(directory) && !entries(directory).isEmpty();
   }
 
-  private static List<String> entries(Path directory) throws IOException {
+  /// Returns the sorted names in a directory, except for those that are not part of its data.
+  public static List<String> entries(Path directory) throws IOException {
     return FileOperations.list(directory).stream()
         .filter(entry -> !entry.endsWith(ETCD_GUARD_FILE) && !isIgnored(entry))
         .map(entry -> String.valueOf(entry.getFileName()))
@@ -482,6 +489,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static boolean isIgnored(Path entry) {
-    return entry.endsWith(LOST_AND_FOUND) || StaleFiles.isQuarantined(entry);
+    return entry.endsWith(LOST_AND_FOUND)
+        || entry.endsWith(ETCD_ARCHIVE)
+        || StaleFiles.isQuarantined(entry);
   }
 }

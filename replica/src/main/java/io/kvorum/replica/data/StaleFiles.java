@@ -35,6 +35,7 @@ public final class StaleFiles {
           DataDirectory.LOCK,
           DataDirectory.ETCD_GUARD_FILE,
           DataDirectory.LOST_AND_FOUND,
+          DataDirectory.REVERT_RECORD,
           MemberListFile.NAME);
 
   private final Path memberDirectory;

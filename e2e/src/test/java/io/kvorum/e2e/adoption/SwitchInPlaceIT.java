@@ -1,0 +1,329 @@
+package io.kvorum.e2e.adoption;
+
+import static io.kvorum.e2e.ServerKind.ETCD;
+import static io.kvorum.e2e.ServerKind.KVORUM;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.OptionalProgram;
+import io.kvorum.e2e.Polling;
+import io.kvorum.e2e.Seeds;
+import io.kvorum.e2e.adoption.KubeadmCluster.Node;
+import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.Member;
+import io.kvorum.proto.etcd.MemberListRequest;
+import io.kvorum.proto.etcd.MemberListResponse;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Replaces etcd with Kvorum under load, without changing a flag. `-Dkvorum.etcd` selects another
+/// release of etcd.
+@Tag("slow")
+class SwitchInPlaceIT {
+  /// The number of random switches for each kind of cluster.
+  private static final int SWITCHES = Integer.getInteger("kvorum.switches", 2);
+
+  /// etcd's database must not be older than its latest snapshot.
+  private static final String NO_SNAPSHOTS = "--snapshot-count=10000000";
+
+  @TempDir private Path directory;
+  private final AcknowledgedWrites writes = new AcknowledgedWrites();
+
+  @BeforeEach
+  void requireEtcd() {
+    OptionalProgram.ETCD.require();
+  }
+
+  private void writeAndKill(KubeadmCluster cluster) throws InterruptedException {
+    writes.start(cluster.nodes(), Seeds.current());
+    writes.awaitMore(200);
+    cluster.killAll();
+    writes.stop();
+  }
+
+  /// Checks that the members are identical, and have every acknowledged write.
+  private void verify(KubeadmCluster cluster) throws IOException {
+    cluster.awaitHealthy();
+    Set<List<KeyValue>> contents = new HashSet<>();
+    Set<Integer> hashes = new HashSet<>();
+    for (Node node : cluster.nodes()) {
+      contents.add(writes.verify(node));
+      var maintenance = MaintenanceGrpc.newBlockingStub(node.connect());
+      hashes.add(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHash());
+    }
+    assertThat(contents.size()).as("distinct states").isOne();
+    assertThat(hashes).hasSize(1);
+  }
+
+  private static void assertPassesProbes(KubeadmCluster cluster) throws Exception {
+    for (Node node : cluster.nodes()) {
+      assertThat(node.process().get("/livez")).isEqualTo("ok\n");
+      assertThat(node.process().get("/readyz")).isEqualTo("ok\n");
+      assertThat(node.process().get("/health?exclude=NOSPACE&serializable=true")).contains("true");
+    }
+  }
+
+  private static MemberListResponse members(KubeadmCluster cluster) {
+    return ClusterGrpc.newBlockingStub(cluster.nodes().getFirst().connect())
+        .memberList(MemberListRequest.newBuilder().setLinearizable(true).build());
+  }
+
+  private static List<Member> awaitPublished(KubeadmCluster cluster) {
+    return Polling.await("all members have published their URLs")
+        .until(
+            () -> members(cluster).getMembersList(),
+            members -> members.stream().allMatch(member -> member.getClientURLsCount() > 0));
+  }
+
+  private static void awaitStatus(Node node, String status) {
+    Polling.await(status)
+        .ignoreExceptions()
+        .until(() -> node.process().get("/readyz").contains(status));
+  }
+
+  private static void assertEtcdFailsToStart(Node node) throws Exception {
+    node.start(ETCD);
+    assertThat(node.process().awaitExit(Duration.ofMinutes(1))).isNotZero();
+  }
+
+  @Tag("soak")
+  @Test
+  void singleMember_killedAndSwitchedBothWays_losesNothing() throws Exception {
+    try (KubeadmCluster cluster = new KubeadmCluster(directory)) {
+      cluster.form(1);
+      Node node = cluster.nodes().getFirst();
+      AcknowledgedWrites.enableAuth(node);
+      writeAndKill(cluster);
+
+      node.start(KVORUM);
+      verify(cluster);
+      assertPassesProbes(cluster);
+      writeAndKill(cluster);
+      assertEtcdFailsToStart(node);
+
+      assertThat(node.snapshot("revert")).contains("etcd can start");
+      node.start(ETCD);
+      verify(cluster);
+      writeAndKill(cluster);
+      node.start(KVORUM);
+      verify(cluster);
+    }
+  }
+
+  @Test
+  void threeMembers_switchedOneAndThenAll_loseNothingEitherWay() throws Exception {
+    try (KubeadmCluster cluster =
+        new KubeadmCluster(directory, "--strict-reconfig-check=false", NO_SNAPSHOTS)) {
+      cluster.form(3);
+      byte[] database = cluster.saveDatabase();
+      AcknowledgedWrites.enableAuth(cluster.nodes().getFirst());
+      List<Member> members = awaitPublished(cluster);
+      long clusterId = members(cluster).getHeader().getClusterId();
+      switchOnlyOneAndBack(cluster);
+      writes.start(cluster.nodes(), Seeds.current());
+      writes.awaitMore(100);
+      cluster.nodes().getFirst().process().kill(); // it is left behind
+      writes.awaitMore(100);
+      cluster.killAll();
+      writes.stop();
+      cluster.rewindDatabases(database);
+
+      cluster.startKvorum();
+      verify(cluster);
+      assertPassesProbes(cluster);
+      assertThat(members(cluster).getMembersList()).isEqualTo(members);
+      assertThat(members(cluster).getHeader().getClusterId()).isEqualTo(clusterId);
+
+      revert(cluster);
+      verify(cluster);
+      assertThat(awaitPublished(cluster)).isEqualTo(members);
+    }
+  }
+
+  private void switchOnlyOneAndBack(KubeadmCluster cluster) throws Exception {
+    Node last = cluster.nodes().getLast();
+    last.process().kill();
+    last.start(KVORUM);
+    awaitStatus(last, "is still running etcd");
+    assertThat(last.process().get("/livez")).isEqualTo("ok\n");
+    writes.start(cluster.nodes().subList(0, 2), Seeds.current());
+    writes.awaitMore(100);
+    writes.stop();
+    var _ = last.process().terminate();
+    last.start(ETCD);
+    verify(cluster);
+  }
+
+  /// Follows the guide, after trying the backup of a member that has missed writes.
+  private void revert(KubeadmCluster cluster) throws Exception {
+    List<Node> nodes = cluster.nodes();
+    String backup = directory.resolve("backup.db").toString();
+    var _ = nodes.get(0).process().terminate();
+    writes.start(nodes.subList(1, 3), Seeds.current());
+    writes.awaitMore(100);
+    writes.stop();
+    var _ = nodes.get(1).process().terminate();
+    cluster.killAll();
+    assertEtcdFailsToStart(nodes.get(0));
+    var _ = nodes.get(0).snapshot("save", backup);
+    var _ = nodes.get(0).snapshot("revert", backup);
+    assertThatThrownBy(() -> nodes.get(2).snapshot("revert", backup))
+        .hasMessageContaining("this member has entries up to");
+
+    var _ = nodes.get(2).snapshot("save", backup);
+    for (Node node : nodes) {
+      var _ = node.snapshot("revert", backup);
+    }
+    cluster.restartEtcd();
+  }
+
+  @Tag("soak")
+  @Test
+  void switchStuckAfterFencing_canceledAndThenForced_losesNothing() throws Exception {
+    try (KubeadmCluster cluster = new KubeadmCluster(directory, "--strict-reconfig-check=false")) {
+      cluster.form(3);
+      List<Node> nodes = cluster.nodes();
+      nodes.get(0).process().kill();
+      writes.start(nodes.subList(1, 3), Seeds.current());
+      writes.awaitMore(200);
+      cluster.killAll();
+      writes.stop();
+
+      // The first member cannot be fenced, so no decision is made.
+      Path obstacle = Files.createFile(nodes.get(0).data().resolve("member/importing"));
+      cluster.startKvorum();
+      assertThat(nodes.get(0).process().awaitExit(Duration.ofMinutes(2))).isNotZero();
+      while (nodes.stream().noneMatch(SwitchInPlaceIT::isFenced)) { // it has exited too soon
+        nodes.get(0).start(KVORUM);
+        assertThat(nodes.get(0).process().awaitExit(Duration.ofMinutes(2))).isNotZero();
+      }
+      cluster.killAll();
+      Files.delete(obstacle);
+      Node fenced = nodes.stream().filter(SwitchInPlaceIT::isFenced).findFirst().orElseThrow();
+      assertEtcdFailsToStart(fenced);
+      assertThat(fenced.snapshot("revert")).contains("with its original files");
+      cluster.restartEtcd();
+      verify(cluster);
+
+      cluster.killAll();
+      nodes.get(0).start(KVORUM, "--force-new-cluster");
+      nodes.get(0).process().awaitHealthy();
+      var _ = writes.verify(nodes.get(0));
+      assertThat(members(cluster).getMembersList()).hasSize(1);
+    }
+  }
+
+  private static boolean isFenced(Node node) {
+    return Files.exists(node.data().resolve("member/importing/snap"));
+  }
+
+  /// After each switch, etcd continues on its original files.
+  @Tag("soak")
+  @ParameterizedTest
+  @CsvSource({
+    "1, false, false",
+    "1, true, false",
+    "3, false, false",
+    "3, true, false",
+    "1, true, true",
+    "3, true, true"
+  })
+  void randomStops_switched_loseNothing(int size, boolean hasAuth, boolean isRewound)
+      throws Exception {
+    Random random = new Random(Seeds.current() * 8 + size + (hasAuth ? 4 : 0));
+    String[] flags = isRewound ? new String[] {NO_SNAPSHOTS} : new String[0];
+    try (KubeadmCluster cluster = new KubeadmCluster(directory, flags)) {
+      cluster.form(size);
+      if (hasAuth) {
+        AcknowledgedWrites.enableAuth(cluster.nodes().getFirst());
+      }
+      for (int run = 1; run <= SWITCHES; run++) {
+        byte[] database = cluster.saveDatabase();
+        writes.start(cluster.nodes(), random.nextLong());
+        writes.awaitMore(50 + random.nextInt(500));
+        String stop = stopRandomly(cluster, random);
+        writes.stop();
+        if (isRewound) {
+          cluster.rewindDatabases(database);
+        }
+
+        cluster.startKvorum();
+        boolean isInterrupted = random.nextInt(3) == 0;
+        if (isInterrupted) {
+          interruptSwitch(cluster.nodes().get(random.nextInt(size)), random);
+        }
+        verify(cluster);
+        assertPassesProbes(cluster);
+        System.out.printf(
+            "switched: members=%d auth=%b rewound=%b run=%d stop=%s interrupted=%b writes=%d%n",
+            size, hasAuth, isRewound, run, stop, isInterrupted, writes.count());
+
+        cluster.killAll();
+        if (run < SWITCHES) {
+          resumeEtcd(cluster);
+        }
+      }
+    }
+  }
+
+  private String stopRandomly(KubeadmCluster cluster, Random random) {
+    List<Node> nodes = new ArrayList<>(cluster.nodes());
+    Collections.shuffle(nodes, random);
+    String mode = List.of("kill-all", "kill-in-turn", "terminate").get(random.nextInt(3));
+    if (mode.equals("terminate")) {
+      nodes.forEach(
+          node -> ProcessHandle.of(node.process().pid()).ifPresent(ProcessHandle::destroy));
+      nodes.forEach(node -> node.process().terminate());
+    } else if (mode.equals("kill-in-turn") && nodes.size() > 1) {
+      nodes.getFirst().process().kill();
+      writes.awaitMore(random.nextInt(200));
+      nodes.get(1).process().kill();
+    }
+    cluster.killAll();
+    return mode;
+  }
+
+  /// Kills the member once a random file has appeared, each of which marks a step.
+  private static void interruptSwitch(Node node, Random random) throws IOException {
+    String step =
+        List.of("converting", "importing", "adoption", "identity", "etcd-original")
+            .get(random.nextInt(5));
+    Path member = node.data().resolve("member");
+    Polling.await("the switch has reached " + step)
+        .pollInterval(Duration.ofMillis(1))
+        .until(
+            () ->
+                Files.exists(member.resolve(step))
+                    || Files.exists(member.resolve("etcd-original")));
+    node.process().kill();
+    node.start(KVORUM);
+  }
+
+  private static void resumeEtcd(KubeadmCluster cluster) throws IOException {
+    for (Node node : cluster.nodes()) {
+      Path kvorum = Files.move(node.data().resolve("member"), node.data().resolve("kvorum"));
+      Files.move(kvorum.resolve("etcd-original"), node.data().resolve("member"));
+      Directories.delete(kvorum);
+    }
+    cluster.restartEtcd();
+    cluster.awaitHealthy();
+  }
+}

@@ -1,0 +1,216 @@
+package io.kvorum.backup.adoption;
+
+import static io.kvorum.replica.data.DataDirectory.ETCD_ARCHIVE;
+import static io.kvorum.replica.data.DataDirectory.ETCD_GUARD_FILE;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.replica.data.DataDirectory;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.StoreIdentity;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/// The locations of etcd's files in a data directory, and the renames between them.
+///
+/// ```
+/// in place      fenced                   archived
+/// member/snap   member/importing/snap    member/etcd-original/snap
+/// WAL/*         WAL/etcd-original/*      member/etcd-original/wal/*, if on the same file system
+/// ```
+///
+/// `member` and the log directory are never renamed, because they can be mount points. Nothing is
+/// created outside them, because recovery scripts delete only those before they restore.
+record EtcdDirectory(Path dataDirectory, Path wal) {
+  private static final String SNAP = "snap";
+
+  Path member() {
+    return dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
+  }
+
+  private Path staging() {
+    return member().resolve("importing");
+  }
+
+  Path revertRecord() {
+    return member().resolve(DataDirectory.REVERT_RECORD);
+  }
+
+  /// Returns the directory that has etcd's database.
+  Path snap() throws IOException {
+    return (isFenced() ? staging() : member()).resolve(SNAP);
+  }
+
+  /// Returns whether [#fence] has started and [#archive] has not finished.
+  boolean isImporting() throws IOException {
+    return FileOperations.isDirectory(staging());
+  }
+
+  boolean isFenced() throws IOException {
+    return FileOperations.isDirectory(staging().resolve(SNAP));
+  }
+
+  boolean hasKvorumFiles() throws IOException {
+    return FileOperations.exists(member().resolve(StoreIdentity.FILE_NAME))
+        || FileOperations.exists(member().resolve("db"));
+  }
+
+  /// Returns whether any of etcd's files are in place.
+  boolean hasEtcdFiles() throws IOException {
+    return FileOperations.exists(member().resolve(SNAP).resolve("db"))
+        || !walFilesIn(member().resolve("wal")).isEmpty()
+        || !walFilesInPlace().isEmpty();
+  }
+
+  List<Path> walFilesInPlace() throws IOException {
+    return walFilesIn(wal);
+  }
+
+  private static List<Path> walFilesIn(Path directory) throws IOException {
+    return FileOperations.isDirectory(directory)
+        ? FileOperations.list(directory).stream().filter(EtcdWal::isWalFile).toList()
+        : List.of();
+  }
+
+  /// Returns the files of the WAL, whether they have been moved or not.
+  ///
+  /// @throws IOException if there is none, or more than one
+  List<Path> walFiles() throws IOException {
+    Path defaultWal = member().resolve("wal");
+    List<Path> moved = walFilesIn(wal.resolve(ETCD_ARCHIVE));
+    List<Path> files = new ArrayList<>(walFilesInPlace());
+    if (files.isEmpty() && moved.isEmpty()) {
+      throw new IOException("no WAL found in " + wal + " (check --wal-dir)");
+    }
+    if (!walFilesIn(defaultWal).isEmpty() && !Files.isSameFile(defaultWal, wal)) {
+      throw new IOException("both " + defaultWal + " and " + wal + " have a WAL");
+    }
+    if ((!moved.isEmpty() && !isImporting()) || (!files.isEmpty() && isFenced())) {
+      throw new IOException(wal.resolve(ETCD_ARCHIVE) + " is left from other data; move it away");
+    }
+    files.addAll(moved);
+    return files;
+  }
+
+  /// Durably keeps etcd from starting. The oldest WAL file is moved first, so after a crash, etcd
+  /// finds either the end of its log, as if it had deleted the rest itself, or cannot start.
+  void fence() throws IOException {
+    if (isFenced()) {
+      return;
+    }
+    createGuard(wal);
+    createGuard(member().resolve("wal")); // etcd's default without --wal-dir
+    Files.deleteIfExists(revertRecord());
+    createDirectory(staging());
+    createDirectory(wal.resolve(ETCD_ARCHIVE));
+    for (String preallocated : List.of("0.tmp", "1.tmp")) {
+      Files.deleteIfExists(wal.resolve(preallocated));
+    }
+    for (String name : DataDirectory.entries(wal)) {
+      move(wal.resolve(name), wal.resolve(ETCD_ARCHIVE).resolve(name));
+    }
+    move(member().resolve(SNAP), staging().resolve(SNAP));
+  }
+
+  /// Undoes [#fence], in the reverse order.
+  void unfence() throws IOException, DataDirectoryException {
+    EtcdWal.open(walFiles()).close(); // it is complete, and etcd is not running on it
+    if (isFenced()) {
+      // Without a WAL, this is only the empty database of an etcd that has failed to start.
+      FileOperations.deleteTree(member().resolve(SNAP));
+      move(staging().resolve(SNAP), member().resolve(SNAP));
+    }
+    Path moved = wal.resolve(ETCD_ARCHIVE);
+    if (FileOperations.exists(moved)) {
+      for (Path file : FileOperations.list(moved).reversed()) {
+        move(file, wal.resolve(String.valueOf(file.getFileName())));
+      }
+      Files.delete(moved);
+    }
+    removeGuard();
+    Files.delete(staging());
+    FileOperations.syncDirectory(member());
+  }
+
+  /// Marks the import as complete, after which etcd's files are never read again.
+  ///
+  /// @return the directory that now holds them
+  Path archive() throws IOException {
+    try {
+      if (FileOperations.exists(wal.resolve(ETCD_ARCHIVE))) {
+        move(wal.resolve(ETCD_ARCHIVE), staging().resolve("wal"));
+      }
+    } catch (AtomicMoveNotSupportedException ignored) {
+      // The WAL stays on its own file system.
+    }
+    Path archive = member().resolve(ETCD_ARCHIVE);
+    for (int number = 2; FileOperations.exists(archive); number++) {
+      archive = member().resolve(ETCD_ARCHIVE + "." + number);
+    }
+    move(staging(), archive);
+    return archive;
+  }
+
+  private static void createGuard(Path logDirectory) throws IOException {
+    createDirectory(logDirectory);
+    Path guard = logDirectory.resolve(ETCD_GUARD_FILE);
+    PrivateFiles.open(guard, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
+    FileOperations.syncDirectory(logDirectory);
+  }
+
+  void createGuard() throws IOException {
+    createGuard(wal);
+  }
+
+  void removeGuard() throws IOException {
+    Files.deleteIfExists(wal.resolve(ETCD_GUARD_FILE));
+    FileOperations.syncDirectory(wal);
+  }
+
+  static void createDirectory(Path directory) throws IOException {
+    if (!FileOperations.isDirectory(directory)) {
+      PrivateFiles.createDirectories(directory);
+      syncParents(directory);
+    }
+  }
+
+  /// Durably renames a file or directory, but never replaces one.
+  static void move(Path from, Path to) throws IOException {
+    if (FileOperations.exists(to)) {
+      throw new FileAlreadyExistsException(to.toString());
+    }
+    Files.move(from, to, ATOMIC_MOVE);
+    syncParents(to, from);
+  }
+
+  /// Atomically and durably creates or replaces a file.
+  static void write(Path file, ByteString content) throws IOException {
+    Path temp = file.resolveSibling(file.getFileName() + ".tmp");
+    Files.deleteIfExists(temp);
+    try (FileChannel channel =
+        PrivateFiles.open(temp, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      content.writeTo(Channels.newOutputStream(channel));
+      channel.force(true);
+    }
+    Files.move(temp, file, ATOMIC_MOVE);
+    syncParents(file);
+  }
+
+  private static void syncParents(Path... paths) throws IOException {
+    for (Path path : Stream.of(paths).map(Path::toAbsolutePath).toList()) {
+      FileOperations.syncDirectory(Objects.requireNonNull(path.getParent()));
+    }
+  }
+}

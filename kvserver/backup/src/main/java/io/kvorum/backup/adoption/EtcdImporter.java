@@ -1,0 +1,338 @@
+package io.kvorum.backup.adoption;
+
+import io.kvorum.backup.BackupFile;
+import io.kvorum.backup.BackupRestore;
+import io.kvorum.backup.BackupVerifier;
+import io.kvorum.backup.DigestPolicy;
+import io.kvorum.backup.adoption.WalSummary.MembershipChange;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.data.BootstrapInfo;
+import io.kvorum.replica.data.DataDirectory;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.LockedDirectory;
+import io.kvorum.replica.limits.MemoryDefaults;
+import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.proto.peer.AdoptionDecision;
+import io.kvorum.replica.proto.peer.AdoptionReport;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Turns one of etcd's data directories into a member's (decision 66). It never writes to etcd's
+/// files, and after a crash, the next start resumes at the same step:
+///
+/// 1. [#convert] builds a store in a scratch directory, on the member with the best log.
+/// 2. [#fence] moves etcd's files, so that etcd cannot start.
+/// 3. [#install] records the decision, and creates Kvorum's files. They become valid only when the
+///    identity file marks them complete.
+public final class EtcdImporter implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(EtcdImporter.class);
+
+  /// Room for the log and for flushes, in addition to twice the size of etcd's database.
+  private static final long RESERVE_BYTES = 128L << 20;
+
+  private static final String RETRY_WITH_ETCD =
+      "start etcd again on all members, resolve what it reports, stop them with SIGTERM, and retry;"
+          + " or migrate with 'kvorum snapshot restore'";
+
+  private final EtcdDirectory files;
+  private final Options options;
+  private final LockedDirectory lock;
+  private final EtcdWal wal;
+  private Optional<Membership> convertedMembership = Optional.empty();
+
+  /// The settings of the member.
+  ///
+  /// @param minLeaseTtlSeconds the TTL to which etcd raises shorter ones
+  /// @param maxKeyBytes the size above which a key cannot be written again
+  public record Options(LogOptions log, long minLeaseTtlSeconds, int maxKeyBytes) {}
+
+  private EtcdImporter(EtcdDirectory files, Options options, LockedDirectory lock, EtcdWal wal) {
+    this.files = files;
+    this.options = options;
+    this.lock = lock;
+    this.wal = wal;
+  }
+
+  /// Locks the directory if it is etcd's. Returns empty for any other.
+  ///
+  /// @throws DataDirectoryException if it is etcd's, but cannot be adopted
+  public static Optional<EtcdImporter> open(Path dataDirectory, Path wal, Options options)
+      throws IOException, DataDirectoryException {
+    EtcdDirectory files = new EtcdDirectory(dataDirectory, wal);
+    if (!belongsToEtcd(files)) {
+      return Optional.empty();
+    }
+    Optional<LockedDirectory> lock = LockedDirectory.lock(dataDirectory, wal);
+    try {
+      if (lock.isPresent() && lock.get().identity().isPresent()) {
+        archive(files);
+        lock.get().close();
+        return Optional.empty();
+      }
+      EtcdWal opened = openWal(files);
+      return Optional.of(new EtcdImporter(files, options, lock.orElseThrow(), opened));
+    } catch (Throwable failure) {
+      if (lock.isPresent()) {
+        lock.get().close();
+      }
+      throw failure;
+    }
+  }
+
+  /// etcd's files are ignored if Kvorum's are also present, because accidentally starting etcd on a
+  /// Kvorum directory leaves an empty `snap/db` behind (decision 41).
+  private static boolean belongsToEtcd(EtcdDirectory files)
+      throws IOException, DataDirectoryException {
+    if (!Files.isDirectory(files.member()) && !Files.isDirectory(files.wal())) {
+      return false; // DataDirectory reports a path that is unusable
+    }
+    if (FileOperations.exists(files.revertRecord()) && files.walFilesInPlace().isEmpty()) {
+      throw new DataDirectoryException(
+          "data directory %s is being handed back to etcd; run 'kvorum snapshot revert' again"
+              .formatted(files.dataDirectory()));
+    }
+    return files.isImporting() || (!files.hasKvorumFiles() && files.hasEtcdFiles());
+  }
+
+  private static EtcdWal openWal(EtcdDirectory files) throws IOException, DataDirectoryException {
+    Path database = files.snap().resolve("db");
+    List<Path> paths;
+    try {
+      paths = files.walFiles();
+      if (!FileOperations.exists(database)) {
+        throw new IOException(database + " is missing");
+      }
+    } catch (IOException e) {
+      throw refusal(
+          files,
+          ErrorMessages.of(e),
+          "check its volumes. If only member/snap/db is left, restore that file with 'kvorum"
+              + " snapshot restore --skip-hash-check'");
+    }
+    try {
+      return EtcdWal.open(paths);
+    } catch (IOException e) {
+      throw refusal(files, ErrorMessages.of(e), RETRY_WITH_ETCD);
+    }
+  }
+
+  private static DataDirectoryException refusal(EtcdDirectory files, String reason, String remedy) {
+    return new DataDirectoryException(
+        "data directory %s belongs to etcd and cannot be adopted: %s. Its data is unchanged; %s"
+            .formatted(files.dataDirectory(), reason, remedy));
+  }
+
+  /// Completes the import if that needs no peers: the decision has already been recorded, or the
+  /// directory has just been restored.
+  ///
+  /// @return whether it is complete
+  public boolean tryInstallAlone() throws IOException, DataDirectoryException {
+    Optional<AdoptionDecision> decision = AdoptionStatuses.readDecision(files.dataDirectory());
+    if (decision.isPresent() && files.isFenced()) {
+      install(decision.get());
+      return true;
+    }
+    checkFreeSpace();
+    if (wal.summary().isFreshRestore()) {
+      installRestored();
+      return true;
+    }
+    return false;
+  }
+
+  private void checkFreeSpace() throws IOException, DataDirectoryException {
+    FileOperations.deleteTree(scratch());
+    long requiredBytes = 2 * Files.size(files.snap().resolve("db")) + RESERVE_BYTES;
+    long usableBytes = FileOperations.usableBytes(files.member());
+    if (usableBytes < requiredBytes || FileOperations.usableBytes(files.wal()) < RESERVE_BYTES) {
+      throw refusal(
+          files,
+          "it requires %d bytes of free space and has %d, and %s requires %d"
+              .formatted(requiredBytes, usableBytes, files.wal(), RESERVE_BYTES),
+          "free up space, or defragment etcd");
+    }
+  }
+
+  private Path scratch() {
+    return files.member().resolve("converting");
+  }
+
+  /// Describes the directory to the peers.
+  public AdoptionReport report() throws IOException, DataDirectoryException {
+    boolean isFenced = files.isFenced();
+    try (EtcdMember member = EtcdMember.open(files.snap(), wal)) {
+      return member.report().toBuilder().setFenced(isFenced).build();
+    } catch (IOException e) {
+      throw refusal(files, ErrorMessages.of(e), RETRY_WITH_ETCD);
+    }
+  }
+
+  /// Throws if another volume has taken the place of the directory.
+  public void checkDirectory() throws IOException {
+    lock.pin().check();
+  }
+
+  /// Builds a store from the database and the whole WAL, and returns its revision. Closing the
+  /// importer deletes it, unless it has been installed.
+  public long convert(Membership membership) throws IOException, DataDirectoryException {
+    checkDirectory();
+    FileOperations.deleteTree(scratch());
+    PrivateFiles.createDirectories(scratch());
+    WalSummary summary = wal.summary();
+    log.atInfo().addKeyValue("last-entry", summary.last()).log("converting etcd's data");
+    // It only has to differ from the origins of formations, of restores, and of other adoptions.
+    long origin = 1L << 62 | summary.last().term() << 40 | summary.last().index();
+    IntSummaryStatistics keySizes = new IntSummaryStatistics();
+    long revision;
+    try (EtcdMember member = EtcdMember.open(files.snap(), wal)) {
+      revision =
+          member.convert(
+              scratch().resolve("db"),
+              storeOptions(scratch()).withFlushBytes(Long.MAX_VALUE), // flushed on close
+              membership.toBuilder().setIncarnationOrigin(origin).build(),
+              options.minLeaseTtlSeconds(),
+              keySizes);
+    } catch (IOException e) {
+      throw refusal(files, ErrorMessages.of(e), RETRY_WITH_ETCD);
+    }
+    if (keySizes.getMax() > options.maxKeyBytes()) {
+      log.atWarn()
+          .addKeyValue("key-bytes", keySizes.getMax())
+          .log("some keys can be written again only with a higher --max-key-bytes");
+    }
+    convertedMembership = Optional.of(membership);
+    return revision;
+  }
+
+  private static StoreOptions storeOptions(Path tempDirectory) {
+    return StoreOptions.defaults()
+        .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
+        .withNativeLibraryDirectory(tempDirectory);
+  }
+
+  /// Durably keeps etcd from starting here. `kvorum snapshot revert` can undo it until [#install].
+  public void fence() throws IOException {
+    checkDirectory();
+    files.fence();
+  }
+
+  /// Durably creates the member. Unless it is the source, it is empty, and waits for a snapshot.
+  public void install(AdoptionDecision decision) throws IOException, DataDirectoryException {
+    AdoptionReport source = decision.getSource();
+    long self = wal.summary().memberId();
+    boolean isSource = source.getMemberId() == self;
+    if (isSource && !convertedMembership.equals(Optional.of(decision.getMembership()))) {
+      var unused = convert(decision.getMembership());
+    }
+    fence();
+    AdoptionStatuses.writeDecision(files.dataDirectory(), decision);
+    // Without client URLs, an empty member knows that it has never caught up.
+    List<Member> members =
+        decision.getMembership().getMembersList().stream()
+            .map(
+                member ->
+                    member.getId() == self ? member.toBuilder().clearClientUrls().build() : member)
+            .toList();
+    BootstrapInfo bootstrap =
+        new BootstrapInfo(
+            source.getClusterId(),
+            new MemberId(self),
+            members,
+            BootstrapInfo.Kind.EXISTING_CLUSTER);
+    try (DataDirectory directory = openEmpty(bootstrap)) {
+      if (isSource) {
+        EtcdDirectory.move(scratch().resolve("db"), directory.database());
+        EntryId last = new EntryId(source.getLastTerm(), source.getLastIndex());
+        BackupRestore.createLog(directory, bootstrap, last, options.log());
+      } else {
+        bootstrap
+            .initialize(directory, storeOptions(directory.tempDirectory()), options.log())
+            .close();
+      }
+      archive(files);
+    }
+  }
+
+  /// The result must be the same as that of `kvorum snapshot restore`, so that the members of one
+  /// cluster can be restored with either tool (decision 45).
+  private void installRestored() throws IOException, DataDirectoryException {
+    WalSummary summary = wal.summary();
+    List<Member> members = new ArrayList<>();
+    for (MembershipChange change : summary.membershipChanges()) {
+      for (Member member : MemberListJson.read("[" + change.json().toStringUtf8() + "]")) {
+        members.add(
+            Member.newBuilder()
+                .setId(member.getId())
+                .addAllPeerUrls(member.getPeerUrlsList())
+                .build());
+      }
+    }
+    BootstrapInfo bootstrap =
+        new BootstrapInfo(
+            summary.clusterId(),
+            new MemberId(summary.memberId()),
+            members,
+            BootstrapInfo.Kind.NEW_CLUSTER);
+    log.atInfo().log("importing data directory restored by etcdutl");
+    var unused = BackupVerifier.verify(files.snap().resolve("db"), DigestPolicy.IGNORED);
+    fence();
+    try (DataDirectory directory = openEmpty(bootstrap);
+        BackupFile backup = BackupFile.open(files.snap().resolve("db"), DigestPolicy.IGNORED)) {
+      BackupRestore.restoreStore(
+          directory,
+          bootstrap,
+          backup,
+          OptionalLong.empty(),
+          0,
+          bytes -> {},
+          warning -> log.atWarn().log(warning));
+      BackupRestore.createLog(directory, bootstrap, BackupRestore.RESTORED_ENTRY_ID, options.log());
+      archive(files);
+    }
+  }
+
+  /// Passes the lock on to a [DataDirectory], which deletes the files of an earlier attempt.
+  private DataDirectory openEmpty(BootstrapInfo bootstrap)
+      throws IOException, DataDirectoryException {
+    checkDirectory();
+    lock.close();
+    DataDirectory directory =
+        DataDirectory.open(files.dataDirectory(), Optional.of(files.wal()), () -> bootstrap);
+    if (directory.bootstrap().isEmpty()) {
+      directory.close();
+      throw new DataDirectoryException("another process has adopted " + files.dataDirectory());
+    }
+    return directory;
+  }
+
+  private static void archive(EtcdDirectory files) throws IOException {
+    Path archive = files.archive();
+    log.atInfo().addKeyValue("original", archive).log("adopted etcd's data directory");
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (lock;
+        wal) {
+      if (lock.pin().findChange().isEmpty()) {
+        FileOperations.deleteTree(scratch());
+      }
+    }
+  }
+}

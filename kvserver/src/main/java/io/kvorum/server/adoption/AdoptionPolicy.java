@@ -1,0 +1,230 @@
+package io.kvorum.server.adoption;
+
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.proto.peer.AdoptionDecision;
+import io.kvorum.replica.proto.peer.AdoptionReport;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Decides the next step of a member that has started on etcd's files. A pure function.
+///
+/// ```
+/// source    report --> convert -------------> (all others are fenced) --> fence, install
+/// others    report --> (source has converted) --> fence --> (source has decided) --> install
+/// ```
+///
+/// The source is the voter with the most up-to-date log. A report can become outdated, because etcd
+/// can be started again, but not once its member is fenced. The source decides only on such
+/// reports, so there is at most one decision, and its log has every committed entry.
+final class AdoptionPolicy {
+  private static final Comparator<AdoptionReport> BY_APPLIED_INDEX =
+      Comparator.comparingLong(AdoptionReport::getAppliedIndex)
+          .thenComparing(report -> new MemberId(report.getMemberId()));
+  private static final Comparator<AdoptionReport> BY_LOG =
+      Comparator.comparing(AdoptionPolicy::lastEntry).thenComparing(BY_APPLIED_INDEX);
+
+  private static final String RESTART_ETCD = "start etcd again on all members";
+
+  /// What responds at a peer URL.
+  sealed interface Peer {
+    record Waiting(AdoptionReport report) implements Peer {}
+
+    record Decided(AdoptionDecision decision) implements Peer {}
+
+    record Etcd() implements Peer {}
+
+    /// A Kvorum member that did not start on etcd's files.
+    record Unrelated() implements Peer {}
+  }
+
+  sealed interface Step {
+    /// The reason says what is missing, and what an operator can do about it.
+    record Wait(String reason) implements Step {}
+
+    record Convert(Membership membership) implements Step {}
+
+    record Fence() implements Step {}
+
+    record Install(AdoptionDecision decision) implements Step {}
+  }
+
+  private AdoptionPolicy() {}
+
+  /// @param peers by URL, without those that did not respond
+  static Step decide(AdoptionReport self, SortedMap<String, Peer> peers) {
+    SortedMap<Long, AdoptionReport> reports = new TreeMap<>();
+    for (Peer peer : peers.values()) {
+      if (peer instanceof Peer.Decided(var decision)
+          && decision.getSource().getClusterId() == self.getClusterId()) {
+        return follow(self, decision);
+      }
+      if (peer instanceof Peer.Waiting(var report)
+          && report.getClusterId() == self.getClusterId()) {
+        reports.put(report.getMemberId(), report);
+      }
+    }
+    reports.put(self.getMemberId(), self);
+
+    AdoptionReport latest = Collections.max(reports.values(), BY_APPLIED_INDEX);
+    Membership membership = latest.getMembership();
+    if (find(membership, self.getMemberId()).isEmpty()) {
+      return notAMember();
+    }
+    List<String> obstacles = new ArrayList<>();
+    List<AdoptionReport> voters = new ArrayList<>();
+    for (Member member : membership.getMembersList()) {
+      AdoptionReport report = reports.get(member.getId());
+      if (report == null) {
+        describeAbsence(member, peers).ifPresent(obstacles::add);
+      } else if (!member.getLearner()) {
+        voters.add(report);
+      }
+    }
+    if (!obstacles.isEmpty() || voters.isEmpty()) {
+      obstacles.add("start Kvorum on every member's etcd directory, or start etcd here again");
+      return new Step.Wait(String.join("; ", obstacles));
+    }
+
+    AdoptionReport source = Collections.max(voters, BY_LOG);
+    if (source.getMembershipChangeIndex() > latest.getAppliedIndex()) {
+      return new Step.Wait(
+          "etcd was stopped during a membership change; " + RESTART_ETCD + ", and let it finish");
+    }
+    if (haveDiverged(voters, source)) {
+      return new Step.Wait(
+          "the revisions of etcd's members contradict each other; "
+              + RESTART_ETCD
+              + ", compare them with 'etcdctl endpoint hashkv', and replace the one that differs");
+    }
+    return source.getMemberId() == self.getMemberId()
+        ? lead(self, membership, voters, reports)
+        : awaitSource(self, source, membership);
+  }
+
+  /// Adopts this member's own log, whatever the others have.
+  static AdoptionDecision decideAlone(AdoptionReport self) {
+    return decision(self, self.getMembership(), List.of(self));
+  }
+
+  /// A learner is waited for only while it runs etcd, which would go on serving stale reads.
+  private static Optional<String> describeAbsence(Member member, Map<String, Peer> peers) {
+    Optional<Peer> peer =
+        member.getPeerUrlsList().stream().map(peers::get).filter(Objects::nonNull).findFirst();
+    if (peer.orElse(null) instanceof Peer.Etcd) {
+      return Optional.of(describe(member) + " is still running etcd");
+    }
+    if (member.getLearner()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        describe(member)
+            + (peer.isEmpty() ? " does not respond" : " runs Kvorum on another data directory"));
+  }
+
+  /// The revision is a function of the applied index, and never decreases.
+  private static boolean haveDiverged(Collection<AdoptionReport> voters, AdoptionReport source) {
+    List<AdoptionReport> states = new ArrayList<>(voters);
+    if (source.getConvertedRevision() > 0) {
+      states.add(
+          source.toBuilder()
+              .setAppliedIndex(source.getLastIndex())
+              .setRevision(source.getConvertedRevision())
+              .build());
+    }
+    for (AdoptionReport first : states) {
+      for (AdoptionReport second : states) {
+        if (first.getAppliedIndex() <= second.getAppliedIndex()
+            && first.getRevision() > second.getRevision()) {
+          return true;
+        }
+      }
+    }
+    return states.stream().anyMatch(state -> state.getAppliedIndex() > source.getLastIndex());
+  }
+
+  private static Step lead(
+      AdoptionReport self,
+      Membership membership,
+      List<AdoptionReport> voters,
+      Map<Long, AdoptionReport> reports) {
+    if (self.getConvertedRevision() == 0) {
+      return new Step.Convert(membership);
+    }
+    for (Member member : membership.getMembersList()) {
+      AdoptionReport report = reports.get(member.getId());
+      if (member.getId() != self.getMemberId() && report != null && !report.getFenced()) {
+        return new Step.Wait(describe(member) + " has yet to rename etcd's files");
+      }
+    }
+    return new Step.Install(decision(self, membership, voters));
+  }
+
+  private static AdoptionDecision decision(
+      AdoptionReport source, Membership membership, List<AdoptionReport> voters) {
+    AdoptionDecision.Builder decision =
+        AdoptionDecision.newBuilder()
+            .setSource(source.toBuilder().clearMembership())
+            .setMembership(membership);
+    voters.forEach(voter -> decision.addVoters(voter.toBuilder().clearMembership()));
+    return decision.build();
+  }
+
+  private static Step awaitSource(
+      AdoptionReport self, AdoptionReport source, Membership membership) {
+    boolean isConverted = source.getConvertedRevision() > 0;
+    if (isConverted && !self.getFenced()) {
+      return new Step.Fence();
+    }
+    return new Step.Wait(
+        describe(find(membership, source.getMemberId()).orElseThrow())
+            + (isConverted ? " is waiting for the others" : " is converting its data"));
+  }
+
+  private static Step follow(AdoptionReport self, AdoptionDecision decision) {
+    Optional<Member> member = find(decision.getMembership(), self.getMemberId());
+    if (member.isEmpty()) {
+      return notAMember();
+    }
+    boolean isCovered =
+        member.get().getLearner()
+            ? self.getAppliedIndex() <= decision.getSource().getLastIndex()
+            : decision.getVotersList().stream()
+                .anyMatch(
+                    voter ->
+                        voter.getMemberId() == self.getMemberId()
+                            && lastEntry(voter).equals(lastEntry(self)));
+    if (!isCovered || decision.getSource().getMemberId() == self.getMemberId()) {
+      return new Step.Wait(
+          "another member has already switched, and this directory has since been used by etcd or"
+              + " rolled back; keep the side that has a quorum, and replace the other members");
+    }
+    return new Step.Install(decision);
+  }
+
+  private static Step notAMember() {
+    return new Step.Wait("the cluster does not list this member; move its data directory away");
+  }
+
+  private static Optional<Member> find(Membership membership, long id) {
+    return membership.getMembersList().stream().filter(member -> member.getId() == id).findFirst();
+  }
+
+  private static EntryId lastEntry(AdoptionReport report) {
+    return new EntryId(report.getLastTerm(), report.getLastIndex());
+  }
+
+  private static String describe(Member member) {
+    return "member %x at %s".formatted(member.getId(), String.join(",", member.getPeerUrlsList()));
+  }
+}
