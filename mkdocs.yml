@@ -67,6 +67,8 @@ nav:
       - Authentication: operate/auth.md
       - operate/backup.md
       - Migration: operate/migration.md
+      - operate/switch-in-place.md
+      - operate/control-plane.md
       - Standby: operate/standby.md
       - operate/maintenance.md
       - operate/monitoring.md
