@@ -57,8 +57,7 @@ final class RevertCommand implements Callable<Integer> {
       if (file != null) {
         SnapshotCommand.requireRegularFile(file);
         result = "at revision " + revert.toBackup(file);
-      } else if (revert.isSwitchPending()) {
-        revert.cancelSwitch();
+      } else if (revert.tryCancelSwitch()) {
         result = "with its original files";
       } else {
         result = "at revision " + revert.toOwnState(LogOptions.defaults(System::nanoTime));

@@ -16,6 +16,7 @@ import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.MemberListResponse;
+import io.kvorum.proto.etcd.MemberUpdateRequest;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -228,6 +229,48 @@ class SwitchInPlaceIT {
       nodes.get(0).process().awaitHealthy();
       var _ = writes.verify(nodes.get(0));
       assertThat(members(cluster).getMembersList()).hasSize(1);
+    }
+  }
+
+  /// With `--snapshot-count=5`, the change is older than etcd's latest snapshot.
+  @Tag("soak")
+  @ParameterizedTest
+  @CsvSource({NO_SNAPSHOTS, "--snapshot-count=5"})
+  void changedPeerUrl_switched_isKept(String snapshots) throws Exception {
+    try (KubeadmCluster cluster = new KubeadmCluster(directory, snapshots)) {
+      cluster.form(1);
+      var update =
+          MemberUpdateRequest.newBuilder()
+              .setID(members(cluster).getMembers(0).getID())
+              .addPeerURLs("https://127.0.0.2:2380");
+      var _ =
+          ClusterGrpc.newBlockingStub(cluster.nodes().getFirst().connect())
+              .memberUpdate(update.build());
+      writeAndKill(cluster);
+
+      cluster.startKvorum();
+
+      verify(cluster);
+      assertThat(members(cluster).getMembers(0).getPeerURLsList())
+          .isEqualTo(update.getPeerURLsList());
+    }
+  }
+
+  @Tag("soak")
+  @Test
+  void peerWaitingOnEtcdFiles_emptyMemberStarts_formsNoCluster() throws Exception {
+    try (KubeadmCluster cluster = new KubeadmCluster(directory, "--strict-reconfig-check=false")) {
+      cluster.form(2);
+      cluster.killAll();
+      Node waiting = cluster.nodes().getFirst();
+      Node empty = cluster.nodes().getLast();
+      Directories.delete(empty.data());
+      waiting.start(KVORUM);
+      awaitStatus(waiting, "does not respond");
+
+      empty.start(KVORUM, "--initial-cluster-state=new");
+
+      assertThat(empty.process().awaitExit(Duration.ofMinutes(1))).isNotZero();
     }
   }
 

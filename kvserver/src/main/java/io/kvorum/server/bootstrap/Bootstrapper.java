@@ -245,6 +245,13 @@ public final class Bootstrapper {
     if (remote.hasStarted(self)) {
       throw alreadyBootstrappedError(self);
     }
+    Optional<String> adopting = remote.findAdoptingPeer();
+    if (adopting.isPresent()) {
+      throw new DataDirectoryException(
+          "the data directory is empty, but the member at %s has etcd's data; check that this"
+                  .formatted(adopting.get())
+              + " member's volume is mounted");
+    }
     Optional<String> objection = FormationGuard.findObjection(config);
     if (objection.isEmpty()) {
       return bootstrap;

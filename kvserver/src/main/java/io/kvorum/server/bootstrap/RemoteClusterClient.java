@@ -1,10 +1,12 @@
 package io.kvorum.server.bootstrap;
 
+import io.kvorum.backup.adoption.AdoptionStatuses;
 import io.kvorum.common.Threads;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.proto.peer.AdoptionStatus;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.net.PeerHttpResponse;
@@ -101,6 +103,19 @@ final class RemoteClusterClient {
   /// Returns whether a running cluster reports that this member has started before.
   boolean hasStarted(MemberId member) {
     return fetchClusterInfo(SHORT_TIMEOUT).stream().anyMatch(info -> info.hasStarted(member));
+  }
+
+  /// Returns the URL of a peer that has started on etcd's files.
+  Optional<String> findAdoptingPeer() {
+    return hedgedRequest(
+        peerUrls,
+        tls,
+        url ->
+            PeerHttpResponse.get(url, AdoptionStatuses.PATH, SHORT_TIMEOUT, tls)
+                .flatMap(response -> AdoptionStatuses.decode(response.body()))
+                .filter(
+                    status -> status.getStatusCase() != AdoptionStatus.StatusCase.STATUS_NOT_SET)
+                .map(status -> url));
   }
 
   /// Fetches the member list from the first peer whose cluster has this ID and has had a quorum.

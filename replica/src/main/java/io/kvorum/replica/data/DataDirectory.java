@@ -48,6 +48,9 @@ public final class DataDirectory implements AutoCloseable {
   /// Holds etcd's files after they were adopted, in the member directory or the log directory.
   public static final String ETCD_ARCHIVE = "etcd-original";
 
+  /// Holds etcd's files in the member directory while they are adopted or put back.
+  public static final String ETCD_STAGING = "importing";
+
   /// Present in a member directory that is being, or has been, handed back to etcd (decision 66).
   public static final String REVERT_RECORD = "reverted";
 
@@ -154,7 +157,9 @@ public final class DataDirectory implements AutoCloseable {
       checkNoOrphanedData(existing, wal, memberDirectory);
       if (existing.isPresent()) {
         log.atWarn().log("data directory was only partially initialized; reinitializing it");
-        clear(wal);
+        for (String name : entries(wal).stream().sorted().toList()) { // etcd's guard file stays
+          FileOperations.deleteTree(wal.resolve(name));
+        }
         FileOperations.deleteTree(database(memberDirectory));
       }
       StoreIdentity identity =

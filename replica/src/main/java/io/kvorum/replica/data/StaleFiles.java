@@ -34,6 +34,7 @@ public final class StaleFiles {
       Set.of(
           DataDirectory.LOCK,
           DataDirectory.ETCD_GUARD_FILE,
+          DataDirectory.ETCD_STAGING,
           DataDirectory.LOST_AND_FOUND,
           DataDirectory.REVERT_RECORD,
           MemberListFile.NAME);
@@ -108,9 +109,14 @@ public final class StaleFiles {
   private void moveContents(Path directory, Path target) throws IOException {
     PrivateFiles.createDirectories(target);
     FileOperations.syncDirectory(directory);
+    boolean needsEtcdFiles =
+        FileOperations.exists(memberDirectory.resolve(DataDirectory.ETCD_STAGING));
     for (Path entry : FileOperations.list(directory)) {
       String name = String.valueOf(entry.getFileName());
-      if (!LEFT_IN_PLACE.contains(name) && !isQuarantined(entry) && !containsLog(entry)) {
+      boolean stays =
+          LEFT_IN_PLACE.contains(name)
+              || (needsEtcdFiles && name.equals(DataDirectory.ETCD_ARCHIVE));
+      if (!stays && !isQuarantined(entry) && !containsLog(entry)) {
         Path destination = target.resolve(name);
         // Only an empty lock file can be there, unless the crash happened with another log volume.
         if (FileOperations.exists(destination) && Files.size(destination) > 0) {

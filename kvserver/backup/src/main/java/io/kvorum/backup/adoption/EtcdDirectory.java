@@ -7,6 +7,7 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
+import io.kvorum.raft.EntryId;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.StoreIdentity;
@@ -41,11 +42,16 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
   }
 
   private Path staging() {
-    return member().resolve("importing");
+    return member().resolve(DataDirectory.ETCD_STAGING);
   }
 
   Path revertRecord() {
     return member().resolve(DataDirectory.REVERT_RECORD);
+  }
+
+  /// Returns the name of the file in [#snap] that has the v2 store at this entry.
+  static String snapshotName(EntryId entry) {
+    return "%016x-%016x.snap".formatted(entry.term(), entry.index());
   }
 
   /// Returns the directory that has etcd's database.
@@ -155,12 +161,40 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     } catch (AtomicMoveNotSupportedException ignored) {
       // The WAL stays on its own file system.
     }
-    Path archive = member().resolve(ETCD_ARCHIVE);
-    for (int number = 2; FileOperations.exists(archive); number++) {
-      archive = member().resolve(ETCD_ARCHIVE + "." + number);
-    }
+    Path archive = archivePath(archiveCount() + 1);
     move(staging(), archive);
     return archive;
+  }
+
+  /// Undoes [#archive], and checks that etcd's files are complete.
+  void unarchive() throws IOException, DataDirectoryException {
+    if (!isImporting()) {
+      move(archivePath(archiveCount()), staging());
+    }
+    if (FileOperations.exists(staging().resolve("wal"))) {
+      move(staging().resolve("wal"), wal.resolve(ETCD_ARCHIVE));
+    }
+    if (!FileOperations.exists(staging().resolve(SNAP).resolve("db"))) {
+      throw new IOException("etcd's database is missing from " + staging());
+    }
+    EtcdWal.open(walFiles()).close();
+  }
+
+  /// Returns whether [#unarchive] has anything to work with.
+  boolean hasOriginals() throws IOException {
+    return isImporting() || archiveCount() > 0;
+  }
+
+  private int archiveCount() throws IOException {
+    int count = 0;
+    while (FileOperations.exists(archivePath(count + 1))) {
+      count++;
+    }
+    return count;
+  }
+
+  private Path archivePath(int number) {
+    return member().resolve(number > 1 ? ETCD_ARCHIVE + "." + number : ETCD_ARCHIVE);
   }
 
   private static void createGuard(Path logDirectory) throws IOException {

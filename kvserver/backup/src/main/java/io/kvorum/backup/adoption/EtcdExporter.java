@@ -44,8 +44,7 @@ final class EtcdExporter {
     backup.copyWithoutVersion(snap.resolve("db.part"));
     Files.move(snap.resolve("db.part"), snap.resolve("db"), StandardCopyOption.ATOMIC_MOVE);
     EtcdDirectory.write(
-        snap.resolve("%016x-%016x.snap".formatted(last.term(), last.index())),
-        v2Snapshot(last, roles, membership));
+        snap.resolve(EtcdDirectory.snapshotName(last)), v2Snapshot(last, roles, membership));
 
     WireMessage empty = WireMessage.EMPTY;
     WireMessage metadata = empty.with(1, member.getMemberId()).with(2, clusterId(member, last));

@@ -17,7 +17,6 @@ import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.LockedDirectory;
 import io.kvorum.replica.limits.MemoryDefaults;
-import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.peer.AdoptionDecision;
 import io.kvorum.replica.proto.peer.AdoptionReport;
 import io.kvorum.replica.proto.storage.Member;
@@ -275,7 +274,7 @@ public final class EtcdImporter implements AutoCloseable {
     WalSummary summary = wal.summary();
     List<Member> members = new ArrayList<>();
     for (MembershipChange change : summary.membershipChanges()) {
-      for (Member member : MemberListJson.read("[" + change.json().toStringUtf8() + "]")) {
+      for (Member member : change.members()) {
         members.add(
             Member.newBuilder()
                 .setId(member.getId())

@@ -14,26 +14,23 @@ import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.EntryId;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.proto.peer.AdoptionReport;
-import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.IntConsumer;
-import java.util.stream.Stream;
 
 /// The state of a stopped etcd member: its database, and the entries in its WAL that follow.
-record EtcdMember(EtcdDatabase database, EtcdWal wal) implements AutoCloseable {
+record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements AutoCloseable {
   private static final ApiVersion LATEST_VERSION = new ApiVersion(3, 7);
 
   /// Opens the database in `snap`. If etcd was stopped while it installed a leader's snapshot, that
   /// is the snapshot's file. The caller closes `wal`.
   static EtcdMember open(Path snap, EtcdWal wal) throws IOException {
-    EtcdMember member = openFile(snap.resolve("db"), wal);
+    EtcdMember member = openFile(snap, snap.resolve("db"), wal);
     long snapshotIndex = wal.summary().snapshot().id().index();
     try {
       if (member.database().appliedEntry().index() >= snapshotIndex) {
@@ -48,11 +45,11 @@ record EtcdMember(EtcdDatabase database, EtcdWal wal) implements AutoCloseable {
     if (!FileOperations.exists(received)) {
       throw new IOException("the database is older than the snapshot at index " + snapshotIndex);
     }
-    return openFile(received, wal);
+    return openFile(snap, received, wal);
   }
 
-  private static EtcdMember openFile(Path file, EtcdWal wal) throws IOException {
-    return new EtcdMember(new EtcdDatabase(BackupFile.open(file, DigestPolicy.IGNORED)), wal);
+  private static EtcdMember openFile(Path snap, Path file, EtcdWal wal) throws IOException {
+    return new EtcdMember(snap, new EtcdDatabase(BackupFile.open(file, DigestPolicy.IGNORED)), wal);
   }
 
   /// Describes the member to its peers.
@@ -76,7 +73,7 @@ record EtcdMember(EtcdDatabase database, EtcdWal wal) implements AutoCloseable {
         .setLastIndex(last.index())
         .setAppliedIndex(database.appliedEntry().index())
         .setRevision(database.file().latestRevision())
-        .setMembership(membership())
+        .setMembership(EtcdMembership.read(database, log, snap))
         .setMembershipChangeIndex(
             log.membershipChanges().stream().mapToLong(MembershipChange::index).max().orElse(0))
         .build();
@@ -95,31 +92,6 @@ record EtcdMember(EtcdDatabase database, EtcdWal wal) implements AutoCloseable {
               .formatted(applied, log.last()));
     }
     return log.last();
-  }
-
-  /// Most releases of etcd 3.5 do not write promotions to the database, so the WAL overrules it.
-  private Membership membership() throws IOException {
-    WalSummary log = wal.summary();
-    long appliedIndex = database.appliedEntry().index();
-    Membership stored = database.membership();
-    List<Long> listed = stored.getMembersList().stream().map(Member::getId).toList();
-    Optional<Long> missing =
-        Stream.concat(log.snapshot().voters().stream(), log.snapshot().learners().stream())
-            .filter(id -> !listed.contains(id) && !stored.getRemovedList().contains(id))
-            .findFirst();
-    if (missing.isPresent()) {
-      throw new IOException(
-          "member %x is in the WAL, but not in the database".formatted(missing.get()));
-    }
-    return ClusterState.withMembers(
-        stored,
-        stored.getMembersList().stream()
-            .map(
-                member ->
-                    log.wasVoter(member.getId(), appliedIndex)
-                        ? member.toBuilder().setLearner(false).build()
-                        : member)
-            .toList());
   }
 
   private static void checkNotCorrupt(Alarms alarms) throws IOException {

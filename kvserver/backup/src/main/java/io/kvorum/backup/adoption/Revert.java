@@ -16,10 +16,12 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.LockedDirectory;
 import io.kvorum.replica.data.StoreIdentity;
+import io.kvorum.replica.proto.peer.AdoptionDecision;
 import io.kvorum.replica.proto.peer.RevertRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -64,23 +66,44 @@ public final class Revert {
     }
   }
 
-  /// Returns whether the directory has been fenced for a switch that it has not completed.
-  public boolean isSwitchPending() throws IOException {
-    return files.isImporting()
-        && !files.hasKvorumFiles()
-        && AdoptionStatuses.readDecision(files.dataDirectory()).isEmpty();
-  }
-
-  /// Puts etcd's own files back. The member has never taken part in Kvorum's cluster, so they are
-  /// not stale.
-  public void cancelSwitch() throws IOException, DataDirectoryException {
+  /// Puts etcd's own files back, provided that the member has stored nothing that they lack. Every
+  /// write that Kvorum has acknowledged is in the logs of a quorum, so if a quorum can do this,
+  /// there was none.
+  ///
+  /// @return false if the member has taken part in Kvorum's cluster
+  public boolean tryCancelSwitch() throws IOException, DataDirectoryException {
     try (LockedDirectory directory = lock()) {
-      if (!isSwitchPending()) {
-        throw new DataDirectoryException("the member has completed the switch in the meantime");
+      Optional<StoreIdentity> identity = directory.identity();
+      Optional<EntryId> adopted = adoptedEntry();
+      boolean isUnused =
+          identity.isEmpty()
+              ? files.isImporting()
+              : adopted.isPresent()
+                  && files.hasOriginals()
+                  && lastEntry(identity.get()).compareTo(adopted.get()) <= 0;
+      if (!isUnused) {
+        return false;
       }
       directory.pin().check();
+      if (adopted.isPresent() || files.hasKvorumFiles()) {
+        files.unarchive();
+        var unusedName = directory.quarantine();
+      }
       files.unfence();
+      return true;
     }
+  }
+
+  /// Returns the last entry of the log that the cluster continues, if it was adopted from etcd.
+  private Optional<EntryId> adoptedEntry() throws IOException {
+    return AdoptionStatuses.readDecision(files.dataDirectory())
+        .map(AdoptionDecision::getSource)
+        .map(source -> new EntryId(source.getLastTerm(), source.getLastIndex()));
+  }
+
+  private EntryId lastEntry(StoreIdentity identity) throws IOException {
+    return SegmentedLog.readLast(
+        DirectoryFiles.openDirectory(files.wal()), identity.toLogIdentity());
   }
 
   /// Gives etcd the member's own state, provided that it is the only member.
@@ -123,8 +146,9 @@ public final class Revert {
   }
 
   private RevertRecord describe(StoreIdentity identity) throws IOException {
+    // Until its first snapshot arrives, the member's share of the adopted log is in etcd's files.
     EntryId last =
-        SegmentedLog.readLast(DirectoryFiles.openDirectory(files.wal()), identity.toLogIdentity());
+        Collections.max(List.of(lastEntry(identity), adoptedEntry().orElse(EntryId.NONE)));
     Incarnation incarnation = IncarnationFile.read(files.dataDirectory(), files.wal());
     return RevertRecord.newBuilder()
         .setClusterId(identity.clusterId())

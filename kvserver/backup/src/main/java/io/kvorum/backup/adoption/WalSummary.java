@@ -2,6 +2,8 @@ package io.kvorum.backup.adoption;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.EntryId;
+import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.proto.storage.Member;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -28,9 +30,19 @@ final class WalSummary {
 
   record Snapshot(EntryId id, List<Long> voters, List<Long> learners) {}
 
-  /// @param addsVoter whether it adds a voter or promotes a learner
+  /// @param type the number of Raft's `ConfChangeType`
   /// @param json the member's attributes
-  record MembershipChange(long index, long memberId, boolean addsVoter, ByteString json) {}
+  record MembershipChange(long index, long type, long memberId, ByteString json) {
+    /// Adds a voter, or promotes a learner.
+    static final long ADD_VOTER = 0;
+
+    static final long UPDATE = 2;
+
+    /// Returns the member that `json` describes.
+    List<Member> members() throws IOException {
+      return MemberListJson.read("[" + json.toStringUtf8() + "]");
+    }
+  }
 
   /// An entry of etcd's Raft log.
   record WalEntry(EntryId id, boolean isMembershipChange, ByteString payload) {
@@ -90,8 +102,7 @@ final class WalSummary {
     if (entry.isMembershipChange()) {
       WireMessage change = WireMessage.parse(entry.payload());
       changes.put(
-          index,
-          new MembershipChange(index, change.varint(3), change.varint(2) == 0, change.bytes(4)));
+          index, new MembershipChange(index, change.varint(2), change.varint(3), change.bytes(4)));
     }
   }
 
@@ -158,7 +169,7 @@ final class WalSummary {
   boolean wasVoter(long memberId, long index) {
     Stream<Long> added =
         changes.headMap(index, true).values().stream()
-            .filter(MembershipChange::addsVoter)
+            .filter(change -> change.type() == MembershipChange.ADD_VOTER)
             .map(MembershipChange::memberId);
     return Stream.concat(snapshot.voters().stream(), added).anyMatch(id -> id == memberId);
   }

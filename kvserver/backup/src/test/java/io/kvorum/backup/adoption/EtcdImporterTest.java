@@ -41,6 +41,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Adopts and reverts a directory whose database has applied entry 2/10, and has the key `old` at
 /// revision 2.
@@ -300,6 +302,30 @@ class EtcdImporterTest {
   }
 
   @Test
+  void updatesMissingFromDatabase_reported_haveTheAppliedAndAcceptedUrls() throws Exception {
+    database.put("meta", "consistent_index", number(12)).put("members", "b2", member(OTHER, false));
+    wal.updateMember(2, 11, OTHER, "https://new:1").updateMember(2, 12, MEMBER, "https://new:1");
+    wal.updateMember(2, 13, OTHER, "https://unapplied:1");
+    write();
+
+    assertThat(report().getMembership().getMembersList())
+        .flatExtracting(Member::getPeerUrlsList)
+        .containsExactly("http://ma1:1", "https://new:1");
+  }
+
+  @Test
+  void memberOnlyInDatabase_reported_isLeftOut() throws Exception {
+    database.put("meta", "consistent_index", number(11));
+    database.put("members", "b2", member(OTHER, false)).put("members", "b3", member(0xb3, false));
+    wal.snapshot(2, 10, MEMBER).addVoter(2, 11, 0xb3);
+    write();
+
+    assertThat(report().getMembership().getMembersList())
+        .extracting(Member::getId)
+        .containsExactly(MEMBER, 0xb3L);
+  }
+
+  @Test
   void snapshotReceivedButNotInstalled_adopted_replacesTheDatabase() throws Exception {
     wal.snapshot(2, 32, MEMBER).put(2, 33, "a").state(2, 32);
     write();
@@ -319,7 +345,6 @@ class EtcdImporterTest {
     new EtcdDirectory(data, path("wal")).fence();
     AdoptionStatuses.writeDecision(data, decision);
 
-    assertThat(new Revert(data, Optional.empty()).isSwitchPending()).isFalse();
     try (EtcdImporter importer = tryOpen().orElseThrow()) {
       assertThat(importer.tryInstallAlone()).isTrue();
     }
@@ -349,9 +374,65 @@ class EtcdImporterTest {
     new EtcdDirectory(data, path("wal")).fence();
     Files.createFile(Files.createDirectory(path("snap")).resolve("db")); // etcd has tried to start
 
-    new Revert(data, Optional.empty()).cancelSwitch();
+    assertThat(new Revert(data, Optional.empty()).tryCancelSwitch()).isTrue();
 
     assertThat(contents(path(""))).isEqualTo(original);
+  }
+
+  /// Makes the member an empty follower of one whose log ends at entry 2/11.
+  private void follow() throws Exception {
+    AdoptionDecision.Builder decision = decision().toBuilder();
+    decision.getSourceBuilder().setMemberId(OTHER).setLastIndex(11);
+    try (EtcdImporter importer = tryOpen().orElseThrow()) {
+      importer.install(decision.build());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void installedButUnused_canceled_hasItsOriginalFiles(boolean isSource) throws Exception {
+    write();
+    Map<Path, Integer> original = contents(path(""));
+    if (isSource) {
+      adopt();
+    } else {
+      follow();
+    }
+
+    assertThat(new Revert(data, Optional.empty()).tryCancelSwitch()).isTrue();
+
+    assertThat(contents(path(""))).containsAllEntriesOf(original);
+    assertThat(path("wal/kvorum.wal")).doesNotExist();
+    adopt();
+    assertThat(keys()).containsExactly("old@2");
+  }
+
+  @Test
+  void logBeyondTheAdoptedEntry_canceled_changesNothing() throws Exception {
+    wal.put(2, 11, "a");
+    write();
+    AdoptionDecision.Builder earlier = decision().toBuilder();
+    adopt();
+    earlier.getSourceBuilder().setLastIndex(10);
+    AdoptionStatuses.writeDecision(data, earlier.build());
+    Map<Path, Integer> before = contents(path(""));
+
+    assertThat(new Revert(data, Optional.empty()).tryCancelSwitch()).isFalse();
+
+    assertThat(contents(path(""))).isEqualTo(before);
+  }
+
+  @Test
+  void emptyFollower_revertedToAnOlderBackup_refusesIt() throws Exception {
+    write();
+    adopt();
+    Path backup = backUp("older");
+    FileOperations.deleteTree(path(""));
+    write();
+    follow();
+
+    assertThatThrownBy(() -> new Revert(data, Optional.empty()).toBackup(backup))
+        .hasMessageContaining("ends at entry 2/10, but this member has entries up to 2/11");
   }
 
   private Path backUp(String name) throws Exception {

@@ -1,0 +1,119 @@
+package io.kvorum.backup.adoption;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.backup.EtcdDatabase;
+import io.kvorum.backup.adoption.WalSummary.MembershipChange;
+import io.kvorum.common.FileOperations;
+import io.kvorum.raft.EntryId;
+import io.kvorum.replica.membership.MemberListJson;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.state.ClusterState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+
+/// Reconstructs the members as a stopped etcd member knew them.
+///
+/// The database is not enough. etcd 3.5 relies on its v2 store, and most of its releases fail to
+/// write promotions and new peer URLs to the database, or leave removed members there. The latest
+/// snapshot and the WAL therefore overrule it.
+final class EtcdMembership {
+  /// A larger snapshot holds data of the v2 API, and is not worth the memory.
+  private static final long MAX_SNAPSHOT_BYTES = 16L << 20;
+
+  /// Matches the node of the v2 store that has a member's peer URLs, as JSON inside a JSON string.
+  private static final Pattern RAFT_ATTRIBUTES =
+      Pattern.compile(
+          "\"Path\":\"/0/members/([0-9a-f]{1,16})/raftAttributes\",[^{}]*?\"Value\":\"\\{([^{}]+)}\"");
+
+  private EtcdMembership() {}
+
+  /// Returns the members at the entry that `database` has applied.
+  ///
+  /// @param snap the directory with etcd's snapshots
+  static Membership read(EtcdDatabase database, WalSummary log, Path snap) throws IOException {
+    long appliedIndex = database.appliedEntry().index();
+    Membership stored = database.membership();
+    Map<Long, Member> members = new LinkedHashMap<>();
+    stored.getMembersList().forEach(member -> members.put(member.getId(), member));
+    Set<Long> configured = new TreeSet<>(log.snapshot().voters());
+    configured.addAll(log.snapshot().learners());
+    for (long id : configured) {
+      if (!members.containsKey(id) && !stored.getRemovedList().contains(id)) {
+        throw new IOException("member %x is in the WAL, but not in the database".formatted(id));
+      }
+    }
+
+    for (Member member : readSnapshot(snap, log.snapshot().id())) {
+      setPeerUrls(members, member);
+    }
+    for (MembershipChange change : log.membershipChanges()) {
+      if (change.index() > log.snapshot().id().index() && change.index() <= appliedIndex) {
+        configured.add(change.memberId());
+        if (change.type() == MembershipChange.UPDATE) {
+          change.members().stream()
+              .filter(update -> !isRejected(update, members.values()))
+              .forEach(update -> setPeerUrls(members, update));
+        }
+      }
+    }
+    // Only a complete history shows that a member does not belong.
+    if (!log.snapshot().voters().isEmpty() && appliedIndex <= log.last().index()) {
+      members.keySet().retainAll(configured);
+    }
+    members.replaceAll(
+        (id, member) ->
+            log.wasVoter(id, appliedIndex) ? member.toBuilder().setLearner(false).build() : member);
+    return ClusterState.withMembers(stored, List.copyOf(members.values()));
+  }
+
+  /// etcd logs an update before it finds that one of the URLs is taken.
+  private static boolean isRejected(Member update, Collection<Member> members) {
+    return members.stream()
+        .anyMatch(
+            other ->
+                other.getId() != update.getId()
+                    && !Collections.disjoint(other.getPeerUrlsList(), update.getPeerUrlsList()));
+  }
+
+  private static void setPeerUrls(Map<Long, Member> members, Member source) {
+    members.computeIfPresent(
+        source.getId(),
+        (id, member) ->
+            member.toBuilder().clearPeerUrls().addAllPeerUrls(source.getPeerUrlsList()).build());
+  }
+
+  /// Returns the IDs and peer URLs in the v2 store, if there is a snapshot of it.
+  private static List<Member> readSnapshot(Path snap, EntryId id) throws IOException {
+    Path file = snap.resolve(EtcdDirectory.snapshotName(id));
+    if (!FileOperations.exists(file) || Files.size(file) > MAX_SNAPSHOT_BYTES) {
+      return List.of();
+    }
+    WireMessage envelope = WireMessage.parse(ByteString.copyFrom(Files.readAllBytes(file)));
+    CRC32C crc = new CRC32C();
+    crc.update(envelope.bytes(2).asReadOnlyByteBuffer());
+    if (crc.getValue() != envelope.varint(1)) {
+      throw new IOException(file + " is damaged");
+    }
+    List<Member> members = new ArrayList<>();
+    Matcher node = RAFT_ATTRIBUTES.matcher(envelope.message(2).bytes(1).toStringUtf8());
+    while (node.find()) {
+      String memberId = Long.toUnsignedString(Long.parseUnsignedLong(node.group(1), 16));
+      String fields = node.group(2).replace("\\\"", "\"");
+      members.addAll(MemberListJson.read("[{\"id\":%s,%s}]".formatted(memberId, fields)));
+    }
+    return members;
+  }
+}
