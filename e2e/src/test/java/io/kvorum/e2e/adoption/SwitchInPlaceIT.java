@@ -261,7 +261,7 @@ class SwitchInPlaceIT {
   void peerWaitingOnEtcdFiles_emptyMemberStarts_formsNoCluster() throws Exception {
     try (KubeadmCluster cluster = new KubeadmCluster(directory, "--strict-reconfig-check=false")) {
       cluster.form(2);
-      cluster.killAll();
+      writeAndKill(cluster);
       Node waiting = cluster.nodes().getFirst();
       Node empty = cluster.nodes().getLast();
       Directories.delete(empty.data());
