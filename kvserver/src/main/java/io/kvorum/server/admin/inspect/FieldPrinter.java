@@ -1,20 +1,25 @@
 package io.kvorum.server.admin.inspect;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.server.admin.inspect.FieldSchema.Shape;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
 
-/// Prints protobuf fields as indented text, one to a line, and omits the empty ones.
+/// Prints protobuf fields in the style of YAML, one to a line, and omits those that are not set.
 ///
 /// ```
 /// metadata:
 ///   name: web
-///   labels:
-///     app: web
-/// 2:
-///   1: 3
-///   7: DB_HOST = postgres
+///   managedFields: <managed by helm, kubectl>
+/// spec:
+///   containers:
+///   - name: nginx
+///   99:
+///     7: DB_HOST = postgres
 /// ```
 ///
 /// The wire format does not distinguish strings, bytes and messages, so the type of an unknown
@@ -27,7 +32,10 @@ final class FieldPrinter {
   /// The start of the year 10000.
   private static final long MAX_TIME_SECONDS = 253_402_300_800L;
 
+  private static final int MAX_MANAGERS = 32;
+
   private static final ByteString LINE_FEED = ByteString.copyFromUtf8("\n");
+  private static final String LIST_ITEM = "-";
   private static final int KEY = 1;
   private static final int VALUE = 2;
 
@@ -37,6 +45,9 @@ final class FieldPrinter {
   private final int maxBytes;
   private byte[] buffer = new byte[256];
   private int size;
+
+  /// Whether the current line already has the dash of a list item in place of its indentation.
+  private boolean isIndented;
 
   /// @param maxBytes longer text is cut off one byte after this, possibly within a character
   FieldPrinter(boolean masks, int maxBytes) {
@@ -60,29 +71,94 @@ final class FieldPrinter {
     if (WireReader.isMessage(object)) {
       printFields(0, schema, object);
     } else {
-      printUnknown(0, schema, object);
+      printUnknown(0, schema.name() + ":", object);
     }
   }
 
   private void printFields(int depth, FieldSchema schema, ByteString message) {
     WireReader fields = new WireReader(message);
-    int openMap = 0; // the number of the previous field, if it was a map entry
+    int openCollection = 0; // the number of the previous field, if it was in a list or map
+    boolean hasPrintedManagers = false;
     while (!isFull() && fields.next()) {
       FieldSchema field = schema.field(fields.number());
-      if (field.isMap() && fields.isLengthDelimited() && isMapEntry(fields.payload())) {
-        if (openMap != fields.number()) {
-          printLine(depth, field.name() + ":");
+      String label = field.name() + ":";
+      if (isManagedFieldsEntry(field, fields)) {
+        if (!hasPrintedManagers) {
+          printText(depth, label, foldManagedFields(schema, message));
         }
-        openMap = fields.number();
-        printMapEntry(depth + 1, field.type(), fields.payload());
-        continue;
+        hasPrintedManagers = true;
+        openCollection = 0;
+      } else if (field.shape() != Shape.LIST && field.shape() != Shape.MAP) {
+        printValue(depth, label, field, fields);
+        openCollection = 0;
+      } else {
+        if (openCollection != fields.number()) {
+          printLine(depth, label);
+        }
+        printElement(depth, field, fields);
+        openCollection = fields.number();
       }
-      openMap = 0;
-      if (!fields.isLengthDelimited()) {
-        printLine(depth, field.name() + ": " + formatScalar(field.type(), fields.scalar()));
-      } else if (!fields.payload().isEmpty()) {
-        printPayload(depth, field, fields.payload());
+    }
+  }
+
+  private static boolean isManagedFieldsEntry(FieldSchema field, WireReader value) {
+    return field.type() == FieldSchema.Type.MANAGED_FIELDS
+        && value.isLengthDelimited()
+        && WireReader.isMessage(value.payload());
+  }
+
+  /// Names the managers, sorted, because Kubernetes reorders the entries as they are updated.
+  private static ByteString foldManagedFields(FieldSchema schema, ByteString metadata) {
+    NavigableSet<String> managers = new TreeSet<>();
+    boolean hasMore = false;
+    WireReader fields = new WireReader(metadata);
+    while (fields.next()) {
+      if (isManagedFieldsEntry(schema.field(fields.number()), fields)) {
+        managers.add(KubernetesProtobuf.name(WireReader.find(fields.payload(), 1)));
       }
+      if (managers.size() > MAX_MANAGERS) {
+        managers.pollLast();
+        hasMore = true;
+      }
+    }
+    return ByteString.copyFromUtf8(
+        "<managed by " + String.join(", ", managers) + (hasMore ? ", ...>" : ">"));
+  }
+
+  private void printElement(int depth, FieldSchema field, WireReader element) {
+    if (field.shape() == Shape.LIST) {
+      printValue(depth, LIST_ITEM, field, element);
+    } else if (element.isLengthDelimited() && isMapEntry(element.payload())) {
+      printMapEntry(depth + 1, field, element.payload());
+    } else {
+      printValue(depth + 1, "?:", FieldSchema.unknown(element.number()), element);
+    }
+  }
+
+  /// Masking spares only labels. Annotations are where tools such as `kubectl apply` store copies
+  /// of a Secret's data, each with its own name and encoding.
+  private void printMapEntry(int depth, FieldSchema field, ByteString entry) {
+    String label = WireReader.find(entry, KEY).toStringUtf8() + ":";
+    ByteString value = WireReader.find(entry, VALUE);
+    if (masks && !(field.name().equals("labels") && Utf8Text.isText(value))) {
+      printText(depth, label, MASK);
+    } else if (field.type() == FieldSchema.Type.STRING) {
+      printTextOrHex(depth, label, value);
+    } else {
+      printPayload(depth, label, field, value);
+    }
+  }
+
+  private void printValue(int depth, String label, FieldSchema field, WireReader value) {
+    boolean showsZero = field.shape() != Shape.PLAIN;
+    if (!value.isLengthDelimited()) {
+      if (showsZero || value.scalar() != 0) {
+        printLine(depth, label + " " + formatScalar(field.type(), value.scalar()));
+      }
+    } else if (!value.payload().isEmpty() || field.type() == FieldSchema.Type.MESSAGE) {
+      printPayload(depth, label, field, value.payload());
+    } else if (showsZero && field.type() == FieldSchema.Type.STRING) {
+      printLine(depth, label + " \"\"");
     }
   }
 
@@ -93,49 +169,69 @@ final class FieldPrinter {
     return masks && type != FieldSchema.Type.INTEGER ? ValueFormatter.MASK : Long.toString(value);
   }
 
-  private void printPayload(int depth, FieldSchema field, ByteString payload) {
-    if (field.type() == FieldSchema.Type.STRING && Utf8Text.isText(payload)) {
-      printText(depth, field.name() + ":", payload);
-    } else if (field.type() == FieldSchema.Type.MESSAGE && WireReader.isMessage(payload)) {
-      printMessage(depth, field, payload);
-    } else if (field.type() != FieldSchema.Type.TIME || !printTime(depth, field, payload)) {
-      printUnknown(depth, field, payload);
+  private void printPayload(int depth, String label, FieldSchema field, ByteString payload) {
+    if (field.type() != FieldSchema.Type.MESSAGE
+        || depth >= MAX_DEPTH
+        || !WireReader.isMessage(payload)) {
+      toText(field.type(), payload)
+          .filter(Utf8Text::isText)
+          .ifPresentOrElse(
+              text -> printText(depth, label, text), () -> printUnknown(depth, label, payload));
+    } else if (field.shape() == Shape.INLINE) {
+      printFields(depth, field, payload);
+    } else {
+      printMessage(depth, label, field, payload);
     }
   }
 
-  private void printMessage(int depth, FieldSchema field, ByteString message) {
-    printLine(depth, field.name() + ":");
-    printFields(depth + 1, field, message);
+  /// Returns empty unless the payload is of a type that YAML shows as a scalar.
+  private Optional<ByteString> toText(FieldSchema.Type type, ByteString payload) {
+    return switch (type) {
+      case STRING -> Optional.of(payload);
+      case TIME -> toTime(payload).map(time -> ByteString.copyFromUtf8(time.toString()));
+      case QUANTITY -> Optional.of(WireReader.find(payload, 1)).filter(text -> !text.isEmpty());
+      case INT_OR_STRING -> toIntOrString(payload);
+      case UNKNOWN, BOOLEAN, INTEGER, MANAGED_FIELDS, MESSAGE -> Optional.empty();
+    };
   }
 
-  /// Returns false if the payload is not a `Time`.
-  private boolean printTime(int depth, FieldSchema field, ByteString payload) {
-    WireReader seconds = new WireReader(payload);
+  /// Decodes `1: seconds, 2: nanoseconds`. The times in a Secret are whole seconds.
+  private Optional<Instant> toTime(ByteString time) {
+    WireReader seconds = new WireReader(time);
     boolean isTime =
         seconds.next()
             && seconds.number() == 1
             && !seconds.isLengthDelimited()
             && seconds.scalar() >= 0
             && seconds.scalar() < MAX_TIME_SECONDS;
-    if (isTime) {
-      printLine(depth, field.name() + ": " + Instant.ofEpochSecond(seconds.scalar()));
-    }
-    return isTime;
+    int nanos = masks ? 0 : (int) WireReader.findScalar(time, 2).orElse(0);
+    return isTime ? Optional.of(Instant.ofEpochSecond(seconds.scalar(), nanos)) : Optional.empty();
   }
 
-  private void printMapEntry(int depth, FieldSchema.Type type, ByteString entry) {
-    String key = WireReader.find(entry, KEY).toStringUtf8();
-    ByteString value = WireReader.find(entry, VALUE);
-    boolean isSensitive = type == FieldSchema.Type.SENSITIVE_MAP || !Utf8Text.isText(value);
-    if (masks && isSensitive) {
-      printText(depth, key + ":", MASK);
-    } else {
-      printTextOrHex(depth, key + ":", value);
+  /// Decodes `1: whether it is a string, 2: integer, 3: string`.
+  private static Optional<ByteString> toIntOrString(ByteString value) {
+    long type = WireReader.findScalar(value, 1).orElse(-1);
+    if (type == 0) {
+      long integer = WireReader.findScalar(value, 2).orElse(0);
+      return Optional.of(ByteString.copyFromUtf8(Long.toString(integer)));
+    }
+    return type == 1 ? Optional.of(WireReader.find(value, 3)) : Optional.empty();
+  }
+
+  private void printMessage(int depth, String label, FieldSchema field, ByteString message) {
+    startLine(depth, label);
+    isIndented = label.equals(LIST_ITEM);
+    append(isIndented ? ' ' : '\n');
+    int start = size;
+    printFields(depth + 1, field, message);
+    if (size == start && !isFull()) {
+      size--; // back to the end of the label
+      isIndented = false;
+      printLine(0, " {}");
     }
   }
 
-  private void printUnknown(int depth, FieldSchema field, ByteString payload) {
-    String label = field.name() + ":";
+  private void printUnknown(int depth, String label, ByteString payload) {
     if (masks) {
       printText(depth, label, MASK);
     } else if (depth >= MAX_DEPTH || !looksLikeMessage(payload)) {
@@ -144,7 +240,7 @@ final class FieldPrinter {
       String key = WireReader.find(payload, KEY).toStringUtf8();
       printText(depth, label + " " + key + " =", WireReader.find(payload, VALUE));
     } else {
-      printMessage(depth, field, payload);
+      printMessage(depth, label, FieldSchema.unknown(0), payload);
     }
   }
 
@@ -241,9 +337,10 @@ final class FieldPrinter {
   }
 
   private void indent(int depth) {
-    for (int i = 0; i < 2 * depth; i++) {
+    for (int i = 0; i < 2 * depth && !isIndented; i++) {
       append(' ');
     }
+    isIndented = false;
   }
 
   private void append(ByteString text) {

@@ -1,103 +1,113 @@
 package io.kvorum.server.admin.inspect;
 
-import static java.util.Map.entry;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 
-/// What is known about a field of a Kubernetes object. Only `ObjectMeta` is described, because it
-/// is the same for every kind, and `Secret`, because it must be masked.
+/// What is known about a field of a Kubernetes object.
 ///
-/// @param fields the known fields of a message, by number
-record FieldSchema(String name, Type type, Map<Integer, FieldSchema> fields) {
+/// The source is the generated resource `kubernetes-fields.txt`, which is loaded on first use. It
+/// lists each message, followed by the number, name, [Type] or message, and [Shape] of its fields.
+///
+/// ```
+/// apps/v1/DeploymentSpec
+///  1 replicas integer explicit
+///  3 template v1/PodTemplateSpec
+/// ```
+///
+/// @param message the name of the field's message in the table, or empty if it has none
+record FieldSchema(String name, Type type, Shape shape, String message) {
   enum Type {
     UNKNOWN,
     STRING,
     BOOLEAN,
     INTEGER,
     TIME,
-    MESSAGE,
-    MAP,
-    /// A map whose values are masked in a Secret. That includes its annotations, where tools such
-    /// as `kubectl apply` store copies of the data, each with its own name and encoding.
-    SENSITIVE_MAP
+    QUANTITY,
+    INT_OR_STRING,
+    MANAGED_FIELDS,
+    MESSAGE
   }
 
-  private static final FieldSchema OWNER_REFERENCES =
-      new FieldSchema(
-          "ownerReferences",
-          Type.MESSAGE,
-          Map.ofEntries(
-              field(1, "kind", Type.STRING),
-              field(3, "name", Type.STRING),
-              field(4, "uid", Type.STRING),
-              field(5, "apiVersion", Type.STRING),
-              field(6, "controller", Type.BOOLEAN),
-              field(7, "blockOwnerDeletion", Type.BOOLEAN)));
+  enum Shape {
+    /// One value. Kubernetes encodes it even if it is not set, so a zero value means nothing.
+    PLAIN,
+    /// One value, which is meaningful even if it is zero, false, or empty.
+    EXPLICIT,
+    /// A message whose fields appear in YAML as fields of its parent.
+    INLINE,
+    LIST,
+    /// A map from strings to values of the field's type.
+    MAP
+  }
 
-  private static final FieldSchema MANAGED_FIELDS =
-      new FieldSchema(
-          "managedFields",
-          Type.MESSAGE,
-          Map.ofEntries(
-              field(1, "manager", Type.STRING),
-              field(2, "operation", Type.STRING),
-              field(3, "apiVersion", Type.STRING),
-              field(4, "time", Type.TIME),
-              field(6, "fieldsType", Type.STRING),
-              entry(
-                  7,
-                  new FieldSchema(
-                      "fieldsV1", Type.MESSAGE, Map.ofEntries(field(1, "raw", Type.STRING)))),
-              field(8, "subresource", Type.STRING)));
+  static final FieldSchema SECRET = object("v1/Secret");
 
   private static final FieldSchema METADATA =
-      new FieldSchema(
-          "metadata",
-          Type.MESSAGE,
-          Map.ofEntries(
-              field(1, "name", Type.STRING),
-              field(2, "generateName", Type.STRING),
-              field(3, "namespace", Type.STRING),
-              field(4, "selfLink", Type.STRING),
-              field(5, "uid", Type.STRING),
-              field(6, "resourceVersion", Type.STRING),
-              field(7, "generation", Type.INTEGER),
-              field(8, "creationTimestamp", Type.TIME),
-              field(9, "deletionTimestamp", Type.TIME),
-              field(10, "deletionGracePeriodSeconds", Type.INTEGER),
-              field(11, "labels", Type.MAP),
-              field(12, "annotations", Type.SENSITIVE_MAP),
-              entry(13, OWNER_REFERENCES),
-              field(14, "finalizers", Type.STRING),
-              entry(17, MANAGED_FIELDS)));
+      new FieldSchema("metadata", Type.MESSAGE, Shape.PLAIN, "meta/ObjectMeta");
 
-  /// An object of any kind.
-  static final FieldSchema OBJECT = new FieldSchema("object", Type.MESSAGE, Map.of(1, METADATA));
+  /// Stands for any kind that the table lacks. Only its metadata is known.
+  private static final String OTHER_KIND = "other";
 
-  static final FieldSchema SECRET =
-      new FieldSchema(
-          "object",
-          Type.MESSAGE,
-          Map.ofEntries(
-              entry(1, METADATA),
-              field(2, "data", Type.SENSITIVE_MAP),
-              field(3, "type", Type.STRING),
-              field(4, "stringData", Type.SENSITIVE_MAP),
-              field(5, "immutable", Type.BOOLEAN)));
+  static FieldSchema ofKind(String apiVersion, String kind) {
+    FieldSchema object = object(apiVersion + "/" + kind);
+    return object.field(1).equals(METADATA) ? object : object(OTHER_KIND);
+  }
 
-  private static Map.Entry<Integer, FieldSchema> field(int number, String name, Type type) {
-    return entry(number, new FieldSchema(name, type, Map.of()));
+  private static FieldSchema object(String message) {
+    return new FieldSchema("object", Type.MESSAGE, Shape.PLAIN, message);
+  }
+
+  static FieldSchema unknown(int number) {
+    return new FieldSchema(Integer.toString(number), Type.UNKNOWN, Shape.EXPLICIT, "");
   }
 
   /// Returns a field of this message. An unknown field is named by its number.
   FieldSchema field(int number) {
-    FieldSchema known = fields.get(number);
-    return known != null
-        ? known
-        : new FieldSchema(Integer.toString(number), Type.UNKNOWN, Map.of());
+    FieldSchema known = Table.MESSAGES.getOrDefault(message, Map.of()).get(number);
+    return known != null ? known : unknown(number);
   }
 
-  boolean isMap() {
-    return type == Type.MAP || type == Type.SENSITIVE_MAP;
+  private static final class Table {
+    static final Map<String, Map<Integer, FieldSchema>> MESSAGES = load();
+
+    private static Map<String, Map<Integer, FieldSchema>> load() {
+      Map<String, Map<Integer, FieldSchema>> messages = new HashMap<>();
+      messages.put(OTHER_KIND, Map.of(1, METADATA));
+      Map<Integer, FieldSchema> fields = new HashMap<>();
+      for (String line : read().lines().toList()) {
+        if (line.startsWith(" ")) {
+          String[] columns = line.strip().split(" ", -1);
+          fields.put(Integer.parseInt(columns[0]), parse(columns));
+        } else if (!line.startsWith("#")) {
+          fields = new HashMap<>();
+          messages.put(line, fields);
+        }
+      }
+      return messages;
+    }
+
+    private static FieldSchema parse(String[] columns) {
+      String type = columns[2];
+      Shape shape =
+          columns.length > 3 ? Shape.valueOf(columns[3].toUpperCase(Locale.ROOT)) : Shape.PLAIN;
+      return type.contains("/")
+          ? new FieldSchema(columns[1], Type.MESSAGE, shape, type)
+          : new FieldSchema(columns[1], Type.valueOf(type.toUpperCase(Locale.ROOT)), shape, "");
+    }
+
+    private static String read() {
+      try (InputStream table = FieldSchema.class.getResourceAsStream("kubernetes-fields.txt")) {
+        return new String(requireNonNull(table).readAllBytes(), UTF_8);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 }

@@ -65,7 +65,11 @@ record KubernetesProtobuf(KubernetesObject identity, ByteString object) {
     FieldPrinter printer = new FieldPrinter(masks, wantedBytes);
     printer.printHeader("apiVersion", identity.getApiVersion());
     printer.printHeader("kind", identity.getKind());
-    printer.printObject(isSecret ? FieldSchema.SECRET : FieldSchema.OBJECT, object);
+    FieldSchema schema =
+        isSecret
+            ? FieldSchema.SECRET
+            : FieldSchema.ofKind(identity.getApiVersion(), identity.getKind());
+    printer.printObject(schema, object);
     return Value.newBuilder()
         .setFormat(Value.Format.KUBERNETES)
         .setContent(printer.text())

@@ -2,6 +2,7 @@ package io.kvorum.server.admin.inspect;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.WireFormat;
+import java.util.OptionalLong;
 
 /// Iterates over the fields of a protobuf message without its schema. Most of its input is not a
 /// message at all, so unlike `CodedInputStream`, it reports that without the cost of an exception.
@@ -37,6 +38,17 @@ final class WireReader {
       }
     }
     return ByteString.EMPTY;
+  }
+
+  /// Returns the value of the first field with this number that is not length-delimited.
+  static OptionalLong findScalar(ByteString message, int number) {
+    WireReader fields = new WireReader(message);
+    while (fields.next()) {
+      if (fields.number() == number && !fields.isLengthDelimited()) {
+        return OptionalLong.of(fields.scalar());
+      }
+    }
+    return OptionalLong.empty();
   }
 
   /// Advances to the next field. Returns false at the end, or at a malformed field.

@@ -6,6 +6,7 @@ import static io.kvorum.server.admin.inspect.KubernetesValues.SECRET_JSON;
 import static io.kvorum.server.admin.inspect.KubernetesValues.envelope;
 import static io.kvorum.server.admin.inspect.KubernetesValues.message;
 import static io.kvorum.server.admin.inspect.KubernetesValues.string;
+import static io.kvorum.server.admin.inspect.KubernetesValues.varint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,6 +19,7 @@ import io.kvorum.proto.admin.Value;
 import io.kvorum.proto.admin.Value.Format;
 import io.kvorum.proto.admin.ValueOptions;
 import java.lang.management.ManagementFactory;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -95,7 +97,7 @@ class ValueFormatterTest {
   }
 
   @Test
-  void deployment_formatted_showsNamedMetadataAndNumberedFields() {
+  void deployment_formatted_namesItsFields() {
     Value value = format(MASKING, KubernetesValues.deployment());
 
     assertThat(value.getFormat()).isEqualTo(Format.KUBERNETES);
@@ -120,35 +122,92 @@ class ValueFormatterTest {
                   first line
                   second line
               ownerReferences:
-                kind: Shop
+              - kind: Shop
                 name: main
                 controller: true
-              managedFields:
-                manager: kubectl
-                time: 2023-11-14T22:14:20Z
-                fieldsV1:
-                  raw: {"f:spec":{}}
-            2:
-              1: 3
-              2:
-                1: app = web
-              3:
-                2:
-                  2:
-                    1: nginx
-                    2: nginx:1.27
-                    6:
-                      1: http
-                      2: 0
-                      3: 8080
-                      4: TCP
-                    7: DB_HOST = postgres
-                    8:
-                      1:
-                        1: cpu
-                        2:
-                          1: 500m
+              managedFields: <managed by kubectl>
+            spec:
+              replicas: 3
+              selector:
+                matchLabels:
+                  app: web
+              template:
+                spec:
+                  containers:
+                  - name: nginx
+                    image: nginx:1.27
+                    ports:
+                    - name: http
+                      containerPort: 8080
+                      protocol: TCP
+                    env:
+                    - name: DB_HOST
+                      value: postgres
+                    resources:
+                      limits:
+                        cpu: 500m
             """);
+  }
+
+  @Test
+  void zeroValues_formatted_areShownOnlyIfTheyWereSet() {
+    ByteString scaledDown = message(2, varint(1, 0), varint(5, 0), varint(7, 0));
+    ByteString claim = message(2, string(3, ""), string(5, ""));
+    ByteString rule = message(2, string(1, "get"), string(2, ""));
+
+    assertThat(fields("apps/v1", "Deployment", scaledDown)).isEqualTo("spec:\n  replicas: 0\n");
+    assertThat(fields("v1", "ConfigMap", varint(4, 0))).isEqualTo("immutable: false\n");
+    assertThat(fields("v1", "PersistentVolumeClaim", claim))
+        .isEqualTo("spec:\n  storageClassName: \"\"\n");
+    assertThat(fields("rbac.authorization.k8s.io/v1", "Role", rule, message(2)))
+        .isEqualTo("rules:\n- verbs:\n  - get\n  apiGroups:\n  - \"\"\n- {}\n");
+  }
+
+  @Test
+  void typesWithTheirOwnYamlForm_formatted_haveThatForm() {
+    ByteString budget =
+        message(
+            2,
+            message(1, varint(1, 0), varint(2, 7), string(3, "")),
+            message(3, varint(1, 1), varint(2, 0), string(3, "25%")));
+    ByteString lease = message(2, message(4, varint(1, 1_700_000_000), varint(2, 123_456_000)));
+    ByteString volume = message(1, string(1, "tmp"), message(2, message(2, string(1, ""))));
+
+    assertThat(fields("policy/v1", "PodDisruptionBudget", budget))
+        .isEqualTo("spec:\n  minAvailable: 7\n  maxUnavailable: 25%\n");
+    assertThat(fields("coordination.k8s.io/v1", "Lease", lease))
+        .isEqualTo("spec:\n  renewTime: 2023-11-14T22:13:20.123456Z\n");
+    assertThat(fields("v1", "Pod", message(2, volume)))
+        .isEqualTo("spec:\n  volumes:\n  - name: tmp\n    emptyDir: {}\n");
+  }
+
+  @Test
+  void unknownKindOrField_formatted_isNumbered() {
+    ByteString metadata = message(1, message(9, varint(1, 1_700_000_000)));
+    ByteString spec = message(2, varint(1, 0), KubernetesValues.entry(99, "app", "web"));
+
+    assertThat(fields("apps/v9", "Deployment", metadata, spec))
+        .isEqualTo(
+            "metadata:\n  deletionTimestamp: 2023-11-14T22:13:20Z\n2:\n  1: 0\n  99: app = web\n");
+    assertThat(fields("apps/v1", "Deployment", spec))
+        .isEqualTo("spec:\n  replicas: 0\n  99: app = web\n");
+  }
+
+  @Test
+  void managedFields_formatted_areOneSortedLineOfBoundedLength() {
+    ByteString kubectl = message(17, string(1, "kubectl"), message(4, varint(1, 17)));
+    ByteString helm = message(17, string(1, "helm"));
+    ByteString[] many = new ByteString[10_000];
+    Arrays.setAll(many, i -> message(17, string(1, "m" + i)));
+
+    assertThat(fields("v1", "Pod", message(1, kubectl, helm, kubectl)))
+        .isEqualTo("metadata:\n  managedFields: <managed by helm, kubectl>\n");
+    assertThat(fields("v1", "Pod", message(1, many))).endsWith(", ...>\n").hasSizeLessThan(300);
+  }
+
+  /// Returns the content after the lines for `apiVersion` and `kind`.
+  private static String fields(String apiVersion, String kind, ByteString... fields) {
+    return content(MASKING, envelope(apiVersion, kind, fields)).split("\n", 3)[2];
   }
 
   private static KubernetesObject identity(String apiVersion, String kind, String name) {
@@ -257,6 +316,24 @@ class ValueFormatterTest {
     assertMasked(SECRET_KEY, copyFromUtf8(PASSWORD));
   }
 
+  /// Fails if a regenerated table exposes another field, which must then be reviewed.
+  @Test
+  void secret_withDataInAnyField_showsOnlyReviewedFields() {
+    ByteString pair = KubernetesValues.entry(1, "key", PASSWORD).substring(2);
+    List<Integer> shownMetadata = List.of(1, 2, 3, 4, 5, 6, 11, 14);
+
+    for (int number = 1; number < 100; number++) {
+      for (ByteString field : List.of(string(number, PASSWORD), message(number, pair))) {
+        if (number != 1 && number != 3) {
+          assertMasked("k", envelope("other/v2", "Secret", field));
+        }
+        if (!shownMetadata.contains(number)) {
+          assertMasked("k", envelope("v1", "Secret", message(1, field)));
+        }
+      }
+    }
+  }
+
   @Test
   void encryptedSecret_formatted_showsItsProvider() {
     ByteString encrypted = copyFromUtf8("k8s:enc:aescbc:v1:key1:\0\1");
@@ -272,7 +349,7 @@ class ValueFormatterTest {
       nested = message(2, nested);
     }
 
-    List<String> lines = content(MASKING, envelope("v1", "Pod", nested)).lines().toList();
+    List<String> lines = content(MASKING, envelope("v1", "Widget", nested)).lines().toList();
 
     assertThat(lines).hasSize(23);
     assertThat(lines.getLast()).startsWith("  ".repeat(20) + "2: 0x12");
@@ -284,7 +361,7 @@ class ValueFormatterTest {
     for (int depth = 0; depth < 15; depth++) {
       nested = message(2, nested);
     }
-    ByteString value = envelope("v1", "Pod", nested);
+    ByteString value = envelope("v1", "Widget", nested);
 
     assertThat(format(MASKING, value).getContent().size()).isEqualTo(2 << 20);
     assertThat(MASKING.searchableText(kv("k", value)).length())
@@ -297,7 +374,7 @@ class ValueFormatterTest {
     for (int depth = 0; depth < 18; depth++) {
       nested = message(2, nested);
     }
-    ByteString value = ByteString.copyFrom(envelope("v1", "Pod", nested).toByteArray());
+    ByteString value = ByteString.copyFrom(envelope("v1", "Widget", nested).toByteArray());
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long before = threads.getCurrentThreadAllocatedBytes();
 
