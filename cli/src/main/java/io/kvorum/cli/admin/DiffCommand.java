@@ -124,9 +124,10 @@ final class DiffCommand implements Runnable {
       return;
     }
     List<String> hunks =
-        UnifiedDiff.hunks(
+        JsonDiff.hunks(
             SurrogateEscape.decode(before.getContent()),
-            SurrogateEscape.decode(after.getContent()));
+            SurrogateEscape.decode(after.getContent()),
+            before.hasKubernetes() || after.hasKubernetes());
     hunks.forEach(line -> context.println(Escaping.line(line)));
     boolean isTruncated = before.getTruncated() || after.getTruncated();
     if (isTruncated) {
@@ -135,13 +136,14 @@ final class DiffCommand implements Runnable {
     if (before.getMasked() || after.getMasked()) {
       context.println(
           hunks.isEmpty() && !isTruncated
-              ? "The Secret's masked data changed. Use --show-secrets to see how."
+              ? "The Secret's masked data or managedFields changed. Use --show-secrets to see more."
               : "The Secret's data is masked. Use --show-secrets to compare it too.");
     } else if (hunks.isEmpty() && !isTruncated) {
       context.println(
           before.getSize() + after.getSize() == 0
               ? "The value is empty."
-              : "The values differ only in their encoding.");
+              : "The values differ only in their formatting"
+                  + (after.hasKubernetes() ? " or managedFields." : "."));
     }
   }
 

@@ -130,7 +130,7 @@ class AdminCommandsTest {
     assertThat(result.output())
         .containsSubsequence(
             "Binary value: absent before, 3 B after.",
-            "The Secret's masked data changed.",
+            "The Secret's masked data or managedFields changed.",
             "+++ /dev/null\n@@ -1,1 +0,0 @@\n-\\x1b\nThe value is truncated");
     assertThat(result.stderr()).contains("1 added, 1 removed, 1 changed");
   }

@@ -1,0 +1,113 @@
+package io.kvorum.cli.admin;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonStreamContext;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.util.DefaultIndenter;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Indents one-line JSON before comparing it, so that the diff shows only the members that changed.
+final class JsonDiff {
+  /// Indentation can make deeply nested JSON a thousand times larger.
+  private static final int MAX_INDENTED_CHARS = 8 << 20;
+
+  private static final JsonFactory JSON =
+      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+
+  private static final DefaultIndenter INDENTER = new DefaultIndenter("  ", "\n");
+  private static final DefaultPrettyPrinter LAYOUT =
+      new DefaultPrettyPrinter(
+              Separators.createDefaultInstance()
+                  .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                  .withObjectEmptySeparator("")
+                  .withArrayEmptySeparator(""))
+          .withObjectIndenter(INDENTER)
+          .withArrayIndenter(INDENTER);
+
+  private JsonDiff() {}
+
+  /// Returns the hunks of a [UnifiedDiff]. The texts are compared as they are unless each is empty
+  /// or a JSON object or array, and one of them is a single line.
+  ///
+  /// @param isKubernetes whether to fold `metadata.managedFields`, as the server does for protobuf
+  static List<String> hunks(String from, String to, boolean isKubernetes) {
+    if (isOneLine(from) || isOneLine(to)) {
+      Optional<String> before = indent(from, isKubernetes);
+      Optional<String> after = indent(to, isKubernetes);
+      if (before.isPresent() && after.isPresent()) {
+        return UnifiedDiff.hunks(before.get(), after.get());
+      }
+    }
+    return UnifiedDiff.hunks(from, to);
+  }
+
+  private static boolean isOneLine(String text) {
+    return !text.isEmpty() && !text.strip().contains("\n");
+  }
+
+  private static Optional<String> indent(String text, boolean isKubernetes) {
+    if (text.isEmpty()) {
+      return Optional.of(text);
+    }
+    StringWriter indented = new StringWriter();
+    try (JsonParser parser = JSON.createParser(text);
+        JsonGenerator generator = JSON.createGenerator(indented)) {
+      generator.setPrettyPrinter(LAYOUT.createInstance());
+      JsonToken first = parser.nextToken();
+      if (first == null || !first.isStructStart()) {
+        return Optional.empty();
+      }
+      generator.copyCurrentEvent(parser);
+      while (!parser.getParsingContext().inRoot()) {
+        if (indented.getBuffer().length() > MAX_INDENTED_CHARS) {
+          return Optional.empty();
+        }
+        copyNextToken(parser, generator, isKubernetes);
+      }
+      generator.flush();
+      return parser.nextToken() == null ? Optional.of(indented.toString()) : Optional.empty();
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static void copyNextToken(
+      JsonParser parser, JsonGenerator generator, boolean isKubernetes) throws IOException {
+    JsonToken token = parser.nextToken();
+    if (token.isNumeric()) {
+      generator.writeNumber(parser.getText()); // Converting it could round a difference away.
+    } else if (isKubernetes && token == JsonToken.START_ARRAY && isManagedFields(parser)) {
+      generator.writeString("<managed by " + String.join(", ", readManagers(parser)) + ">");
+    } else {
+      generator.copyCurrentEvent(parser);
+    }
+  }
+
+  private static boolean isManagedFields(JsonParser parser) {
+    JsonStreamContext array = parser.getParsingContext();
+    return array.getNestingDepth() == 3
+        && "managedFields".equals(array.getParent().getCurrentName())
+        && "metadata".equals(array.getParent().getParent().getCurrentName());
+  }
+
+  /// Consumes the current array.
+  private static SortedSet<String> readManagers(JsonParser parser) throws IOException {
+    SortedSet<String> managers = new TreeSet<>();
+    int depth = parser.getParsingContext().getNestingDepth();
+    while (parser.getParsingContext().getNestingDepth() >= depth) {
+      if (parser.nextToken() == JsonToken.VALUE_STRING && "manager".equals(parser.currentName())) {
+        managers.add(parser.getText());
+      }
+    }
+    return managers;
+  }
+}
