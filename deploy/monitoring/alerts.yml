@@ -253,7 +253,7 @@ groups:
           description: 'Identify the client causing the growth, and compact regularly with --auto-compaction-retention. See "Database space exceeded" in docs/operate/troubleshooting.md.'
 
       - alert: KvorumFilesLarge
-        expr: etcd_mvcc_db_total_size_in_use_in_bytes / kvorum_store_file_bytes < 0.5 and etcd_mvcc_db_total_size_in_use_in_bytes > 100 * 2^20
+        expr: (etcd_mvcc_db_total_size_in_use_in_bytes + kvorum_undo_window_bytes) / kvorum_store_file_bytes < 0.5 and etcd_mvcc_db_total_size_in_use_in_bytes > 100 * 2^20
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -109,6 +109,12 @@ tests:
       - {series: 'kvorum_store_file_bytes{instance="fragmented"}', values: '230000000x90'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{instance="compact"}', values: '110000000x90'}
       - {series: 'kvorum_store_file_bytes{instance="compact"}', values: '210000000x90'}
+      - {series: 'kvorum_undo_window_bytes{instance="fragmented"}', values: '0x90'}
+      - {series: 'kvorum_undo_window_bytes{instance="compact"}', values: '0x90'}
+      - {series: 'kvorum_undo_window_bytes{instance="small"}', values: '0x90'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{instance="with-undo"}', values: '110000000x90'}
+      - {series: 'kvorum_undo_window_bytes{instance="with-undo"}', values: '100000000x90'}
+      - {series: 'kvorum_store_file_bytes{instance="with-undo"}', values: '400000000x90'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{instance="small"}', values: '100000000x90'}
       - {series: 'kvorum_store_file_bytes{instance="small"}', values: '230000000x90'}
 

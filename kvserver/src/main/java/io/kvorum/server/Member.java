@@ -56,6 +56,7 @@ import io.kvorum.replica.maintenance.AutoCompactor;
 import io.kvorum.replica.maintenance.CompactionPolicy;
 import io.kvorum.replica.maintenance.QuotaCompactor;
 import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.maintenance.UndoWindowTrimmer;
 import io.kvorum.replica.membership.ClusterVersionMonitor;
 import io.kvorum.replica.membership.LearnerPromoter;
 import io.kvorum.replica.membership.ReconfigurationChecks;
@@ -71,6 +72,7 @@ import io.kvorum.server.admin.clients.ClientInspector;
 import io.kvorum.server.admin.doctor.ClusterMonitor;
 import io.kvorum.server.admin.doctor.Doctor;
 import io.kvorum.server.admin.doctor.HealthReporter;
+import io.kvorum.server.admin.doctor.HistorySourceMonitor;
 import io.kvorum.server.admin.inspect.StoreInspector;
 import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.adoption.Adoption;
@@ -287,6 +289,14 @@ final class Member implements AutoCloseable {
             freeSpace,
             threads.pools().background(),
             nowNanos);
+    var undoWindow =
+        new UndoWindowTrimmer(
+            store,
+            config.undoWindow(),
+            disks::dataSpace,
+            InstantSource.system(),
+            threads.pools().background(),
+            nowNanos);
     var diskGuard = new DiskSpaceGuard(self, replica.transfers(), host.actions, nowNanos);
     var standby =
         new Standby(
@@ -307,6 +317,7 @@ final class Member implements AutoCloseable {
             disks,
             connections,
             standby::status,
+            undoWindow::report,
             InstantSource.system());
     var health = new HealthReporter(config, sources, metrics.health(), broadcaster);
     var monitor =
@@ -376,6 +387,7 @@ final class Member implements AutoCloseable {
             promoter::tick,
             health::tick,
             disks::tick,
+            undoWindow::tick,
             monitor::tick);
     return new ClusterServices(
         broadcaster,
@@ -426,6 +438,8 @@ final class Member implements AutoCloseable {
             defragmentation());
     var auth = new AuthService(context, tokens, config.get(BCRYPT_COST));
     var standby = new StandbyService(context, cluster.standby());
+    var historySource =
+        new HistorySourceMonitor(store, quota.quotaBytes(), threads.pools().background());
     var admin =
         new AdminService(
             new StoreInspector(
@@ -441,7 +455,7 @@ final class Member implements AutoCloseable {
                 host.clients.budget()::connections,
                 watch,
                 new Random()),
-            new Doctor(context, auth, cluster.health(), InstantSource.system()),
+            new Doctor(context, auth, cluster.health(), historySource, InstantSource.system()),
             members,
             standby);
 
@@ -457,6 +471,7 @@ final class Member implements AutoCloseable {
     every(TICK_MILLIS, leases::tick);
     every(SLOW_TICK_MILLIS, now -> maintenance.tick());
     every(SLOW_TICK_MILLIS, quota::tick);
+    every(SLOW_TICK_MILLIS, now -> historySource.tick());
     every(config.get(ELECTION_TIMEOUT).toMillis(), now -> calls.onElectionTimeout());
     return calls.bind(services, host.tracing, readiness, host.tracers);
   }

@@ -141,7 +141,10 @@ final class MemberHost implements AutoCloseable {
 
   /// Returns the options of the store.
   StoreOptions storeOptions() {
-    StoreOptions defaults = StoreOptions.defaults();
+    StoreOptions defaults =
+        config.undoWindow().isEnabled()
+            ? StoreOptions.defaults().withUndoWindow()
+            : StoreOptions.defaults();
     return hooks.tune(
         defaults
             .withRecordCacheBytes(

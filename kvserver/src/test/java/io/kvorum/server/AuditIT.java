@@ -14,6 +14,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.TopRequest;
@@ -362,15 +363,14 @@ class AuditIT {
         alice,
         AdminGrpc.getRollbackMethod(),
         RollbackRequest.newBuilder()
-            .setPrefix(prefix)
+            .setSelector(KeySelector.newBuilder().addPrefixes(prefix))
             .setTo(RevisionSelector.newBuilder().setRevision(target))
             .build());
     call(
         alice,
         AdminGrpc.getHistoryMethod(),
         HistoryRequest.newBuilder()
-            .setKey(prefix)
-            .setPrefix(true)
+            .setSelector(KeySelector.newBuilder().addPrefixes(prefix))
             .setValues(ValueOptions.newBuilder().setRevealSecrets(true))
             .build());
     call(alice, AdminGrpc.getTopMethod(), TopRequest.getDefaultInstance());

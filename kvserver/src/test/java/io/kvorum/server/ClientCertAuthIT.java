@@ -3,6 +3,7 @@ package io.kvorum.server;
 import static io.kvorum.proto.auth.Permission.Type.READWRITE;
 import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
@@ -14,7 +15,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.HistoryUsageRequest;
+import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.RevisionInfo;
+import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.auth.UserAddOptions;
+import io.kvorum.proto.etcd.AuthDisableRequest;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthGrpc.AuthBlockingStub;
@@ -23,6 +30,7 @@ import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
 import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
@@ -143,6 +151,38 @@ class ClientCertAuthIT {
 
     assertThat(putError(connect("alice"), "b")).isEqualTo("etcdserver: permission denied");
     assertThat(putError(connect("stranger"), "a")).isEqualTo("etcdserver: permission denied");
+  }
+
+  @Test
+  void authDisabled_keyWrittenAndPurged_hasTheCertificateAsItsAuthor() throws Exception {
+    start();
+    Channel root = connect("root");
+    var _ = AuthGrpc.newBlockingStub(root).authDisable(AuthDisableRequest.getDefaultInstance());
+    put(connect("kube-apiserver-etcd-client"), "a");
+    put(root, "b");
+    var admin = AdminGrpc.newBlockingStub(root);
+
+    var _ =
+        KVGrpc.newBlockingStub(root).compact(CompactionRequest.newBuilder().setRevision(3).build());
+    var _ = admin.purge(PurgeRequest.newBuilder().setRevision(3).build());
+
+    RevisionInfo modified =
+        admin
+            .show(ShowRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build())
+            .getModified();
+    assertThat(modified.getPrincipal()).isEqualTo("kube-apiserver-etcd-client");
+    assertThat(modified.getTimeMillis()).isPositive();
+  }
+
+  @Test
+  void userWithoutRoot_purgesOrAsksForTheHistoryUsage_isDenied() throws Exception {
+    start();
+    var admin = AdminGrpc.newBlockingStub(connect("alice"));
+
+    assertThatThrownBy(() -> admin.purge(PurgeRequest.newBuilder().setRevision(1).build()))
+        .hasMessageStartingWith("PERMISSION_DENIED");
+    assertThatThrownBy(() -> admin.historyUsage(HistoryUsageRequest.getDefaultInstance()))
+        .hasMessageStartingWith("PERMISSION_DENIED");
   }
 
   /// The certificate identifies the gateway, not its client.

@@ -1,11 +1,13 @@
 package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.BlockCountTracker;
+import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.SpilledDeletes;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.ValueTable;
 
 /// The writer state that outlives a batch: the applier's view of the database and its counters.
@@ -68,6 +70,31 @@ final class ApplierView implements AutoCloseable {
         RecordHasher.combine(
             hash, counters.cumulativeHistoryBytes - counters.compactedHistoryBytes);
     return RecordHasher.combine(hash, metadataHash.sum());
+  }
+
+  /// Moves the start of the undo window forward to `revision`, which must have been compacted.
+  void retainFrom(long revision) {
+    if (revision > counters.retention.revision()) {
+      counters.retention =
+          new StateRecord.Retention(
+              revision,
+              revision == counters.compactedRevision
+                  ? counters.compactedHistoryBytes
+                  : cumulativeHistoryBytes(revision),
+              false);
+    }
+  }
+
+  /// Returns the size of all versions that had been replaced by the end of a retained revision.
+  long cumulativeHistoryBytes(long revision) {
+    if (revision <= StateRecord.EMPTY.currentRevision()) {
+      return 0;
+    }
+    HistoryEntry last = rows.lastHistoryEntry(revision);
+    if (last == null) {
+      throw StorageException.corruption("revision %d has no history", revision);
+    }
+    return last.cumulativeSize();
   }
 
   /// Writes all pending changes and returns the number of bytes written.

@@ -6,13 +6,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.AuthTable;
-import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RowRange;
+import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StorageException;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 /// Reads see the database plus the batch's own writes. Confined to the `apply` thread. A store has
 /// at most one open batch, and a batch has at most one open [WriteTxn].
 public final class ApplyBatch {
-  private static final long FIRST_HISTORY_REVISION = 2;
   private static final int CHUNK_KEYS = 256;
 
   private final MvccStore store;
@@ -129,14 +128,21 @@ public final class ApplyBatch {
       return new CompactResult.FutureRevision(view.counters.currentRevision);
     }
     view.counters.compactedRevision = revision;
-    if (revision >= FIRST_HISTORY_REVISION) {
-      HistoryEntry last = view.rows.lastHistoryEntry(revision);
-      if (last == null) {
-        throw StorageException.corruption("revision %d has no history", revision);
-      }
-      view.counters.compactedHistoryBytes = last.cumulativeSize();
-    }
+    view.counters.compactedHistoryBytes = view.cumulativeHistoryBytes(revision);
+    store.advanceUndoWindow();
     return new CompactResult.Success();
+  }
+
+  /// Drops the undo window before `revision`, or all of it if that has not been compacted. The next
+  /// defragmentation also erases the values that the new start of the window has replaced.
+  public void purge(long revision) {
+    checkNoOpenTxn();
+    view.retainFrom(Math.min(revision, view.counters.compactedRevision));
+    StateRecord.Retention start = view.counters.retention;
+    if (start.revision() <= revision) {
+      view.counters.retention =
+          new StateRecord.Retention(start.revision(), start.cumulativeHistoryBytes(), true);
+    }
   }
 
   /// Returns the means to begin or continue a rebase.

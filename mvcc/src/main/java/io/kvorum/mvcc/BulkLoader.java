@@ -27,6 +27,7 @@ public final class BulkLoader {
     this.keyWriter = store.view().keyWriter;
     store.view().latestRecords.beginBulkLoad();
     counters.compactedRevision = compactedRevision;
+    counters.retainNothing();
     if (compactedRevision >= FIRST_HISTORY_REVISION) {
       keyWriter.beginRestore(compactedRevision);
     }

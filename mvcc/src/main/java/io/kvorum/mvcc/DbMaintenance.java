@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// `state-files` thread.
 ///
 /// Any step can be delayed, partial or repeated. The only ordering constraint is that history is
-/// dropped after a flush has made the compacted revision durable. Each task retains the database
+/// dropped after a flush has made the retained revision durable. Each task retains the database
 /// that is current when it starts. If another database is installed meanwhile, the task's results
 /// remain valid, because the new one is durable and further along the same log.
 final class DbMaintenance implements AutoCloseable {
@@ -43,7 +43,7 @@ final class DbMaintenance implements AutoCloseable {
   private static final int MAX_BATCH_ROWS = 1000;
   private static final long MAX_BATCH_BYTES = 4L << 20;
 
-  /// The size up to which the events at the compacted revision keep their previous values.
+  /// The size up to which the events at the retained revision keep their previous values.
   private static final long MAX_PREV_VALUE_BYTES = 1L << 20;
 
   private static final byte[] MIN_KEY = {};
@@ -55,9 +55,11 @@ final class DbMaintenance implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(Threads.factory("state-files"));
   private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean flushRequested = new AtomicBoolean();
+  private final AtomicBoolean trimRequested = new AtomicBoolean();
   private volatile long durableIndex;
   private volatile boolean closing;
   private long purgedRevision;
+  private long retiredPurgeRevision; // the retained revision at the last scan of retired tombstones
   private boolean blobCollectionScheduled;
   // Serializes purges. Never completes exceptionally.
   private CompletableFuture<Void> lastPurge = CompletableFuture.completedFuture(null);
@@ -117,7 +119,17 @@ final class DbMaintenance implements AutoCloseable {
     return future;
   }
 
-  /// Drops history files and purges values and tombstones below the compacted revision.
+  /// Like [#compact], once the applier has moved the start of the undo window. Pending requests are
+  /// coalesced.
+  void compactAfterCommit() {
+    if (trimRequested.compareAndSet(false, true)) {
+      CompletableFuture<Void> future = new CompletableFuture<>();
+      var unused = future.whenComplete((result, failure) -> trimRequested.set(false));
+      runAfterCommit(future, () -> compactNow(future));
+    }
+  }
+
+  /// Drops history files and purges values and tombstones below the retained revision.
   CompletableFuture<Void> compact() {
     CompletableFuture<Void> future = new CompletableFuture<>();
     executor.execute(() -> runGuarded(() -> compactNow(future), future));
@@ -134,10 +146,10 @@ final class DbMaintenance implements AutoCloseable {
             withCurrentDb(
                 (db, state) -> {
                   StateRecord durableState = flush(db, state);
-                  db.removeHistoryBelow(durableState.compactedRevision());
-                  if (hasLargePrevValues(durableState)) {
+                  db.removeHistoryBelow(durableState.retention().revision());
+                  if (durableState.retention().isPurged() || hasLargePrevValues(durableState)) {
                     stripPrevValues(
-                        durableState.compactedRevision(),
+                        durableState.retention().revision(),
                         0,
                         replaced -> true,
                         future,
@@ -149,15 +161,16 @@ final class DbMaintenance implements AutoCloseable {
     return future;
   }
 
-  /// Returns whether the previous values in the events at the compacted revision exceed the size
+  /// Returns whether the previous values in the events at the retained revision exceed the size
   /// limit. These events are retained for watchers that start at that revision.
   private boolean hasLargePrevValues(StateRecord state) {
-    List<HistoryEntry> first = readEvents(state.compactedRevision(), 0, 1);
+    List<HistoryEntry> first = readEvents(state.retention().revision(), 0, 1);
     return !first.isEmpty()
-        && state.compactedHistoryBytes() - first.getFirst().cumulativeSize() > MAX_PREV_VALUE_BYTES;
+        && state.retention().cumulativeHistoryBytes() - first.getFirst().cumulativeSize()
+            > MAX_PREV_VALUE_BYTES;
   }
 
-  /// Strips the old records that match `filter` from the events at the compacted `revision`,
+  /// Strips the old records that match `filter` from the events at the retained `revision`,
   /// starting at sub revision `subRevision`, then runs `next`.
   private void stripPrevValues(
       long revision,
@@ -247,6 +260,7 @@ final class DbMaintenance implements AutoCloseable {
     executor.execute(
         () -> {
           purgedRevision = 0;
+          retiredPurgeRevision = 0;
           CompletableFuture<Void> future = new CompletableFuture<>();
           runGuarded(() -> compactNow(future), future);
         });
@@ -329,7 +343,7 @@ final class DbMaintenance implements AutoCloseable {
       future.complete(null);
       return;
     }
-    db.dropHistoryFilesBelow(durableState.compactedRevision());
+    db.dropHistoryFilesBelow(Math.max(1, durableState.retention().revision()));
     lastPurge
         .thenRunAsync(() -> runGuarded(() -> purgeValues(durableState, future), future), executor)
         .exceptionally(cause -> fail(future, cause));
@@ -340,12 +354,12 @@ final class DbMaintenance implements AutoCloseable {
     withCurrentDb(
         (db, latest) -> {
           // Using the latest revision leaves nothing to do for compactions queued behind this one.
-          boolean hasPurged = ValueTable.purge(db, latest.compactedRevision());
+          boolean hasPurged = ValueTable.purge(db, latest.retention().revision());
           if (hasLargePrevValues(latest)) {
             // A delete followed by a compaction is the remedy for a full disk. Small values stay,
             // because rewriting their rows would take space instead of freeing it.
             stripPrevValues(
-                latest.compactedRevision(),
+                latest.retention().revision(),
                 0,
                 replaced -> replaced.valueRef() != null,
                 future,
@@ -369,25 +383,56 @@ final class DbMaintenance implements AutoCloseable {
   }
 
   private void purgeTombstones(StateRecord durableState, CompletableFuture<Void> future) {
+    long compactedRevision = durableState.compactedRevision();
+    Runnable next =
+        () -> {
+          purgedRevision = Math.max(purgedRevision, compactedRevision);
+          purgeRetiredTombstones(durableState, future);
+        };
     if (durableState.lastDeleteRevision() < purgedRevision) {
-      future.complete(null);
+      next.run();
     } else {
-      purgeFrom(MIN_KEY, durableState.compactedRevision(), future);
+      purgeFrom(ColumnFamily.DELETED, MIN_KEY, compactedRevision, future, next);
     }
   }
 
-  /// Submits the next batch of tombstones at or after `from` to the applier, and continues once
-  /// they have been purged.
-  private void purgeFrom(byte[] from, long compactedRevision, CompletableFuture<Void> future) {
-    List<byte[]> purgeableKeys = findPurgeableKeys(from, compactedRevision);
-    if (purgeableKeys.isEmpty()) {
-      purgedRevision = Math.max(purgedRevision, compactedRevision);
+  /// Scans only after the window has moved by a good part of its length, so that each of its
+  /// tombstones is read a few times, however often it moves.
+  private void purgeRetiredTombstones(StateRecord durableState, CompletableFuture<Void> future) {
+    long start = durableState.retention().revision();
+    long length = durableState.compactedRevision() - start;
+    if (start <= retiredPurgeRevision
+        || (start - retiredPurgeRevision < length / 4 && !durableState.retention().isPurged())) {
       future.complete(null);
+      return;
+    }
+    purgeFrom(
+        ColumnFamily.RETIRED,
+        MIN_KEY,
+        start,
+        future,
+        () -> {
+          retiredPurgeRevision = start;
+          future.complete(null);
+        });
+  }
+
+  /// Submits the tombstones below `revision` to the applier, in batches from the key `from` on, and
+  /// runs `done` once they have been purged.
+  private void purgeFrom(
+      ColumnFamily table,
+      byte[] from,
+      long revision,
+      CompletableFuture<Void> future,
+      Runnable done) {
+    List<byte[]> purgeableKeys = findPurgeableKeys(table, from, revision);
+    if (purgeableKeys.isEmpty()) {
+      done.run();
       return;
     }
     Task task = Task.forTombstones(purgeableKeys);
     byte[] next = KeyLayout.successor(purgeableKeys.getLast());
-    runAfter(task.completion(), future, () -> purgeFrom(next, compactedRevision, future));
+    runAfter(task.completion(), future, () -> purgeFrom(table, next, revision, future, done));
     purgeQueue.offer(task);
   }
 
@@ -414,13 +459,13 @@ final class DbMaintenance implements AutoCloseable {
     return null;
   }
 
-  private List<byte[]> findPurgeableKeys(byte[] from, long compactedRevision) {
+  private List<byte[]> findPurgeableKeys(ColumnFamily table, byte[] from, long revision) {
     List<byte[]> purgeableKeys = new ArrayList<>();
     long bytes = 0;
     PinnedState pinnedState = latestState.get();
-    try (RowCursor rows = pinnedState.view().scan(ColumnFamily.DELETED, from, null)) {
+    try (RowCursor rows = pinnedState.view().scan(table, from, null)) {
       while (purgeableKeys.size() < MAX_BATCH_ROWS && bytes < MAX_BATCH_BYTES && rows.isValid()) {
-        if (StoredRecord.parse(rows.value()).modRevision() < compactedRevision) {
+        if (StoredRecord.parse(rows.value()).modRevision() < revision) {
           purgeableKeys.add(rows.key());
           bytes += purgeableKeys.getLast().length;
         }

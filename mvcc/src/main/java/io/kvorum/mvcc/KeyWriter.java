@@ -57,9 +57,10 @@ final class KeyWriter {
   /// Puts a key at the given revision.
   Update put(byte[] key, ByteString value, long lease, Revision revision) {
     LatestRecord previous = latestRecords.get(key);
-    StoredRecord predecessor = predecessor(previous.record());
+    StoredRecord predecessor = predecessor(key, previous.record());
     StoredRecord newRecord =
-        RecordEncoder.forRevision(revision.main(), revision.sub(), counters.compactedRevision)
+        RecordEncoder.forRevision(revision.main(), revision.sub(), counters.retention.revision())
+            .writtenBy(metadata)
             .encodePut(predecessor, store(value), lease);
 
     appendHistory(key, newRecord, predecessor);
@@ -113,7 +114,7 @@ final class KeyWriter {
   Update delete(byte[] key, StoredRecord liveRecord, Revision revision) {
     long oldHash = hasher.hash(key, liveRecord);
     StoredRecord tombstone =
-        RecordEncoder.forRevision(revision.main(), revision.sub(), counters.compactedRevision)
+        RecordEncoder.forRevision(revision.main(), revision.sub(), counters.retention.revision())
             .encodeDelete(liveRecord);
 
     appendHistory(key, tombstone, liveRecord);
@@ -139,6 +140,7 @@ final class KeyWriter {
     counters.currentRevision = revision;
     counters.compactedRevision = revision;
     counters.compactedHistoryBytes = counters.cumulativeHistoryBytes;
+    counters.retainNothing();
     restoredEvents = 0;
     // History must not start with a gap, and this revision's events may be gone. Use the empty
     // key, which cannot be watched, as a placeholder.
@@ -200,25 +202,37 @@ final class KeyWriter {
     }
   }
 
-  /// Removes a key's tombstone if it is below the compacted revision. Rereads the row, because the
-  /// key may have been deleted again since the purge was scheduled (spec/mvcc.md §11.4).
+  /// Takes a key's tombstone out of the clients' way if it is below the compacted revision, and
+  /// removes it if it is also below the undo window. Rereads the rows, because the key may have
+  /// been deleted again since the purge was scheduled (spec/mvcc.md §11.4).
   void purge(byte[] key) {
+    byte[] retired = rows.get(ColumnFamily.RETIRED, key);
+    if (retired != null && !isRetained(StoredRecord.parse(retired))) {
+      rows.remove(ColumnFamily.RETIRED, key);
+    }
     byte[] row = rows.get(ColumnFamily.DELETED, key);
     if (row != null && StoredRecord.parse(row).modRevision() < counters.compactedRevision) {
       rows.remove(ColumnFamily.DELETED, key);
       latestRecords.invalidate(key);
+      if (isRetained(StoredRecord.parse(row))) {
+        rows.put(ColumnFamily.RETIRED, key, row);
+      }
     }
   }
 
-  /// Returns the record that the new one links to (mvcc-K1). Depends only on the logical compacted
-  /// revision, so all members write the same bytes regardless of what they have purged.
-  private @Nullable StoredRecord predecessor(@Nullable StoredRecord previous) {
-    if (previous == null
-        || previous.isLive()
-        || previous.modRevision() >= counters.compactedRevision) {
-      return previous;
+  private boolean isRetained(StoredRecord tombstone) {
+    return tombstone.modRevision() >= counters.retention.revision();
+  }
+
+  /// Returns the record that the new one links to (mvcc-K1). It does not depend on which tombstones
+  /// have been purged so far.
+  private @Nullable StoredRecord predecessor(byte[] key, @Nullable StoredRecord latest) {
+    StoredRecord previous = latest;
+    if (previous == null && counters.retention.revision() < counters.compactedRevision) {
+      byte[] retired = rows.get(ColumnFamily.RETIRED, key);
+      previous = retired == null ? null : StoredRecord.parse(retired);
     }
-    return null;
+    return previous != null && (previous.isLive() || isRetained(previous)) ? previous : null;
   }
 
   private void appendHistory(byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {

@@ -41,12 +41,14 @@ public final class MvccStore implements AutoCloseable {
   private final PurgeQueue purgeQueue = new PurgeQueue();
   private final FailureLatch failureLatch;
   private final DbMaintenance maintenance;
+  private final RetentionLimits retentionLimits;
+  private final UndoWindow undoWindow;
   private final OwnerThread applyThread = new OwnerThread("MvccStore");
 
-  // Published in this order (mvcc-W2). Readers pin a state before reading `compactedRevision`, so
-  // they
-  // detect when a later state has compacted the requested revision.
+  // Published in this order (mvcc-W2). Readers pin a state before they read the revisions, so they
+  // detect when a later state has given up the one that they requested.
   private volatile long compactedRevision;
+  private volatile long retainedRevision;
   private volatile PinnedState publishedState;
   private volatile boolean closed;
   private final LongAdder openReadCount = new LongAdder();
@@ -63,10 +65,13 @@ public final class MvccStore implements AutoCloseable {
     StateRecord state = readState(db);
     this.view = new ApplierView(db, options, state);
     this.compactedRevision = state.compactedRevision();
+    this.retainedRevision = state.retention().revision();
+    this.retentionLimits = new RetentionLimits(options.hasUndoWindow());
     this.publishedState = view.pin(state, auth);
     this.failureLatch = db.failureLatch();
     this.maintenance =
         new DbMaintenance(purgeQueue, this::retainPublished, failureLatch, state.appliedIndex());
+    this.undoWindow = new UndoWindow(this, retentionLimits, maintenance);
   }
 
   private static StateRecord readState(StateDb db) {
@@ -146,6 +151,18 @@ public final class MvccStore implements AutoCloseable {
   /// Returns the published compacted revision, or −1 before the first compaction.
   public long compactedRevision() {
     return compactedRevision;
+  }
+
+  public UndoWindow undoWindow() {
+    return undoWindow;
+  }
+
+  long retainedRevision() {
+    return retainedRevision;
+  }
+
+  StateRecord publishedRecord() {
+    return publishedState.state();
   }
 
   /// Returns the index of the last log entry whose effects are visible, or 0 for an empty store.
@@ -311,11 +328,19 @@ public final class MvccStore implements AutoCloseable {
     Invariant.check(!closed, "the store is closed");
   }
 
+  /// An installed checkpoint's window is cut to the one that was published before it, because
+  /// pending maintenance assumes that nothing earlier is read.
+  void advanceUndoWindow() {
+    view.retainFrom(
+        Math.max(retainedRevision, retentionLimits.start(view.counters.compactedRevision)));
+  }
+
   void commit(StoreCounters counters, long appliedIndex, long appliedTerm) {
     StateRecord previous = publishedState.state();
+    PurgeQueue.Task purge = purgeQueue.peek(); // first, because it may be waiting for a new start
+    advanceUndoWindow();
     StateRecord state = counters.toRecord(appliedIndex, appliedTerm);
     checkMonotonic(previous, state);
-    PurgeQueue.Task purge = purgeQueue.peek();
     if (purge != null) {
       purge.applyTo(view);
     }
@@ -376,6 +401,8 @@ public final class MvccStore implements AutoCloseable {
 
   private void publish(StateRecord state) {
     compactedRevision = state.compactedRevision();
+    // An installed checkpoint can have a longer window than the database that readers still use.
+    retainedRevision = Math.max(retainedRevision, state.retention().revision());
     PinnedState previous = publishedState;
     publishedState = view.pin(state, auth);
     previous.release();

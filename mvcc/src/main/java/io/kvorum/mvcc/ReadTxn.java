@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.common.Invariant;
+import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.KeyUsage;
@@ -62,6 +63,12 @@ public final class ReadTxn implements AutoCloseable {
   /// Returns the latest published compacted revision, which can be newer than the pinned state.
   public long compactedRevision() {
     return store.compactedRevision();
+  }
+
+  /// Returns the latest published start of the [UndoWindow], which can be newer than the pinned
+  /// state. Only [#versions] and [#metadata] can read between it and the compacted revision.
+  public long retainedRevision() {
+    return store.retainedRevision();
   }
 
   /// Returns a view at `revision`. A value of 0 or less selects the current revision of the pinned
@@ -142,12 +149,30 @@ public final class ReadTxn implements AutoCloseable {
     checkOpen();
     Invariant.check(bytes > 0 && bytes <= historyBytes(), "cannot free %d bytes", bytes);
     StateRecord state = pinnedState.state();
-    long low = Math.max(state.compactedRevision(), StateRecord.EMPTY.currentRevision()) + 1;
-    long high = state.currentRevision();
+    long target = state.compactedHistoryBytes() + bytes;
+    return firstRevisionReaching(target, state.compactedRevision() + 1, state.currentRevision());
+  }
+
+  /// Returns the earliest start at which the undo window takes at most `bytes`. Throws
+  /// [RevisionOutOfRangeException] if the window moves meanwhile.
+  public long undoWindowStartFor(long bytes) {
+    checkOpen();
+    StateRecord state = pinnedState.state();
+    if (state.undoWindowBytes() <= bytes) {
+      return state.retention().revision();
+    }
+    long target = state.compactedHistoryBytes() - bytes;
+    return firstRevisionReaching(target, retainedRevision(), state.compactedRevision());
+  }
+
+  /// Returns the first revision in `[first, last]` by whose end this many bytes had been replaced,
+  /// or else `last`.
+  long firstRevisionReaching(long cumulativeBytes, long first, long last) {
+    long low = Math.max(first, StateRecord.EMPTY.currentRevision() + 1);
+    long high = last;
     while (low < high) {
       long middle = (low + high) >>> 1;
-      long cumulativeBytes = readChecked(middle, () -> cumulativeHistoryBytes(middle));
-      if (cumulativeBytes - state.compactedHistoryBytes() >= bytes) {
+      if (readRetained(middle, () -> lastEntry(middle)).cumulativeSize() >= cumulativeBytes) {
         high = middle;
       } else {
         low = middle + 1;
@@ -156,24 +181,31 @@ public final class ReadTxn implements AutoCloseable {
     return high;
   }
 
-  /// Returns the size of all versions that had been replaced by the end of `revision`.
-  private long cumulativeHistoryBytes(long revision) {
+  /// Estimates which changes have caused the [#historyBytes], in about the same time for any
+  /// history. Throws [RevisionOutOfRangeException] if a concurrent compaction invalidates the
+  /// search.
+  public void sampleHistory(Consumer<HistorySample> visitor) {
+    checkOpen();
+    new HistorySampler(this, visitor).run();
+  }
+
+  HistoryEntry lastEntry(long revision) {
     try (ReverseHistoryIterator entries =
         pinnedState.view().scanHistoryBackward(revision, revision + 1, 0)) {
-      return Objects.requireNonNull(entries.next()).cumulativeSize();
+      return Objects.requireNonNull(entries.next());
     }
   }
 
   /// Returns when, by whom and why `revision` was created. The result is empty for the initial
   /// revision and for revisions restored from a backup. Throws [RevisionOutOfRangeException] if the
-  /// revision has been compacted or is in the future.
+  /// revision is no longer retained, or is in the future.
   public Optional<RevisionMetadata> metadata(long revision) {
-    checkReadable(revision);
+    checkRetained(revision);
     if (revision <= StateRecord.EMPTY.currentRevision()) {
       return Optional.empty();
     }
     HistoryTable history = new HistoryTable(view());
-    return readChecked(revision, () -> Optional.ofNullable(history.entry(revision, 0).metadata()));
+    return readRetained(revision, () -> Optional.ofNullable(history.entry(revision, 0).metadata()));
   }
 
   /// Returns the latest revision whose time precedes that of its predecessor, or 0 (mvcc-T1).
@@ -306,6 +338,28 @@ public final class ReadTxn implements AutoCloseable {
       throw RevisionOutOfRangeException.future(revision, store.compactedRevision());
     }
     checkNotCompacted(revision);
+  }
+
+  /// Like [#checkReadable], for a read that can use the undo window.
+  void checkRetained(long revision) {
+    checkOpen();
+    if (revision > currentRevision()) {
+      throw RevisionOutOfRangeException.future(revision, store.compactedRevision());
+    }
+    long retainedRevision = retainedRevision();
+    if (revision < retainedRevision) {
+      throw RevisionOutOfRangeException.compacted(revision, retainedRevision);
+    }
+  }
+
+  /// Like [#readChecked], for a read that can use the undo window.
+  <T> T readRetained(long revision, Supplier<T> body) {
+    try {
+      return runReportingFailures(body);
+    } catch (HistoryGapException e) {
+      checkRetained(revision);
+      throw reportDataLoss(e);
+    }
   }
 
   void checkNotCompacted(long revision) {

@@ -18,6 +18,7 @@ final class StoreCounters {
   long lastDeleteRevision;
   long revisionTimeMillis;
   long timeDecreaseRevision;
+  StateRecord.Retention retention = StateRecord.EMPTY.retention();
 
   StoreCounters(StateRecord state) {
     reset(state);
@@ -37,6 +38,12 @@ final class StoreCounters {
     lastDeleteRevision = state.lastDeleteRevision();
     revisionTimeMillis = state.revisionTimeMillis();
     timeDecreaseRevision = state.timeDecreaseRevision();
+    retention = state.retention();
+  }
+
+  /// Ends the undo window, so that nothing below the compacted revision is retained.
+  void retainNothing() {
+    retention = new StateRecord.Retention(compactedRevision, compactedHistoryBytes, false);
   }
 
   StateRecord toRecord(long appliedIndex, long appliedTerm) {
@@ -60,6 +67,7 @@ final class StoreCounters {
         lastValueId,
         lastDeleteRevision,
         revisionTimeMillis,
-        timeDecreaseRevision);
+        timeDecreaseRevision,
+        retention);
   }
 }

@@ -4,7 +4,7 @@ import io.kvorum.mvcc.rocks.BlockCountTracker;
 import io.kvorum.mvcc.rocks.StateBatch;
 import java.nio.file.Path;
 
-/// Options for an [MvccStore]. They affect performance and memory usage, never results.
+/// Options for an [MvccStore]. They never affect the replicated state.
 ///
 /// @param nativeBudgetBytes the native memory shared by the block cache and memtables
 /// @param flushBytes the number of bytes written that triggers a flush, which lets the Raft log
@@ -15,13 +15,15 @@ import java.nio.file.Path;
 /// @param nativeLibraryDirectory the directory to extract RocksDB's native library to
 /// @param targetBlockKeys the target number of keys per count block; part of the format, so only
 ///   tests override it
+/// @param hasUndoWindow whether compacted history is kept until it is [trimmed][UndoWindow#trim]
 public record StoreOptions(
     long nativeBudgetBytes,
     long flushBytes,
     long recordCacheBytes,
     long spillThresholdBytes,
     Path nativeLibraryDirectory,
-    int targetBlockKeys) {
+    int targetBlockKeys,
+    boolean hasUndoWindow) {
   private static final long DEFAULT_NATIVE_BUDGET_BYTES = 256L << 20;
   private static final long DEFAULT_FLUSH_BYTES = 24L << 20;
   private static final long DEFAULT_RECORD_CACHE_BYTES = 4L << 20;
@@ -46,7 +48,8 @@ public record StoreOptions(
         DEFAULT_RECORD_CACHE_BYTES,
         DEFAULT_SPILL_THRESHOLD_BYTES,
         Path.of(System.getProperty("java.io.tmpdir")),
-        BlockCountTracker.TARGET_BLOCK_KEYS);
+        BlockCountTracker.TARGET_BLOCK_KEYS,
+        false);
   }
 
   public StoreOptions withNativeBudgetBytes(long bytes) {
@@ -56,7 +59,8 @@ public record StoreOptions(
         recordCacheBytes,
         spillThresholdBytes,
         nativeLibraryDirectory,
-        targetBlockKeys);
+        targetBlockKeys,
+        hasUndoWindow);
   }
 
   public StoreOptions withFlushBytes(long bytes) {
@@ -66,7 +70,8 @@ public record StoreOptions(
         recordCacheBytes,
         spillThresholdBytes,
         nativeLibraryDirectory,
-        targetBlockKeys);
+        targetBlockKeys,
+        hasUndoWindow);
   }
 
   public StoreOptions withRecordCacheBytes(long bytes) {
@@ -76,7 +81,8 @@ public record StoreOptions(
         bytes,
         spillThresholdBytes,
         nativeLibraryDirectory,
-        targetBlockKeys);
+        targetBlockKeys,
+        hasUndoWindow);
   }
 
   public StoreOptions withNativeLibraryDirectory(Path directory) {
@@ -86,7 +92,19 @@ public record StoreOptions(
         recordCacheBytes,
         spillThresholdBytes,
         directory,
-        targetBlockKeys);
+        targetBlockKeys,
+        hasUndoWindow);
+  }
+
+  public StoreOptions withUndoWindow() {
+    return new StoreOptions(
+        nativeBudgetBytes,
+        flushBytes,
+        recordCacheBytes,
+        spillThresholdBytes,
+        nativeLibraryDirectory,
+        targetBlockKeys,
+        true);
   }
 
   StoreOptions withSpillThresholdBytes(long bytes) {
@@ -96,7 +114,8 @@ public record StoreOptions(
         recordCacheBytes,
         bytes,
         nativeLibraryDirectory,
-        targetBlockKeys);
+        targetBlockKeys,
+        hasUndoWindow);
   }
 
   StoreOptions withTargetBlockKeys(int keys) {
@@ -106,6 +125,7 @@ public record StoreOptions(
         recordCacheBytes,
         spillThresholdBytes,
         nativeLibraryDirectory,
-        keys);
+        keys,
+        hasUndoWindow);
   }
 }

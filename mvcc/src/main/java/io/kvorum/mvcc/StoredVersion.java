@@ -2,8 +2,10 @@ package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueRef;
+import java.util.Optional;
 
 /// A put or a delete of a key, whose value is loaded only on demand. Valid while the transaction of
 /// its [VersionReader] is open.
@@ -38,6 +40,19 @@ public final class StoredVersion {
 
   public int valueSize() {
     return record.valueSize();
+  }
+
+  /// Returns when, by whom and why the change was made. That is unknown if it was restored from a
+  /// backup, or if it is a delete that is no longer retained.
+  public Optional<RevisionMetadata> origin() {
+    return reader.metadata(record);
+  }
+
+  /// Returns the key's preceding put or delete. This change must be later than the retained
+  /// revision, or the method can throw [RevisionOutOfRangeException].
+  public Optional<StoredVersion> previous() {
+    return Optional.ofNullable(reader.previous(record))
+        .map(old -> new StoredVersion(reader, key, old));
   }
 
   /// Returns the key-value of a put, with an empty value.

@@ -25,17 +25,25 @@ public final class VersionChain {
 
   /// Returns the version that is live at the transaction's current revision.
   public Optional<StoredVersion> current() {
-    return live(latest);
+    return lastChange().filter(StoredVersion::isLive);
   }
 
   /// Returns the version that was live at `revision`. Throws [RevisionOutOfRangeException].
   public Optional<StoredVersion> at(long revision) {
-    return live(reader.resolve(key, latest, revision));
+    return lastChangeAt(revision).filter(StoredVersion::isLive);
   }
 
-  private Optional<StoredVersion> live(@Nullable StoredRecord record) {
-    return record != null && record.isLive()
-        ? Optional.of(new StoredVersion(reader, key, record))
-        : Optional.empty();
+  /// Returns the latest put or delete. A delete that is no longer retained can be missing.
+  public Optional<StoredVersion> lastChange() {
+    return toVersion(latest);
+  }
+
+  /// Like [#lastChange], as of `revision`. Throws [RevisionOutOfRangeException].
+  public Optional<StoredVersion> lastChangeAt(long revision) {
+    return toVersion(reader.resolve(key, latest, revision));
+  }
+
+  private Optional<StoredVersion> toVersion(@Nullable StoredRecord record) {
+    return Optional.ofNullable(record).map(found -> new StoredVersion(reader, key, found));
   }
 }

@@ -8,6 +8,7 @@ import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.ReverseHistoryIterator;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateView;
@@ -23,7 +24,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Reads individual versions of keys, deletes included, for one step of a long scan (spec/mvcc.md
-/// §5).
+/// §5). It reaches back through the [UndoWindow].
 ///
 /// A scan stops when its visitor returns false, or when it has read about [#MAX_ROWS] rows or
 /// [#MAX_BYTES] bytes, including the values that the visitor loads. It returns the position at
@@ -56,6 +57,9 @@ public final class VersionReader {
     if (row == null) {
       row = view.get(ColumnFamily.DELETED, key);
     }
+    if (row == null) {
+      row = view.get(ColumnFamily.RETIRED, key);
+    }
     return row == null ? null : StoredRecord.parse(row);
   }
 
@@ -67,7 +71,7 @@ public final class VersionReader {
   public Optional<ByteString> scanKeys(
       KeyRange range, long since, Predicate<VersionChain> visitor) {
     if (since > 0) {
-      txn.checkReadable(since);
+      txn.checkRetained(since);
     }
     byte[] resumeKey = txn.runReportingFailures(() -> mergeKeys(range, since, visitor));
     return Optional.ofNullable(resumeKey)
@@ -85,6 +89,9 @@ public final class VersionReader {
       end = range.endBytes();
     }
     NavigableMap<byte[], byte[]> records = new TreeMap<>(Arrays::compareUnsigned);
+    if (since < txn.pinnedState().state().compactedRevision()) {
+      end = readRows(rows.scan(ColumnFamily.RETIRED, from, end), end, records);
+    }
     end = readRows(rows.scan(ColumnFamily.DELETED, from, end), end, records);
     // A live record replaces a spilled tombstone (mvcc-W3).
     end = readRows(rows.scan(ColumnFamily.LATEST, from, end), end, records);
@@ -120,13 +127,13 @@ public final class VersionReader {
   }
 
   /// Visits the changes to all keys, newest first, from just before `end` back to `firstRevision`
-  /// or the compacted revision, whichever is later.
+  /// or the retained revision, whichever is later.
   ///
   /// @param end at most the end of the current revision
   /// @return the `end` at which to resume, or empty if there are no older changes
   public Optional<Revision> scanChanges(
       long firstRevision, Revision end, Predicate<StoredVersion> visitor) {
-    return readRetained(
+    return readBackward(
         () -> {
           try (ReverseHistoryIterator entries =
               view.scanHistoryBackward(oldest(firstRevision), end.main(), end.sub())) {
@@ -153,7 +160,7 @@ public final class VersionReader {
     if (end.isAtOrBefore(oldest, 0)) {
       return Optional.empty();
     }
-    return readRetained(
+    return readBackward(
         () -> {
           StoredRecord latest = latestRecord(bytes);
           StoredRecord record = latest == null ? null : resolver.lastBefore(bytes, latest, end);
@@ -163,14 +170,14 @@ public final class VersionReader {
             if (!visitor.test(change) || isExhausted(count)) {
               return Optional.of(change.position());
             }
-            record = history.entry(record.modRevision(), record.modSubRevision()).oldRecord();
+            record = replaced(record);
           }
           return Optional.empty();
         });
   }
 
   private long oldest(long firstRevision) {
-    return Math.max(firstRevision, txn.compactedRevision());
+    return Math.max(firstRevision, txn.retainedRevision());
   }
 
   private boolean isExhausted(int rows) {
@@ -178,22 +185,46 @@ public final class VersionReader {
   }
 
   /// Runs a backward scan, which simply ends if it meets a concurrent compaction.
-  private Optional<Revision> readRetained(Supplier<Optional<Revision>> scan) {
+  private Optional<Revision> readBackward(Supplier<Optional<Revision>> scan) {
     try {
       return txn.runReportingFailures(scan);
     } catch (HistoryGapException e) {
-      if (e.mainRevision() < txn.compactedRevision()) {
+      if (e.mainRevision() < txn.retainedRevision()) {
         return Optional.empty();
       }
       throw txn.reportDataLoss(e);
     }
   }
 
+  /// Returns the last record at or before `revision`, which can be a tombstone.
   @Nullable StoredRecord resolve(byte[] key, @Nullable StoredRecord latest, long revision) {
-    txn.checkReadable(revision);
+    txn.checkRetained(revision);
     return latest == null
         ? null
-        : txn.readChecked(revision, () -> resolver.resolve(key, latest, Revision.endOf(revision)));
+        : txn.readRetained(
+            revision, () -> resolver.lastBefore(key, latest, Revision.endOf(revision)));
+  }
+
+  /// Returns the record that precedes a retained one in its chain. Counts toward the step's limit.
+  @Nullable StoredRecord previous(StoredRecord record) {
+    bytesRead += MAX_BYTES / MAX_ROWS;
+    return txn.readRetained(record.modRevision(), () -> replaced(record));
+  }
+
+  private @Nullable StoredRecord replaced(StoredRecord record) {
+    return history.entry(record.modRevision(), record.modSubRevision()).oldRecord();
+  }
+
+  /// A live record has its own metadata, which therefore outlasts its revision.
+  Optional<RevisionMetadata> metadata(StoredRecord record) {
+    if (record.isLive()) {
+      return Optional.ofNullable(txn.runReportingFailures(record::metadata));
+    }
+    try {
+      return txn.metadata(record.modRevision());
+    } catch (RevisionOutOfRangeException e) {
+      return Optional.empty();
+    }
   }
 
   ByteString loadValue(StoredRecord record) {

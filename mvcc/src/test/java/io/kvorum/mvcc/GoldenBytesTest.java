@@ -116,13 +116,17 @@ class GoldenBytesTest {
                               StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, A)))))
                   + fixed64(0) // latest value ID
                   + fixed64(4) // latest delete
-                  + fixed64(0)); // revision time
+                  + fixed64(0) // latest revision time
+                  + fixed64(0) // latest decrease in time
+                  + fixed64(-1) // retained revision
+                  + fixed64(0) // cumulative history bytes at the retained revision
+                  + fixed64(0)); // not purged
       assertThat(hex(view.get(ColumnFamily.COUNT, new byte[0]))).isEqualTo("0102");
     }
   }
 
   @Test
-  void revisionWithMetadata_onlyFirstEntryHoldsIt() {
+  void revisionWithMetadata_isInTheFirstEntryAndInEachRecord() {
     store.apply(
         batch -> {
           WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "bob", Cause.REQUEST));
@@ -133,10 +137,11 @@ class GoldenBytesTest {
 
     try (SnapshotView view = closeAndView()) {
       assertThat(entry(view, 3))
-          .isEqualTo("0200" + "80a0f1c2b13403626f62" + "01620701030000000101");
+          .isEqualTo(
+              "0200" + "80a0f1c2b13403626f62" + "01621111030000000101" + "80a0f1c2b13403626f62");
       assertThat(hex(view.get(ColumnFamily.HISTORY, KeyLayout.historyKey(3, 1))))
-          .isEqualTo("0000" + "01630701030100010101");
-      assertThat(hex(view.get(ColumnFamily.META, KeyLayout.stateKey()))).endsWith(fixed64(TIME));
+          .isEqualTo("0000" + "01631111030100010101" + "80a0f1c2b13403626f62");
+      assertThat(hex(view.get(ColumnFamily.META, KeyLayout.stateKey()))).contains(fixed64(TIME));
     }
   }
 

@@ -172,12 +172,12 @@ final class ModelMember implements AutoCloseable {
     store.purgeQueue().offer(PurgeQueue.Task.forTombstones(keys));
   }
 
-  /// Removes some history rows below the compacted revision, as if some of their files had been
+  /// Removes some history rows below the retained revision, as if some of their files had been
   /// dropped.
   void dropDeadRows(SplittableRandom random) {
     StateDb db = store.database();
     byte[] from = KeyLayout.historyKey(0, 0);
-    byte[] end = KeyLayout.historyKey(Math.max(0, store.compactedRevision()), 0);
+    byte[] end = KeyLayout.historyKey(Math.max(0, store.undoWindow().start()), 0);
     try (StateBatch rows = new StateBatch(db);
         SnapshotView view = db.newSnapshotView();
         RowCursor dead = view.scan(ColumnFamily.HISTORY, from, end)) {
@@ -193,7 +193,7 @@ final class ModelMember implements AutoCloseable {
 
   /// Deletes some of the unreachable large values, as an interrupted compaction would.
   void purgeSomeValues(SplittableRandom random) {
-    var _ = ValueTable.purge(store.database(), store.compactedRevision() - random.nextInt(10));
+    var _ = ValueTable.purge(store.database(), store.undoWindow().start() - random.nextInt(10));
   }
 
   /// Runs a physical compaction, after moving the history into a separate SST file so that whole

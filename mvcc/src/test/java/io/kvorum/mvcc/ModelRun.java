@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.LogScript.Entry;
+import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyUsage;
 import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
@@ -20,11 +24,15 @@ final class ModelRun implements AutoCloseable {
   private static final int MAX_PINS = 3;
   private static final int BLOCK_TARGET = 4;
   private static final int REFERENCE_BATCH_ENTRIES = 500;
+  private static final int MAX_UNDO_REVISIONS = 1_000;
   private static final int LEASES = LogScript.leases().length;
 
   private final SplittableRandom random;
   private final LogScript script;
   private final NaiveStore model = new NaiveStore();
+  private final NaiveStore longerModel =
+      new NaiveStore(); // compacts only beyond MAX_UNDO_REVISIONS
+  private final boolean hasUndoWindow;
   private final ModelMember member;
   private final Path referenceDirectory;
   private final List<PinnedReader> pins = new ArrayList<>();
@@ -41,7 +49,12 @@ final class ModelRun implements AutoCloseable {
             .withTargetBlockKeys(BLOCK_TARGET)
             .withRecordCacheBytes(random.nextBoolean() ? 0 : 4_000)
             .withSpillThresholdBytes(random.nextBoolean() ? 300 : 1 << 20);
-    this.member = new ModelMember(directory.resolve("member"), options, script);
+    this.hasUndoWindow = seed % 2 == 1;
+    this.member =
+        new ModelMember(
+            directory.resolve("member"),
+            hasUndoWindow ? options.withUndoWindow() : options,
+            script);
     this.referenceDirectory = directory.resolve("twin");
   }
 
@@ -97,6 +110,9 @@ final class ModelRun implements AutoCloseable {
     Entry entry = script.entry(index);
     operations += entry instanceof Entry.Txn(var ops) ? ops.size() : 1;
     long head = model.currentRevision();
+    var _ =
+        longerModel.apply(
+            entry instanceof Entry.Compact ? new Entry.Compact(false, MAX_UNDO_REVISIONS) : entry);
     List<Object> seen = model.apply(entry, script.metadata(index));
     return new Expected(
         seen, model.currentRevision() > head ? model.eventsFrom(head + 1) : List.of());
@@ -127,8 +143,57 @@ final class ModelRun implements AutoCloseable {
       case 5 -> member.abandonBatch(index + 3);
       case 6, 7 -> acquirePin();
       case 8 -> member.purgeSomeValues(random);
+      case 9 -> trimUndoWindow();
       default -> {}
     }
+  }
+
+  private void trimUndoWindow() {
+    if (hasUndoWindow) {
+      long start = model.compacted() - random.nextInt(MAX_UNDO_REVISIONS / 4);
+      member.store().undoWindow().trim(start, -1);
+    }
+  }
+
+  /// Reads all keys, and the changes to one, at a revision that may have been compacted.
+  private void checkRetained(ReadTxn txn) {
+    long oldest = Math.max(1, Math.max(txn.retainedRevision(), longerModel.compacted()));
+    long revision =
+        random.nextBoolean() ? oldest : random.nextLong(oldest, model.currentRevision() + 1);
+    Map<ByteString, KeyValue> state = new HashMap<>();
+    for (Optional<ByteString> next = Optional.of(ByteString.EMPTY); next.isPresent(); ) {
+      next =
+          txn.versions()
+              .scanKeys(
+                  new KeyRange(next.get(), Optional.empty()),
+                  0,
+                  key -> {
+                    key.at(revision).ifPresent(version -> state.put(key.key(), version.load()));
+                    key.current()
+                        .ifPresent(
+                            live ->
+                                assertThat(live.origin())
+                                    .isEqualTo(model.metadata(live.modRevision())));
+                    return true;
+                  });
+    }
+    assertThat(state).as("keys at %d", revision).isEqualTo(longerModel.stateAt(revision));
+
+    ByteString key = script.keys().get(random.nextInt(script.keys().size()));
+    List<Long> changes = new ArrayList<>();
+    for (Optional<StoredVersion> change = txn.versions().chain(key).lastChange();
+        change.isPresent() && change.get().modRevision() > revision;
+        change = change.get().previous()) {
+      changes.addFirst(change.get().modRevision());
+    }
+    assertThat(changes)
+        .as("changes to %s after %d", key, revision)
+        .isEqualTo(
+            longerModel.eventsFrom(revision + 1).stream()
+                .flatMap(set -> set.changes().stream())
+                .filter(change -> change.keyValue().key().equals(key))
+                .map(change -> change.keyValue().modRevision())
+                .toList());
   }
 
   private void crash() {
@@ -188,6 +253,7 @@ final class ModelRun implements AutoCloseable {
       assertThat(txn.metadata(revision)).isEqualTo(model.metadata(revision));
       checkUsage(txn, script.range(random));
       if (random.nextInt(8) == 0) {
+        checkRetained(txn);
         checkRejections(txn, compacted);
         checkCursor(txn, revision);
       }
@@ -311,7 +377,10 @@ final class ModelRun implements AutoCloseable {
     releasePins();
     member.restart();
     checkCounters();
+    member.store().undoWindow().trim(Long.MAX_VALUE, Long.MAX_VALUE);
+    member.store().newBatch().commit(member.store().appliedIndex(), 3);
     member.compactPhysically();
+    assertThat(RowDump.of(member.store(), ColumnFamily.RETIRED)).isEmpty();
     assertThat(RowDump.largeValueCount(member.store())).isEqualTo(model.reachableLargeValues());
     compareWithReference();
     for (long revision = Math.max(1, model.compacted());
@@ -334,8 +403,10 @@ final class ModelRun implements AutoCloseable {
             Math.min(last, reference.store().appliedIndex() + REFERENCE_BATCH_ENTRIES));
       }
       reference.compactPhysically();
-      assertThat(RowDump.deterministic(member.store()))
-          .isEqualTo(RowDump.deterministic(reference.store()));
+      if (!hasUndoWindow) { // otherwise, the chains are longer (mvcc-K1)
+        assertThat(RowDump.deterministic(member.store()))
+            .isEqualTo(RowDump.deterministic(reference.store()));
+      }
       assertThat(member.store().stateHash()).isEqualTo(reference.store().stateHash());
     }
   }

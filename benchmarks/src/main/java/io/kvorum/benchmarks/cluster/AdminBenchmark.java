@@ -17,6 +17,7 @@ import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.Child;
+import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -179,7 +180,7 @@ public final class AdminBenchmark {
     Iterator<RollbackResponse> responses =
         admin.rollback(
             RollbackRequest.newBuilder()
-                .setPrefix(DELETED_PREFIX)
+                .setSelector(KeySelector.newBuilder().addPrefixes(DELETED_PREFIX))
                 .setTo(target)
                 .setReportLimit(1)
                 .build());

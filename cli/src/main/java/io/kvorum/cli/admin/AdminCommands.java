@@ -13,6 +13,8 @@ public final class AdminCommands {
         new HistoryCommand(context),
         new DiffCommand(context),
         new RollbackCommand(context),
+        new UndoCommand(context),
+        new PurgeCommand(context),
         new RevisionCommand(context),
         new ShowCommand(context),
         new LsCommand(context),

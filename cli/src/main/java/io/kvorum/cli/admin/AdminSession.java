@@ -2,22 +2,31 @@ package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.command.Rpcs.await;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.Message;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.core.AdminClient;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.DiffResponse;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.RollbackResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Makes the admin calls of one command, and prints their responses in the selected format.
-final class AdminSession {
+final class AdminSession implements HistorySource {
   private final CommandContext context;
   private final ResponsePrinter printer;
-  private final AdminClient admin;
+  private @Nullable RpcClient client; // null until it is needed
 
   /// A streaming method of [AdminClient].
   interface StreamingMethod<ReqT, R> {
@@ -27,11 +36,39 @@ final class AdminSession {
   AdminSession(CommandContext context) {
     this.context = context;
     this.printer = new ResponsePrinter(context);
-    this.admin = context.client().admin();
+  }
+
+  RpcClient client() {
+    if (client == null) {
+      client = context.client();
+    }
+    return client;
   }
 
   AdminClient admin() {
-    return admin;
+    return client().admin();
+  }
+
+  @CanIgnoreReturnValue
+  @Override
+  public HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer) {
+    return readStream(AdminClient::history, request, consumer);
+  }
+
+  @Override
+  public DiffResponse diff(DiffRequest request, Consumer<DiffResponse> consumer) {
+    return readStream(AdminClient::diff, request, consumer);
+  }
+
+  @Override
+  public RollbackResponse rollback(
+      RollbackRequest request,
+      Consumer<RollbackResponse> consumer,
+      CompletableFuture<?> interruption) {
+    CompletableFuture<RollbackResponse> call =
+        startStream(AdminClient::rollback, request, consumer);
+    var _ = interruption.whenComplete((_, failure) -> call.completeExceptionally(failure));
+    return awaitStream(call);
   }
 
   ResponsePrinter printer() {
@@ -48,8 +85,12 @@ final class AdminSession {
 
   /// Passes each response of a stream to `consumer`, and returns the last one.
   <ReqT, R> R readStream(StreamingMethod<ReqT, R> method, ReqT request, Consumer<R> consumer) {
+    return awaitStream(startStream(method, request, consumer));
+  }
+
+  private static <R> R awaitStream(CompletableFuture<R> stream) {
     try {
-      return await(startStream(method, request, consumer));
+      return await(stream);
     } catch (RpcException e) {
       throw e.getCause() instanceof CommandException fromConsumer ? fromConsumer : e;
     }
@@ -57,10 +98,10 @@ final class AdminSession {
 
   /// Starts a stream, which times out only if `--command-timeout` is set explicitly. A unary call
   /// goes first, which fails over to a working member, or times out if there is none.
-  <ReqT, R> CompletableFuture<R> startStream(
+  private <ReqT, R> CompletableFuture<R> startStream(
       StreamingMethod<ReqT, R> method, ReqT request, Consumer<R> consumer) {
-    await(admin.revisions(RevisionsRequest.getDefaultInstance()));
-    CompletableFuture<R> stream = method.call(admin, request, consumer);
+    await(admin().revisions(RevisionsRequest.getDefaultInstance()));
+    CompletableFuture<R> stream = method.call(admin(), request, consumer);
     context.explicitTimeout().ifPresent(timeout -> failAfter(timeout, stream));
     return stream;
   }

@@ -2,11 +2,10 @@ package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.admin.Humanize.size;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.command.SurrogateEscape;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.KeyDifference;
@@ -24,17 +23,21 @@ final class DiffCommand implements Runnable {
 
   private final CommandContext context;
 
-  @Parameters(index = "0", description = "A revision, a time (14:05 or RFC 3339) or an age (10m).")
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      description =
+          "A revision, a time (14:05 or RFC 3339) or an age (10m). With --backup, the default is its end.")
   private RevisionArgument from = RevisionArgument.none();
 
   @Parameters(
       index = "1",
       arity = "0..1",
-      description = "Likewise (default: the current revision).")
+      description = "Likewise (default: the cluster's current revision).")
   private RevisionArgument to = RevisionArgument.none();
 
-  @Option(names = "--prefix", description = "Compare only the keys with this prefix.")
-  private ByteString prefix = ByteString.EMPTY;
+  @Mixin private SelectorOptions selector = new SelectorOptions();
+  @Mixin private BackupOption backup = new BackupOption();
 
   @Option(names = "--keys-only", description = "List the keys without comparing their lines.")
   private boolean keysOnly;
@@ -54,21 +57,28 @@ final class DiffCommand implements Runnable {
 
   @Override
   public void run() {
+    if (from.equals(RevisionArgument.none()) && backup.file().isEmpty()) {
+      throw CommandException.badArguments("give a revision to compare from, or --backup");
+    }
     DiffRequest request =
         DiffRequest.newBuilder()
-            .setPrefix(prefix)
+            .setSelector(selector.selector())
             .setFrom(from.selector())
             .setTo(to.selector())
             .setLimit(limit)
             .setValues(secrets.values(keysOnly ? 0 : SecretsOption.MAX_VALUE_BYTES))
             .build();
     AdminSession session = new AdminSession(context);
-    DiffResponse last = session.printStream(AdminClient::diff, request, this::print);
+    DiffResponse last;
+    try (HistorySource source = backup.open(session)) {
+      last = source.diff(request, response -> session.printer().print(response, this::print));
+    }
     if (!session.printer().isJson()) {
       context.warn(
           "From %s to %s: %s added, %s removed, %s changed."
               .formatted(
-                  Humanize.revision(last.getFrom()),
+                  Humanize.revision(last.getFrom())
+                      + backup.file().map(file -> " of " + file).orElse(""),
                   Humanize.revision(last.getTo()),
                   Humanize.number(added),
                   Humanize.number(removed),

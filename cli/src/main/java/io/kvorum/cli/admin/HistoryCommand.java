@@ -5,27 +5,30 @@ import static io.kvorum.cli.admin.Humanize.size;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.RevisionArgument;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.KeyChange;
 import io.kvorum.proto.admin.RevisionInfo;
 import io.kvorum.proto.admin.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "history", description = "Show who changed a key or prefix and when, newest first.")
+@Command(name = "history", description = "Show who changed which keys and when, newest first.")
 final class HistoryCommand implements Runnable {
   private static final int PREVIEW_BYTES = 48;
 
   private final CommandContext context;
 
-  @Parameters private ByteString key = ByteString.EMPTY;
+  @Parameters(arity = "0..*", paramLabel = "<key>", description = "The same as --exact.")
+  private List<ByteString> keys = new ArrayList<>();
 
-  @Option(names = "--prefix", description = "Include all keys that start with <key>.")
-  private boolean prefix;
+  @Mixin private SelectorOptions selector = new SelectorOptions();
+  @Mixin private BackupOption backup = new BackupOption();
 
   @Option(
       names = "--since",
@@ -52,12 +55,12 @@ final class HistoryCommand implements Runnable {
 
   @Override
   public void run() {
+    selector.addKeys(keys);
     AdminSession session = new AdminSession(context);
     int valueBytes = session.printer().isJson() ? SecretsOption.MAX_VALUE_BYTES : PREVIEW_BYTES;
     HistoryRequest request =
         HistoryRequest.newBuilder()
-            .setKey(key)
-            .setPrefix(prefix)
+            .setSelector(selector.selector())
             .setSince(since.selector())
             .setUntil(until.selector())
             .setLimit(limit)
@@ -66,21 +69,24 @@ final class HistoryCommand implements Runnable {
     TextTable table =
         new TextTable(
             context::println, ">REVISION", "TIME", "USER", "CHANGE", "KEY", ">SIZE", "VALUE");
-    HistoryResponse last =
-        session.printStream(
-            AdminClient::history,
-            request,
-            response -> {
-              response.getChangesList().forEach(change -> add(table, change));
-              table.flush();
-            });
+    Consumer<HistoryResponse> asText =
+        response -> {
+          response.getChangesList().forEach(change -> add(table, change));
+          table.flush();
+        };
+    HistoryResponse last;
+    try (HistorySource source = backup.open(session)) {
+      last = source.history(request, response -> session.printer().print(response, asText));
+    }
+
     if (table.isEmpty() && !session.printer().isJson()) {
-      context.warn(prefix ? "No changes." : "No changes. For a prefix, add --prefix.");
+      context.warn(keys.isEmpty() ? "No changes." : "No changes. For a prefix, use --prefix.");
     }
     if (last.getMore()) {
       context.warn("There are older changes. Use --limit 0 to see them all.");
-    } else if (last.getCompactRevision() > 0 && since.equals(RevisionArgument.none())) {
-      context.warn("The history before revision " + last.getCompactRevision() + " is compacted.");
+    } else if (last.getRetainedRevision() > 0 && since.equals(RevisionArgument.none())) {
+      context.warn(
+          "The history before revision " + last.getRetainedRevision() + " is no longer kept.");
     }
   }
 

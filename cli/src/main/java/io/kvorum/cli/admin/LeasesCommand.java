@@ -35,7 +35,8 @@ final class LeasesCommand implements Runnable {
     LeasesRequest request =
         LeasesRequest.newBuilder().setPrefix(prefix).setLimit(limit).setKeyLimit(keyLimit).build();
     AdminSession session = new AdminSession(context);
-    TextTable table = new TextTable(context::println, "LEASE", ">GRANTED TTL", ">COUNT", "KEYS");
+    TextTable table =
+        new TextTable(context::println, "LEASE", "HOLDER", ">GRANTED TTL", ">COUNT", "KEYS");
     LeasesResponse last =
         session.printStream(
             AdminClient::leases,
@@ -62,6 +63,7 @@ final class LeasesCommand implements Runnable {
     }
     table.add(
         Formatting.leaseId(lease.getId()),
+        Humanize.name(lease.getHolder()),
         Humanize.duration(Duration.ofSeconds(lease.getGrantedTtlSeconds())),
         Humanize.number(lease.getKeyCount()),
         keys);

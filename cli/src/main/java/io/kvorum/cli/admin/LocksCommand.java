@@ -12,6 +12,8 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.LockInfo;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
+import io.kvorum.proto.admin.ShowRequest;
+import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -43,15 +45,24 @@ final class LocksCommand implements Runnable {
       throw CommandException.badArguments("--key-limit must be at least 1");
     }
     AdminSession session = new AdminSession(context);
-    TextTable table = new TextTable(context::println, "LOCK", "POSITION", ">REVISION", "KEY");
-    LocksRequest.Builder request = LocksRequest.newBuilder().setPrefix(prefix);
+    TextTable table =
+        new TextTable(context::println, "LOCK", "POSITION", ">REVISION", "KEY", "USER");
+    LocksRequest.Builder request = LocksRequest.newBuilder().setPrefix(prefix).setFindOrphans(true);
     long listed = 0;
     do {
       request.setLimit(limit == 0 ? 0 : limit - listed);
       LocksResponse page = await(session.admin().locks(request.build()));
       session.printer().print(page, _ -> {});
-      page.getLocksList().forEach(lock -> printQueue(session.printer(), table, lock));
+      page.getLocksList().forEach(lock -> printQueue(session, table, lock));
       table.flush();
+      for (LockInfo lock : page.getLocksList()) {
+        if (lock.getOrphans() > 0) {
+          context.warn(
+              "%s has %s without a lease. Such a key blocks the lock until it is deleted."
+                  .formatted(
+                      Escaping.key(lock.getPrefix()), Humanize.count(lock.getOrphans(), "key")));
+        }
+      }
       listed += page.getLocksCount();
       request.setStart(page.getNext());
     } while (!request.getStart().isEmpty() && (limit == 0 || listed < limit));
@@ -63,7 +74,7 @@ final class LocksCommand implements Runnable {
     }
   }
 
-  private void printQueue(ResponsePrinter printer, TextTable table, LockInfo lock) {
+  private void printQueue(AdminSession session, TextTable table, LockInfo lock) {
     String name = Escaping.key(lock.getPrefix());
     Get oldestFirst =
         Get.of(KeyRange.prefix(lock.getPrefix()))
@@ -71,8 +82,11 @@ final class LocksCommand implements Runnable {
             .keysOnly()
             .limit(keyLimit);
     try {
-      printer.print(
-          await(context.client().kv().get(oldestFirst)), queue -> add(table, name, queue));
+      session
+          .printer()
+          .print(
+              await(session.client().kv().get(oldestFirst)),
+              queue -> add(session, table, name, queue));
     } catch (RpcException e) {
       if (e.code() != Status.Code.PERMISSION_DENIED) {
         throw e;
@@ -81,13 +95,18 @@ final class LocksCommand implements Runnable {
     }
   }
 
-  private static void add(TextTable table, String name, RangeResponse queue) {
+  private static void add(AdminSession session, TextTable table, String name, RangeResponse queue) {
     for (int i = 0; i < queue.getKvsCount(); i++) {
+      ByteString key = queue.getKvs(i).getKey();
+      ShowResponse shown =
+          await(session.admin().show(ShowRequest.newBuilder().setKey(key).build()));
       table.add(
           name,
-          i == 0 ? "holder" : Humanize.number(i),
+          (i == 0 ? "holder" : Humanize.number(i))
+              + (shown.hasVersion() && shown.getVersion().getLease() == 0 ? " (no lease)" : ""),
           queue.getKvs(i).getCreateRevision(),
-          Escaping.key(queue.getKvs(i).getKey()));
+          Escaping.key(key),
+          Humanize.name(shown.getModified().getPrincipal()));
     }
     if (queue.getMore()) {
       table.add(name, "(" + Humanize.number(queue.getCount() - queue.getKvsCount()) + " more)");

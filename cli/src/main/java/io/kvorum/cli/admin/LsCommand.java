@@ -20,7 +20,9 @@ final class LsCommand implements Runnable {
   @Parameters(arity = "0..1")
   private ByteString prefix = ByteString.EMPTY;
 
-  @Option(names = "--separator", description = "The byte that ends a directory (default: /).")
+  @Option(
+      names = "--separator",
+      description = "The byte that ends a directory (default: /, and : until the first /).")
   private ByteString separator = ByteString.EMPTY;
 
   @Option(names = "--rev", description = "List at this revision, time or age, without sizes.")

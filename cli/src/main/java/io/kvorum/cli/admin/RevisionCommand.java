@@ -43,6 +43,12 @@ final class RevisionCommand implements Runnable {
     response.getRevisionsList().forEach(revision -> add(table, "selected", revision));
     add(table, "current", response.getCurrent());
     table.flush();
+    if (response.getCompactRevision() > response.getOldest().getRevision()) {
+      context.warn(
+          "For other clients, the history is compacted up to revision "
+              + response.getCompactRevision()
+              + ".");
+    }
   }
 
   private static void add(TextTable table, String label, RevisionTime revision) {

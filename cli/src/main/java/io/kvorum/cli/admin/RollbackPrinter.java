@@ -1,11 +1,13 @@
 package io.kvorum.cli.admin;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
+import io.kvorum.proto.admin.RevisionInfo;
 import io.kvorum.proto.admin.RollbackAction;
 import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.proto.admin.RollbackSummary;
-import java.util.Locale;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToLongFunction;
 
 /// Prints the preview, progress and result of one rollback.
 ///
@@ -16,18 +18,16 @@ final class RollbackPrinter {
 
   private final CommandContext context;
   private final ResponsePrinter printer;
-  private final TextTable planned;
+  private final List<RollbackAction> planned = new ArrayList<>();
   private final TextTable conflicts;
   private RollbackSummary plan = RollbackSummary.getDefaultInstance();
   private RollbackSummary progress = RollbackSummary.getDefaultInstance();
-  private long listedKeys;
   private boolean isOnProgressLine;
   private boolean hasEnded;
 
   RollbackPrinter(CommandContext context, ResponsePrinter printer) {
     this.context = context;
     this.printer = printer;
-    this.planned = new TextTable(context::println, "ACTION", "KEY");
     this.conflicts = new TextTable(context::println, "NOT ROLLED BACK", "KEY");
   }
 
@@ -35,62 +35,103 @@ final class RollbackPrinter {
     return summary.getRestored() + summary.getReverted() + summary.getDeleted();
   }
 
-  synchronized void printPreview(RollbackResponse response) {
-    plan = response.getSummary();
-    listedKeys += response.getActionsCount();
-    printer.print(
-        response,
-        _ -> {
-          for (RollbackAction action : response.getActionsList()) {
-            // Padded, so that later responses cannot widen the column.
-            planned.add("%-13s".formatted(describe(action)), Escaping.key(action.getKey()));
-          }
-          planned.flush();
-        });
-  }
+  /// The groups of a preview, with what destroys data first.
+  private enum Group {
+    DELETE("delete", RollbackSummary::getDeleted),
+    OVERWRITE("overwrite", RollbackSummary::getReverted),
+    RESTORE("restore", RollbackSummary::getRestored),
+    CONFLICT("conflict", RollbackSummary::getConflicts),
+    CHANGED("skip (changed)", RollbackSummary::getSkippedChanged),
+    LEASED("skip (leased)", RollbackSummary::getSkippedLeased),
+    DENIED("skip (denied)", RollbackSummary::getSkippedDenied);
 
-  private static String describe(RollbackAction action) {
-    return switch (action.getResult()) {
-      case APPLIED -> action.getKind().name().toLowerCase(Locale.ROOT);
-      case SKIPPED_LEASED -> "skip (leased)";
-      case SKIPPED_DENIED -> "skip (denied)";
-      case CONFLICT, UNRECOGNIZED -> "conflict";
-    };
-  }
+    private final String label;
 
-  synchronized void printPlan(ByteString prefix, RollbackResponse preview) {
-    long unlisted = written(plan) + plan.getSkippedLeased() + plan.getSkippedDenied() - listedKeys;
-    if (!planned.isEmpty()) {
-      if (unlisted > 0) {
-        printer.note("... and " + Humanize.number(unlisted) + " more (--limit 0 lists them all)");
-      }
-      printer.note("");
+    @SuppressWarnings("ImmutableEnumChecker") // a method reference
+    private final ToLongFunction<RollbackSummary> total;
+
+    Group(String label, ToLongFunction<RollbackSummary> total) {
+      this.label = label;
+      this.total = total;
     }
-    String intent =
-        "Rolling back %s to %s"
-            .formatted(
-                prefix.isEmpty() ? "the whole store" : Escaping.key(prefix),
-                Humanize.revision(preview.getTo()));
+
+    static Group of(RollbackAction action) {
+      return switch (action.getResult()) {
+        case APPLIED ->
+            switch (action.getKind()) {
+              case DELETE -> DELETE;
+              case RESTORE -> RESTORE;
+              case REVERT, UNRECOGNIZED -> OVERWRITE;
+            };
+        case SKIPPED_CHANGED -> CHANGED;
+        case SKIPPED_LEASED -> LEASED;
+        case SKIPPED_DENIED -> DENIED;
+        case CONFLICT, UNRECOGNIZED -> CONFLICT;
+      };
+    }
+  }
+
+  synchronized void addPreview(RollbackResponse response) {
+    plan = response.getSummary();
+    printer.print(response, _ -> planned.addAll(response.getActionsList()));
+  }
+
+  /// Prints the totals, and then the keys.
+  synchronized void printPlan(String intent, boolean includesLeased) {
     if (written(plan) == 0) {
       printer.note(intent + " changes nothing.");
     } else {
-      printer.note(intent + " changes " + Humanize.count(written(plan), "key") + ".");
+      printer.note(
+          "%s changes %s: it deletes %s, overwrites %s, and restores %s."
+              .formatted(
+                  intent,
+                  Humanize.count(written(plan), "key"),
+                  Humanize.number(plan.getDeleted()),
+                  Humanize.number(plan.getReverted()),
+                  Humanize.number(plan.getRestored())));
       printer.note(
           plan.getAtomic()
               ? "It is atomic: all writes fit in one transaction."
-              : "It is not atomic: it takes several transactions, but can be resumed if it stops.");
+              : "It is not atomic, but can be resumed if it stops.");
     }
-    if (plan.getSkippedLeased() > 0) {
-      printer.note(
-          "It skips %s with a lease, which might be in use as a lock (see --include-leased)."
-              .formatted(Humanize.count(plan.getSkippedLeased(), "key")));
+    noteSkipped(plan.getSkippedChanged(), "with a later change.");
+    noteSkipped(
+        plan.getSkippedLeased(),
+        includesLeased
+            ? "of a lock, which nobody would release."
+            : "with a lease (see --include-leased).");
+    noteSkipped(plan.getSkippedDenied(), "that you may not write.");
+    if (!planned.isEmpty()) {
+      printer.note("");
+      printKeys();
     }
-    if (plan.getSkippedDenied() > 0) {
-      printer.note(
-          "It skips "
-              + Humanize.count(plan.getSkippedDenied(), "key")
-              + " that you may not write.");
+  }
+
+  private void noteSkipped(long keys, String reason) {
+    if (keys > 0) {
+      printer.note("It skips " + Humanize.count(keys, "key") + " " + reason);
     }
+  }
+
+  private void printKeys() {
+    TextTable table = new TextTable(context::println, "ACTION", "KEY", "LAST CHANGED", "BY");
+    for (Group group : Group.values()) {
+      List<RollbackAction> actions =
+          planned.stream().filter(action -> Group.of(action) == group).toList();
+      for (RollbackAction action : actions) {
+        RevisionInfo change = action.getLastChange();
+        table.add(
+            group.label,
+            Escaping.key(action.getKey()),
+            Humanize.time(change.getTimeMillis()),
+            Humanize.author(change));
+      }
+      long unlisted = group.total.applyAsLong(plan) - actions.size();
+      if (unlisted > 0) {
+        table.add(group.label, "(" + Humanize.number(unlisted) + " more; see --limit)");
+      }
+    }
+    table.flush();
   }
 
   /// Unlike the preview, this ignores a closed stdout, which is no reason to stop halfway.
@@ -108,7 +149,7 @@ final class RollbackPrinter {
     for (RollbackAction action : response.getActionsList()) {
       if (action.getResult() == RollbackAction.Result.CONFLICT) {
         endProgressLine();
-        conflicts.add(describe(action), Escaping.key(action.getKey()));
+        conflicts.add(Group.CONFLICT.label, Escaping.key(action.getKey()));
         conflicts.flush();
       }
     }
@@ -141,12 +182,17 @@ final class RollbackPrinter {
 
   synchronized void printResult() {
     end();
+    long lateChanges = progress.getSkippedChanged() - plan.getSkippedChanged();
+    if (lateChanges > 0) {
+      printer.note(
+          "Skipped " + Humanize.count(lateChanges, "key") + " that changed after the preview.");
+    }
     if (written(progress) == 0) {
       printer.note("Nothing was written.");
       return;
     }
     printer.note(
-        "Rolled back %s%s: %s restored, %s reverted, %s deleted."
+        "Rolled back %s%s: %s restored, %s overwritten, %s deleted."
             .formatted(
                 written(progress) < written(plan)
                     ? Humanize.number(written(progress)) + " of "

@@ -126,6 +126,11 @@ public final class CommandContext implements AutoCloseable {
     return connect(clientBuilder(endpoints()), NO_TIMEOUT, Integer.MAX_VALUE);
   }
 
+  /// A client for one member whose calls never time out.
+  public RpcClient clientWithoutTimeout(String endpoint) {
+    return connect(clientBuilder(List.of(endpoint)), NO_TIMEOUT, Integer.MAX_VALUE);
+  }
+
   /// A client for the cluster whose calls time out only if `--command-timeout` is set explicitly.
   public RpcClient clientWithoutDefaultTimeout() {
     return options.commandTimeout == null ? clientWithoutTimeout() : client();

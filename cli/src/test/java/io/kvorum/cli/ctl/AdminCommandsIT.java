@@ -109,8 +109,8 @@ class AdminCommandsIT {
     putWithNewLease(0x1b, "/leased/d", "/elsewhere");
 
     assertThat(output("leases /leased/ --key-limit 2"))
-        .containsPattern("0+1a +1h\\S* +3 +/leased/a /leased/b \\(1 more\\)\n")
-        .containsPattern("0+1b +1h\\S* +1 +/leased/d \\(also has keys elsewhere\\)\n");
+        .containsPattern("0+1a +- +1h\\S* +3 +/leased/a /leased/b \\(1 more\\)\n")
+        .containsPattern("0+1b +- +1h\\S* +1 +/leased/d \\(also has keys elsewhere\\)\n");
     assertThat(output("leases /leased/ -w json")).contains("\"key_count\":\"3\"");
     assertThat(ctl.run("leases /leased/ --limit 1").stderr()).contains("more leases");
   }
@@ -124,11 +124,11 @@ class AdminCommandsIT {
     assertThat(output("locks /locks/ --key-limit 2").lines())
         .map(line -> line.replaceAll(" +(\\d+ +(?=/))?", " "))
         .containsExactly(
-            "LOCK POSITION REVISION KEY",
-            "/locks/a/ holder /locks/a/2c",
-            "/locks/a/ 1 /locks/a/2a",
+            "LOCK POSITION REVISION KEY USER",
+            "/locks/a/ holder /locks/a/2c -",
+            "/locks/a/ 1 /locks/a/2a -",
             "/locks/a/ (1 more)",
-            "/locks/b/ holder /locks/b/2a");
+            "/locks/b/ holder /locks/b/2a -");
     assertThat(output("locks /locks/ -w json"))
         .hasLineCount(3)
         .containsSubsequence("\"contenders\":\"3\"", "\"count\":\"3\"", "\"count\":\"1\"");

@@ -147,18 +147,30 @@ class AdminCommandsTest {
         children { key: "c/" directory: true usage { keys: 7 bytes: 600 } }
         """);
 
+    ctl.server.respond(
+        AdminGrpc.getHistoryUsageMethod(),
+        """
+        history_bytes: 1000
+        children { key: "gone/" directory: true usage { history_bytes: 900 } }
+        children { key: "c/" directory: true usage { history_bytes: 100 } }
+        writers { principal: "bob" history_bytes: 1000 }
+        """);
+
     assertThat(ctl.run("du --limit 2").output())
         .isEqualTo(
             """
-              SIZE   SHARE  KEYS  NAME
-             600 B   60.0%     7  c/
-             300 B   30.0%     1  a
-             100 B   10.0%     1  (others)
-            1000 B  100.0%     9  (total)
+              SIZE  HISTORY   SHARE  KEYS  NAME
+               0 B    900 B   45.0%     0  gone/
+             600 B    100 B   35.0%     7  c/
+             400 B        -   20.0%     2  (others)
+            1000 B   1000 B  100.0%     9  (total)
 
             Live data:  1.5 KiB, including overhead
             History:    512 B, which compaction frees
             Quota:      8.0 KiB, 25.0% used, full in about 1d2h at the recent rate
+
+            HISTORY   SHARE  WRITER
+             1000 B  100.0%  bob
             """);
   }
 

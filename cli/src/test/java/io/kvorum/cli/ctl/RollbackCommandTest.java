@@ -23,18 +23,20 @@ class RollbackCommandTest {
   private static final String ROLLBACK = "rollback --prefix /app/ --to 10m";
   private static final String PREVIEW =
       """
-      to { revision: 17 } base_revision: 23
+      header { revision: 23 } to { revision: 17 } base_revision: 23
       actions { key: "/app/a" kind: RESTORE }
       actions { key: "/app/lock" result: SKIPPED_LEASED }
-      summary { state: COMPLETE restored: 300 skipped_leased: 1 }
+      actions { key: "/app/new" kind: DELETE last_change { cause: REQUEST principal: "bob" } }
+      summary { state: COMPLETE restored: 299 deleted: 1 skipped_leased: 1 }
       """;
 
   private final CtlFixture ctl = new CtlFixture();
 
   @BeforeEach
   void stubSuccess() {
-    ctl.server.respond(AdminGrpc.getRevisionsMethod(), "");
-    endWith("summary { state: COMPLETE restored: 300 }");
+    ctl.server.respond(AdminGrpc.getRevisionsMethod(), "revisions { revision: 17 }");
+    endWith(
+        "summary { state: COMPLETE restored: 300 } first_written_revision: 24 last_written_revision: 26");
   }
 
   @AfterEach
@@ -79,12 +81,16 @@ class RollbackCommandTest {
 
     assertThat(output)
         .containsSubsequence(
-            "skip (leased)  /app/lock",
-            "299 more",
-            "changes 300 keys",
+            "changes 300 keys: it deletes 1, overwrites 0, and restores 299.",
             "not atomic",
+            "delete",
+            "/app/new",
+            "bob",
+            "/app/a",
+            "298 more",
+            "skip (leased)  /app/lock",
             "Rolled back 300 keys",
-            "kvorum ctl rollback --prefix /app/ --to 23\n");
+            "kvorum ctl undo 24..26 --prefix /app/\n");
     assertThat(runs())
         .extracting(run -> run.getTo().getRevision() + " from " + run.getBaseRevision())
         .containsExactly("17 from 23");
@@ -102,6 +108,21 @@ class RollbackCommandTest {
   void noTerminal_withoutYes_refuses() {
     assertThat(ctl.withStdin("y\n").run(ROLLBACK).exitCode()).isEqualTo(ExitCode.INVALID_INPUT);
     assertThat(runs()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "rollback --to 17",
+        "rollback --prefix /app/",
+        "rollback --to 17 --author \"\"",
+        "undo",
+        "undo 1",
+        "undo 9..8"
+      })
+  void vagueOrInvalidArguments_run_sendNoRollback(String commandLine) {
+    assertThat(ctl.run(commandLine + " --yes").exitCode()).isEqualTo(ExitCode.BAD_ARGUMENTS);
+    assertThat(ctl.server.requests(RollbackRequest.class)).isEmpty();
   }
 
   @Test
@@ -126,7 +147,7 @@ class RollbackCommandTest {
     assertThat(result.stdout().toStringUtf8())
         .contains(
             "at least 128 of 300 keys",
-            "To resume:\n  kvorum ctl --endpoints=a:1,b:1 --user=ann rollback --prefix /app/ --to 17 --include-leased\n")
+            "To resume:\n  kvorum ctl --endpoints=a:1,b:1 --user=ann rollback --to 17 --prefix /app/ --include-leased\n")
         .doesNotContain("secret");
     assertThat(runs()).hasSize(1);
   }
@@ -138,7 +159,8 @@ class RollbackCommandTest {
     CtlResult result = ctl.run(ROLLBACK + " --yes");
 
     assertThat(result.exitCode()).isEqualTo(ExitCode.INTERRUPTED);
-    assertThat(result.stdout().toStringUtf8()).contains("--to 17\n", "--to 23\n");
+    assertThat(result.stdout().toStringUtf8())
+        .contains("--to 17 --prefix /app/\n", "--to 23 --prefix /app/\n");
   }
 
   @Test
@@ -149,17 +171,18 @@ class RollbackCommandTest {
     CtlResult result = ctl.run(ROLLBACK + " --yes");
 
     assertThat(result.exitCode()).isEqualTo(ExitCode.ERROR);
-    assertThat(result.stdout().toStringUtf8()).contains("/app/b", "299 of 300 keys", "--to 17\n");
+    assertThat(result.stdout().toStringUtf8())
+        .contains("/app/b", "299 of 300 keys", "--to 17 --prefix /app/\n");
   }
 
   @Test
   void runningRollback_compacted_reportsWhatWasDone() {
-    endWith("summary { state: COMPACTED restored: 128 }");
+    endWith("to { revision: 17 } summary { state: COMPACTED restored: 128 }");
 
     CtlResult result = ctl.run(ROLLBACK + " --yes");
 
     assertThat(result.exitCode()).isEqualTo(ExitCode.ERROR);
     assertThat(result.stdout().toStringUtf8()).contains("128 of 300 keys");
-    assertThat(result.stderr()).contains("revision 17 was compacted");
+    assertThat(result.stderr()).contains("revision 17 is no longer kept");
   }
 }

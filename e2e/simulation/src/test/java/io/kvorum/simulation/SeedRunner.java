@@ -48,6 +48,8 @@ final class SeedRunner {
           "lock acquired",
           "lease ID reused",
           Node.PARTIAL_FLUSH,
+          "read in the undo window",
+          "undo window purged",
           "permission revoked",
           "watch compacted",
           "watch fragment",

@@ -104,6 +104,10 @@ final class SimulatedCluster {
     return network;
   }
 
+  boolean hasUndoWindows() {
+    return limits.hasUndoWindows();
+  }
+
   boolean hasAuth() {
     return hasAuth;
   }

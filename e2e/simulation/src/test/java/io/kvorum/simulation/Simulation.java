@@ -45,6 +45,9 @@ final class Simulation {
     scheduler.slowDown(load);
     SimulatedNetwork network = new SimulatedNetwork();
     this.cluster = new SimulatedCluster(network, "n", history::newObserver);
+    if (!cluster.hasUndoWindows()) {
+      history.expectEqualChains();
+    }
     this.process = cluster.addHost("admin").newProcess();
   }
 

@@ -19,9 +19,15 @@ import java.util.Map;
 final class TinyLimits implements ServerHooks {
   private final Scheduler scheduler = Scheduler.current();
   private final int blockKeys = pick(4, 256);
+  private final boolean hasUndoWindows = scheduler.chance(0.7);
 
   private int pick(int min, int max) {
     return (int) scheduler.logUniform(min, max);
+  }
+
+  /// Returns whether any member keeps compacted history.
+  boolean hasUndoWindows() {
+    return hasUndoWindows;
   }
 
   /// Returns the limits that have a setting.
@@ -33,6 +39,8 @@ final class TinyLimits implements ServerHooks {
     settings.put("divergence-check-interval", pick(500, 5_000) + "ms");
     settings.put("scrub-interval", pick(10, 200) + "s");
     settings.put("auth-token-ttl", String.valueOf(pick(10, 300)));
+    settings.put("undo-window", (hasUndoWindows && scheduler.chance(0.9) ? pick(2, 200) : 0) + "s");
+    settings.put("undo-window-bytes", String.valueOf(pick(2_000, 2_000_000)));
     settings.put("bcrypt-cost", "4");
     return settings;
   }
@@ -45,7 +53,8 @@ final class TinyLimits implements ServerHooks {
         /* recordCacheBytes= */ pick(500, 500_000),
         /* spillThresholdBytes= */ scheduler.chance(0.3) ? pick(10, 100) : pick(100, 200_000),
         limits.nativeLibraryDirectory(),
-        blockKeys);
+        blockKeys,
+        limits.hasUndoWindow());
   }
 
   @Override

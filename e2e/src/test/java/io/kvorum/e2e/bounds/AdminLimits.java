@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.RevisionSelector;
@@ -82,15 +83,24 @@ final class AdminLimits {
 
   private void compare(ByteString prefix, RevisionSelector before) {
     HistoryRequest history =
-        HistoryRequest.newBuilder().setKey(prefix).setPrefix(true).setValues(WHOLE_VALUES).build();
+        HistoryRequest.newBuilder().setSelector(selectorOf(prefix)).setValues(WHOLE_VALUES).build();
     burst(() -> drain(admin().history(history)));
     DiffRequest diff =
-        DiffRequest.newBuilder().setPrefix(prefix).setFrom(before).setValues(WHOLE_VALUES).build();
+        DiffRequest.newBuilder()
+            .setSelector(selectorOf(prefix))
+            .setFrom(before)
+            .setValues(WHOLE_VALUES)
+            .build();
     burst(() -> drain(admin().diff(diff)));
   }
 
+  private static KeySelector selectorOf(ByteString prefix) {
+    return KeySelector.newBuilder().addPrefixes(prefix).build();
+  }
+
   private void rollBack(ByteString prefix, RevisionSelector before) {
-    RollbackRequest request = RollbackRequest.newBuilder().setPrefix(prefix).setTo(before).build();
+    RollbackRequest request =
+        RollbackRequest.newBuilder().setSelector(selectorOf(prefix)).setTo(before).build();
     burst(() -> drain(admin().rollback(request.toBuilder().setDryRun(true).build())));
     retry(() -> drain(admin().rollback(request)));
   }

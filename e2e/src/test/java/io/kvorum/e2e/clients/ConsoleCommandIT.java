@@ -44,7 +44,14 @@ class ConsoleCommandIT {
 
         assertThat(send(browser, HttpRequest.newBuilder(url))).contains("<html");
         assertThat(send(browser, post(url, "/v3/kv/put"))).contains("\"revision\":\"2\"");
-        assertThat(send(browser, post(url, "/kvorum/v1/history"))).contains("\"root\"");
+        assertThat(
+                send(
+                    browser,
+                    post(url, "/kvorum/v1/history")
+                        .POST(
+                            HttpRequest.BodyPublishers.ofString(
+                                "{\"selector\":{\"keys\":[\"aw==\"]}}"))))
+            .contains("\"root\"");
         Processes.signal(console.toHandle(), "TERM");
         assertThat(console.waitFor()).isZero();
       } finally {

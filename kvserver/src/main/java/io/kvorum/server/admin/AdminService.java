@@ -12,6 +12,8 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.HistoryUsageRequest;
+import io.kvorum.proto.admin.HistoryUsageResponse;
 import io.kvorum.proto.admin.JoinRequest;
 import io.kvorum.proto.admin.JoinResponse;
 import io.kvorum.proto.admin.LeasesRequest;
@@ -21,6 +23,8 @@ import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
 import io.kvorum.proto.admin.PromoteRequest;
+import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -123,6 +127,17 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
     store.rollback(request, observer);
+  }
+
+  @Override
+  public void historyUsage(
+      HistoryUsageRequest request, StreamObserver<HistoryUsageResponse> observer) {
+    store.historyUsage(request, observer);
+  }
+
+  @Override
+  public void purge(PurgeRequest request, StreamObserver<PurgeResponse> observer) {
+    store.purge(request, observer);
   }
 
   @Override

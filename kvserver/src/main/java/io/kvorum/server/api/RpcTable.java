@@ -143,6 +143,8 @@ public final class RpcTable {
     admin.add("History", "history", ON_READ, ALWAYS);
     admin.add("Diff", "diff", ON_READ, ALWAYS);
     admin.add("Rollback", "rollback", ON_READ, WITH_WRITES);
+    admin.add("HistoryUsage", "historyusage", ROOT, IF_DENIED);
+    admin.add("Purge", "purge", ROOT_MUTATION, ALWAYS);
     admin.add("Top", "top", ROOT, IF_DENIED, NO_QUORUM);
     admin.add("Clients", "clients", ROOT, ALWAYS, NO_QUORUM);
     admin.add("Disconnect", "disconnect", ROOT_MUTATION, ALWAYS);

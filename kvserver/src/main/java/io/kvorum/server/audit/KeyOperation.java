@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.SearchRequest;
@@ -68,12 +69,20 @@ record KeyOperation(Kind kind, ByteString key, ByteString rangeEnd, boolean isPr
       case ShowRequest show -> key(Kind.READ, show.getKey());
       case ListRequest list -> prefix(Kind.READ, list.getPrefix());
       case SearchRequest search -> prefix(Kind.READ, search.getPrefix());
-      case HistoryRequest history when history.getPrefix() -> prefix(Kind.READ, history.getKey());
-      case HistoryRequest history -> key(Kind.READ, history.getKey());
-      case DiffRequest diff -> prefix(Kind.READ, diff.getPrefix());
-      case RollbackRequest rollback -> prefix(Kind.ROLLBACK, rollback.getPrefix());
+      case HistoryRequest history -> selected(Kind.READ, history.getSelector());
+      case DiffRequest diff -> selected(Kind.READ, diff.getSelector());
+      case RollbackRequest rollback -> selected(Kind.ROLLBACK, rollback.getSelector());
       default -> List.of();
     };
+  }
+
+  /// A glob is listed as a prefix, with its wildcards.
+  private static List<KeyOperation> selected(Kind kind, KeySelector selector) {
+    List<KeyOperation> operations = new ArrayList<>();
+    selector.getKeysList().forEach(key -> operations.addAll(key(kind, key)));
+    selector.getPrefixesList().forEach(prefix -> operations.addAll(prefix(kind, prefix)));
+    selector.getGlobsList().forEach(glob -> operations.addAll(prefix(kind, glob)));
+    return operations;
   }
 
   private static void addRequested(

@@ -11,6 +11,7 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.JoinRequest;
 import io.kvorum.proto.admin.PromoteRequest;
+import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.ShowRequest;
@@ -224,6 +225,7 @@ final class RecordEncoder {
         }
         json.writeBooleanField("dry_run", rollback.getDryRun());
       }
+      case PurgeRequest purge -> json.writeNumberField("to_revision", purge.getRevision());
       case DisconnectRequest disconnect -> writeId("connection", disconnect.getId());
       case DoctorRequest doctor when !doctor.getName().isEmpty() ->
           writeText("user", doctor.getName());

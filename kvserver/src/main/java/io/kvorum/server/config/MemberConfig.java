@@ -13,6 +13,8 @@ import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.maintenance.UndoWindowTrimmer;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import java.nio.file.Path;
@@ -76,6 +78,14 @@ public record MemberConfig(
 
   public boolean compactsNearQuota() {
     return get(COMPACT_NEAR_QUOTA) && quotaBytes().isPresent();
+  }
+
+  /// Without a quota, the default quota stands in for it.
+  public UndoWindowTrimmer.Limits undoWindow() {
+    long quotaBytes = quotaBytes().orElse(StorageQuota.DEFAULT_BYTES);
+    long maxBytes = get(Settings.UNDO_WINDOW_BYTES);
+    return new UndoWindowTrimmer.Limits(
+        get(Settings.UNDO_WINDOW), maxBytes < 0 ? quotaBytes : maxBytes, quotaBytes);
   }
 
   /// Returns the limits that follow from `--max-request-bytes`, lowered to what the heap supports.

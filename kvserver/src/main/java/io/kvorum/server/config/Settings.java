@@ -539,6 +539,18 @@ public final class Settings {
           BOOL,
           "false",
           "Compact the oldest history when the store nears the quota.");
+  public static final Setting<Duration> UNDO_WINDOW =
+      KVORUM.add(
+          "undo-window",
+          DURATION.nonNegative(),
+          "24h0m0s",
+          "How long the admin API can still read and undo compacted history. 0 disables that.");
+  public static final Setting<Long> UNDO_WINDOW_BYTES =
+      KVORUM.add(
+          "undo-window-bytes",
+          INT,
+          "-1",
+          "Size limit of the undo window. A negative value means the size of the quota, and 0 disables the window.");
   public static final Setting<Duration> DIVERGENCE_CHECK_INTERVAL =
       KVORUM.add(
           "divergence-check-interval",

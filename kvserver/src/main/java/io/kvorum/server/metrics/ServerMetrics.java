@@ -324,6 +324,10 @@ public final class ServerMetrics {
         "On-disk size of the store in bytes.",
         () -> sources.store().fileBytes());
     memberMeters.gauge(
+        "kvorum_undo_window_bytes",
+        "Size of the compacted history that is kept for undo, which the quota does not count.",
+        () -> sources.store().undoWindow().bytes());
+    memberMeters.gauge(
         "etcd_debugging_mvcc_current_revision",
         "Current revision of the store.",
         () -> sources.store().currentRevision());

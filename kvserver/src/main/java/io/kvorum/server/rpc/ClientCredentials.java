@@ -29,6 +29,9 @@ record ClientCredentials(
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final String SCHEME = "Bearer ";
 
+  /// Twice what X.509 allows for a common name. The name is stored with every version.
+  private static final int MAX_AUTHOR_LENGTH = 128;
+
   /// Present if a gateway is proxying the call, in which case the certificate is the gateway's.
   private static final Metadata.Key<String> GATEWAY = key("grpcgateway-accept");
 
@@ -75,6 +78,11 @@ record ClientCredentials(
         ? handler.startCall(call, headers)
         : Contexts.interceptCall(
             Context.current().withValue(CURRENT, this), call, headers, handler);
+  }
+
+  /// Returns the name to record for the changes of a client that is not authenticated as a user.
+  Optional<String> authorName() {
+    return commonName.filter(name -> name.length() <= MAX_AUTHOR_LENGTH);
   }
 
   /// Returns a copy that does not need to be authenticated again.

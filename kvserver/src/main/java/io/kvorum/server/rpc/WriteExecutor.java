@@ -164,6 +164,9 @@ public final class WriteExecutor {
   public void submit(LogCommand.Builder command, Consumer<Outcome> onOutcome) {
     Optional<Principal> principal = access.principal();
     if (principal.isPresent()) {
+      if (principal.get() instanceof Principal.Anonymous) {
+        ClientCredentials.current().authorName().ifPresent(command::setCertificateName);
+      }
       submit(principal.get(), command, onOutcome);
     } else {
       loops.current().execute(() -> onOutcome.accept(INVALID_TOKEN));

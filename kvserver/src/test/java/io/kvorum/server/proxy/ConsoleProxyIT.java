@@ -93,7 +93,8 @@ class ConsoleProxyIT {
     for (int i = 0; i < 10; i++) { // each call goes to a random member
       assertThat(post("/v3/kv/range", KEY).body()).contains(value);
     }
-    assertThat(post("/kvorum/v1/history", KEY).body()).contains("{\"result\":", "root");
+    assertThat(post("/kvorum/v1/history", "{\"selector\":{\"keys\":[\"aw==\"]}}").body())
+        .contains("{\"result\":", "root");
 
     servers.get(1).close();
     await()

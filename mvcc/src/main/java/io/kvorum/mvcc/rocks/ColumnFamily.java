@@ -8,6 +8,7 @@ package io.kvorum.mvcc.rocks;
 /// | `META` | `state`, other short names | [StateRecord]; replicated metadata |
 /// | `LATEST` | raw user key | live [StoredRecord] |
 /// | `DELETED` | raw user key | tombstone [StoredRecord] of a deleted key |
+/// | `RETIRED` | raw user key | tombstone that only the undo window still needs |
 /// | `HISTORY` | main 8 B, sub 4 B, big-endian | [HistoryEntry] |
 /// | `VALUE` | see [ValueTable] | a large value, which records refer to |
 /// | `LEASE` | `L` id 8 B; `A` id 8 B user key | lease record; `01` |
@@ -20,6 +21,7 @@ public enum ColumnFamily {
   META("meta"),
   LATEST("latest"),
   DELETED("deleted"),
+  RETIRED("retired"),
   HISTORY("history"),
   VALUE("value"),
   LEASE("lease"),

@@ -1,8 +1,5 @@
 package io.kvorum.mvcc.rocks;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.kvorum.mvcc.rocks.RevisionMetadata.Cause;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -19,11 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// | old | remaining bytes; only if bit 0 is set | live record or tombstone |
 public final class HistoryEntry {
   private static final int OLD_PRESENT = 1;
-  private static final int CAUSE_MASK = 3 << 1;
-  private static final int CAUSE_REQUEST = 1 << 1;
-  private static final int CAUSE_INTERNAL = 2 << 1;
-  private static final int CAUSE_LEASE_EXPIRY = 3 << 1;
-  private static final byte[] NO_USER = {};
+  private static final int CAUSE_SHIFT = 1;
+  private static final int CAUSE_MASK = 3 << CAUSE_SHIFT;
+  private static final byte[] NO_METADATA = {};
 
   /// The approximate memory overhead of an entry that has been read.
   private static final int OVERHEAD_BYTES = 64;
@@ -47,7 +42,10 @@ public final class HistoryEntry {
           "history entry %d.%d has invalid flags %02x", mainRevision, subRevision, flags);
     }
     this.cumulativeSize = in.readVarint();
-    this.metadata = hasMetadata ? parseMetadata(in, value, flags) : null;
+    this.metadata =
+        hasMetadata
+            ? RevisionMetadata.readFrom(in, value, (flags & CAUSE_MASK) >> CAUSE_SHIFT)
+            : null;
     int keySize = in.readVarint31();
     int keyOffset = in.skip(keySize);
     this.key = Arrays.copyOfRange(value, keyOffset, keyOffset + keySize);
@@ -67,19 +65,6 @@ public final class HistoryEntry {
     }
   }
 
-  private static RevisionMetadata parseMetadata(ByteReader in, byte[] value, int flags) {
-    long timeMillis = in.readVarint();
-    int userSize = in.readVarint31();
-    return new RevisionMetadata(
-        timeMillis,
-        new String(value, in.skip(userSize), userSize, UTF_8),
-        switch (flags & CAUSE_MASK) {
-          case CAUSE_REQUEST -> Cause.REQUEST;
-          case CAUSE_INTERNAL -> Cause.INTERNAL;
-          default -> Cause.LEASE_EXPIRY;
-        });
-  }
-
   public static HistoryEntry parse(byte[] rowKey, byte[] value) {
     return new HistoryEntry(rowKey, value);
   }
@@ -91,28 +76,22 @@ public final class HistoryEntry {
       byte[] key,
       StoredRecord newRecord,
       @Nullable StoredRecord oldRecord) {
-    byte[] user = metadata == null ? NO_USER : metadata.user().getBytes(UTF_8);
+    byte[] author = metadata == null ? NO_METADATA : metadata.encode();
     int size =
         1
             + ByteWriter.varintSize(cumulativeSize)
-            + (metadata == null
-                ? 0
-                : ByteWriter.varintSize(metadata.timeMillis())
-                    + ByteWriter.varintSize(user.length)
-                    + user.length)
+            + author.length
             + ByteWriter.varintSize(key.length)
             + key.length
             + ByteWriter.varintSize(newRecord.encodedSize())
             + newRecord.encodedSize()
             + (oldRecord == null ? 0 : oldRecord.encodedSize());
     ByteWriter out = new ByteWriter(size);
-    out.writeByte((oldRecord == null ? 0 : OLD_PRESENT) | metadataFlags(metadata));
+    out.writeByte(
+        (oldRecord == null ? 0 : OLD_PRESENT)
+            | (metadata == null ? 0 : metadata.causeCode() << CAUSE_SHIFT));
     out.writeVarint(cumulativeSize);
-    if (metadata != null) {
-      out.writeVarint(metadata.timeMillis());
-      out.writeVarint(user.length);
-      out.writeBytes(user, 0, user.length);
-    }
+    out.writeBytes(author, 0, author.length);
     out.writeVarint(key.length);
     out.writeBytes(key, 0, key.length);
     out.writeVarint(newRecord.encodedSize());
@@ -121,17 +100,6 @@ public final class HistoryEntry {
       out.writeBytes(oldRecord.bytes(), oldRecord.from(), oldRecord.to());
     }
     return out.finish();
-  }
-
-  private static int metadataFlags(@Nullable RevisionMetadata metadata) {
-    if (metadata == null) {
-      return 0;
-    }
-    return switch (metadata.cause()) {
-      case REQUEST -> CAUSE_REQUEST;
-      case INTERNAL -> CAUSE_INTERNAL;
-      case LEASE_EXPIRY -> CAUSE_LEASE_EXPIRY;
-    };
   }
 
   /// Re-encodes this entry without the replaced record.

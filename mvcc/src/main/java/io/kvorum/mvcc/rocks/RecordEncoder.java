@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.rocks.StoredRecord.SkipPointers;
@@ -10,20 +11,28 @@ import org.jspecify.annotations.Nullable;
 public final class RecordEncoder {
   private final long mainRevision;
   private final int subRevision;
-  private final long compactedRevision;
+  private final long retainedRevision;
+  private @Nullable RevisionMetadata metadata;
 
-  /// `compactedRevision` is the logical compacted revision when the change is applied, so that all
-  /// members reset ordinals at the same change (mvcc-K2).
-  private RecordEncoder(long mainRevision, int subRevision, long compactedRevision) {
+  private RecordEncoder(long mainRevision, int subRevision, long retainedRevision) {
     this.mainRevision = mainRevision;
     this.subRevision = subRevision;
-    this.compactedRevision = compactedRevision;
+    this.retainedRevision = retainedRevision;
   }
 
   /// Returns an encoder for the change at revision (`mainRevision`, `subRevision`).
+  ///
+  /// @param retainedRevision below which a predecessor resets the ordinal (mvcc-K2)
   public static RecordEncoder forRevision(
-      long mainRevision, int subRevision, long compactedRevision) {
-    return new RecordEncoder(mainRevision, subRevision, compactedRevision);
+      long mainRevision, int subRevision, long retainedRevision) {
+    return new RecordEncoder(mainRevision, subRevision, retainedRevision);
+  }
+
+  /// Sets what a live record stores about its revision, if that is known.
+  @CanIgnoreReturnValue
+  public RecordEncoder writtenBy(@Nullable RevisionMetadata revisionMetadata) {
+    metadata = revisionMetadata;
+    return this;
   }
 
   /// A key's create revision and its number of puts since then.
@@ -65,20 +74,27 @@ public final class RecordEncoder {
       Generation generation, @Nullable StoredRecord predecessor, ValueField value, long lease) {
     long ordinal = nextOrdinal(predecessor);
     SkipPointers previous = skipPointers(predecessor);
+    byte[] author = metadata == null ? new byte[0] : metadata.encode();
     int size =
         1
+            + author.length
             + commonSize(generation.createRevision(), generation.createSubRevision(), ordinal)
             + ByteWriter.varintSize(generation.version())
             + (lease != 0 ? Long.BYTES : 0)
             + pointersSize(previous, ordinal)
             + value.bytes().size();
     ByteWriter out = new ByteWriter(size);
-    out.writeByte(StoredRecord.LIVE | value.flags() | (lease != 0 ? StoredRecord.LEASE_FLAG : 0));
+    out.writeByte(
+        StoredRecord.LIVE
+            | value.flags()
+            | (lease != 0 ? StoredRecord.LEASE_FLAG : 0)
+            | (metadata == null ? 0 : metadata.causeCode() << StoredRecord.CAUSE_SHIFT));
     writeCommon(out, generation.createRevision(), generation.createSubRevision(), ordinal);
     out.writeVarint(generation.version());
     if (lease != 0) {
       out.writeFixed64(lease);
     }
+    out.writeBytes(author, 0, author.length);
     writePointers(out, previous, ordinal);
     out.writeBytes(value.bytes());
     return StoredRecord.parse(out.finish());
@@ -103,7 +119,7 @@ public final class RecordEncoder {
   }
 
   private long nextOrdinal(@Nullable StoredRecord predecessor) {
-    return predecessor == null || predecessor.modRevision() < compactedRevision
+    return predecessor == null || predecessor.modRevision() < retainedRevision
         ? 1
         : predecessor.ordinal() + 1;
   }

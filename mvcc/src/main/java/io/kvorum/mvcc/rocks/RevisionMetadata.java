@@ -1,9 +1,11 @@
 package io.kvorum.mvcc.rocks;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.common.Invariant;
 
-/// When, by whom and why a revision was created. Stored in the revision's first history entry
-/// (spec/mvcc.md §2.3).
+/// When, by whom and why a revision was created. Stored in the revision's first history entry, and
+/// in each live record that it writes (spec/mvcc.md §2.1, §2.3).
 ///
 /// @param timeMillis milliseconds since the Unix epoch
 /// @param user the name of the authenticated user; empty if there is none
@@ -33,5 +35,40 @@ public record RevisionMetadata(long timeMillis, String user, Cause cause) {
     return skewMillis > 0 && skewMillis <= MAX_SKEW_MILLIS
         ? new RevisionMetadata(previousMillis, user, cause)
         : this;
+  }
+
+  /// Returns the two bits that stand for the cause. 0 stands for the absence of metadata.
+  int causeCode() {
+    return switch (cause) {
+      case REQUEST -> 1;
+      case INTERNAL -> 2;
+      case LEASE_EXPIRY -> 3;
+    };
+  }
+
+  /// Encodes the time and the user.
+  byte[] encode() {
+    byte[] name = user.getBytes(UTF_8);
+    ByteWriter out =
+        new ByteWriter(
+            ByteWriter.varintSize(timeMillis) + ByteWriter.varintSize(name.length) + name.length);
+    out.writeVarint(timeMillis);
+    out.writeVarint(name.length);
+    out.writeBytes(name, 0, name.length);
+    return out.finish();
+  }
+
+  /// @param in reads from `bytes`
+  static RevisionMetadata readFrom(ByteReader in, byte[] bytes, int causeCode) {
+    long timeMillis = in.readVarint();
+    int userSize = in.readVarint31();
+    return new RevisionMetadata(
+        timeMillis,
+        new String(bytes, in.skip(userSize), userSize, UTF_8),
+        switch (causeCode) {
+          case 1 -> Cause.REQUEST;
+          case 2 -> Cause.INTERNAL;
+          default -> Cause.LEASE_EXPIRY;
+        });
   }
 }

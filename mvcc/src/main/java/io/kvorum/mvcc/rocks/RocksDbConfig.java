@@ -95,7 +95,7 @@ final class RocksDbConfig implements AutoCloseable {
             case LATEST, DELETED -> userKeyOptions();
             case HISTORY -> appendOnlyOptions();
             case VALUE -> blobOptions();
-            case META, LEASE, COUNT, AUTH, STAGING -> smallFamilyOptions();
+            case META, RETIRED, LEASE, COUNT, AUTH, STAGING -> smallFamilyOptions();
           };
       families.add(
           new ColumnFamilyDescriptor(KeyLayout.metaKey(columnFamily.dbName()), familyOptions));

@@ -14,8 +14,8 @@ package io.kvorum.mvcc.rocks;
 /// @param lastValueId the ID of the latest value in the [ValueTable], or 0 if there is none
 /// @param lastDeleteRevision the main revision of the latest delete, or 0 if there is none
 /// @param revisionTimeMillis the time of the latest revision that has one, or 0 (mvcc-T1)
-/// @param timeDecreaseRevision the latest revision whose time precedes its predecessor's, or 0, in
-///   which case it is not encoded
+/// @param timeDecreaseRevision the latest revision whose time precedes its predecessor's, or 0
+/// @param retention what this member keeps of the compacted history
 public record StateRecord(
     long appliedIndex,
     long appliedTerm,
@@ -30,10 +30,18 @@ public record StateRecord(
     long lastValueId,
     long lastDeleteRevision,
     long revisionTimeMillis,
-    long timeDecreaseRevision) {
+    long timeDecreaseRevision,
+    Retention retention) {
+  /// The start of a member's undo window (spec/mvcc.md §11.8). It is not part of the state hash.
+  ///
+  /// @param revision the oldest revision that is retained, at most the compacted revision
+  /// @param cumulativeHistoryBytes the store's total at the end of that revision
+  /// @param isPurged whether the values that it replaced must be erased, however small they are
+  public record Retention(long revision, long cumulativeHistoryBytes, boolean isPurged) {}
+
   /// The state of a store that has not applied anything yet.
   public static final StateRecord EMPTY =
-      new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+      new StateRecord(0, 0, 1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, new Retention(-1, 0, false));
 
   static final int FORMAT_VERSION = 3;
 
@@ -42,7 +50,7 @@ public record StateRecord(
 
   private static final int LEASE_BYTES = 32;
 
-  private static final int REQUIRED_FIELD_COUNT = 13;
+  private static final int FIELD_COUNT = 17;
 
   static StateRecord parse(byte[] bytes) {
     ByteReader in = new ByteReader(bytes, 0, bytes.length);
@@ -65,14 +73,14 @@ public record StateRecord(
             in.readFixed64(),
             in.readFixed64(),
             in.readFixed64(),
-            in.position() < in.end() ? in.readFixed64() : 0);
+            in.readFixed64(),
+            new Retention(in.readFixed64(), in.readFixed64(), in.readFixed64() != 0));
     in.expectEnd();
     return state;
   }
 
   byte[] encode() {
-    int fieldCount = REQUIRED_FIELD_COUNT + (timeDecreaseRevision == 0 ? 0 : 1);
-    ByteWriter out = new ByteWriter(1 + fieldCount * Long.BYTES);
+    ByteWriter out = new ByteWriter(1 + FIELD_COUNT * Long.BYTES);
     out.writeByte(FORMAT_VERSION);
     out.writeFixed64(appliedIndex);
     out.writeFixed64(appliedTerm);
@@ -87,9 +95,10 @@ public record StateRecord(
     out.writeFixed64(lastValueId);
     out.writeFixed64(lastDeleteRevision);
     out.writeFixed64(revisionTimeMillis);
-    if (timeDecreaseRevision != 0) {
-      out.writeFixed64(timeDecreaseRevision);
-    }
+    out.writeFixed64(timeDecreaseRevision);
+    out.writeFixed64(retention.revision());
+    out.writeFixed64(retention.cumulativeHistoryBytes());
+    out.writeFixed64(retention.isPurged() ? 1 : 0);
     return out.finish();
   }
 
@@ -103,6 +112,12 @@ public record StateRecord(
   /// a compaction is applied.
   public long logicalBytes() {
     return liveBytes + historyBytes() + LEASE_BYTES * leaseCount;
+  }
+
+  /// Returns the size of the compacted history that is retained. It does not count against the
+  /// quota.
+  public long undoWindowBytes() {
+    return compactedHistoryBytes - retention.cumulativeHistoryBytes();
   }
 
   /// Returns the part of [#logicalBytes] that a compaction at the current revision would free.

@@ -11,12 +11,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | field | encoding | |
 /// |---|---|---|
-/// | flags | 1 B | bits 0–1: 1 live, 2 tombstone; bit 2: lease present; bit 3: value by reference; others 0 |
+/// | flags | 1 B | bits 0–1: 1 live, 2 tombstone; bit 2: lease present; bit 3: value by reference; bits 4–5: the cause, or 0; others 0 |
 /// | mod main, mod sub | varint, varint | |
 /// | create | varint (mod main − create main), varint create sub | first put of this generation |
 /// | ordinal | varint ≥ 1 | position in the chain (mvcc-K2), not the version |
 /// | version | varint | live only |
 /// | lease | 8 B | only if flagged, never 0 |
+/// | metadata | varint time, varint length, user | live only, and only if there is a cause |
 /// | pointers | varint (mod main − pointer main), varint sub | per i ≥ 1 with 8^i ≤ ordinal (mvcc-K3) |
 /// | value | remaining bytes | live only; if flagged, a [ValueRef]: varint ID, varint size, checksum 4 B |
 ///
@@ -27,6 +28,8 @@ public final class StoredRecord {
   static final int KIND_MASK = 3;
   static final int LEASE_FLAG = 4;
   static final int VALUE_REF_FLAG = 8;
+  static final int CAUSE_SHIFT = 4;
+  private static final int CAUSE_MASK = 3 << CAUSE_SHIFT;
 
   private final byte[] bytes;
   private final int from;
@@ -39,6 +42,7 @@ public final class StoredRecord {
   private final long ordinal;
   private final long version;
   private final long lease;
+  private final int metadataOffset;
   private final int pointersOffset;
   private final int valueOffset;
   private final @Nullable ValueRef valueRef;
@@ -60,6 +64,11 @@ public final class StoredRecord {
     }
     this.version = live ? in.readVarint() : 0;
     this.lease = (flags & LEASE_FLAG) != 0 ? in.readFixed64() : 0;
+    this.metadataOffset = in.position();
+    if ((flags & CAUSE_MASK) != 0) {
+      in.readVarint();
+      in.skip(in.readVarint31());
+    }
     this.pointersOffset = in.position();
     for (int level = levels(ordinal); level > 0; level--) {
       resolveDelta(in.readVarint());
@@ -88,7 +97,8 @@ public final class StoredRecord {
 
   private static boolean isLive(int flags) {
     int kind = flags & KIND_MASK;
-    int validFlags = kind == LIVE ? KIND_MASK | LEASE_FLAG | VALUE_REF_FLAG : KIND_MASK;
+    int validFlags =
+        kind == LIVE ? KIND_MASK | LEASE_FLAG | VALUE_REF_FLAG | CAUSE_MASK : KIND_MASK;
     if ((kind != LIVE && kind != TOMBSTONE) || (flags & ~validFlags) != 0) {
       throw StorageException.corruption("invalid record flags: %02x", flags);
     }
@@ -134,6 +144,15 @@ public final class StoredRecord {
   /// Returns the ID of the attached lease, or 0 for none.
   public long lease() {
     return lease;
+  }
+
+  /// Returns when and by whom a live record was written, or `null` if that is unknown.
+  public @Nullable RevisionMetadata metadata() {
+    int causeCode = (bytes[from] & CAUSE_MASK) >> CAUSE_SHIFT;
+    return causeCode == 0
+        ? null
+        : RevisionMetadata.readFrom(
+            new ByteReader(bytes, metadataOffset, pointersOffset), bytes, causeCode);
   }
 
   /// Decodes the skip pointers. This is done on demand, because most records are read only for

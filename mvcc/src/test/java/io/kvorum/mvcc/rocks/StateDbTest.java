@@ -118,8 +118,8 @@ class StateDbTest {
         ColumnFamilyOptions familyOptions = new ColumnFamilyOptions()) {
       List<ColumnFamilyDescriptor> families =
           Stream.of(
-                  "default", "meta", "latest", "deleted", "history", "value", "lease", "count",
-                  "auth", "staging", "x")
+                  "default", "meta", "latest", "deleted", "retired", "history", "value", "lease",
+                  "count", "auth", "staging", "x")
               .map(name -> new ColumnFamilyDescriptor(KeyLayout.metaKey(name), familyOptions))
               .toList();
       RocksDB.open(options, temporary.resolve("db").toString(), families, new ArrayList<>())

@@ -133,6 +133,7 @@ public final class BatchApplier {
   ///   must not see a lease as revoked while its keys are still visible
   void apply(List<Entry> entries, LongSupplier clock, Runnable yieldHook) {
     long previousCompactedRevision = store.compactedRevision();
+    long previousWindowStart = store.undoWindow().start();
     boolean wasLoading = isLoading(publishedState);
     ApplyBatch batch = store.newBatch(yieldHook);
     isBatchOpen = true;
@@ -163,6 +164,7 @@ public final class BatchApplier {
     commit(batch, clock);
     publish(batch::changes, completions);
     if (store.compactedRevision() > previousCompactedRevision
+        || store.undoWindow().start() > previousWindowStart
         || (wasLoading && !isLoading(publishedState))) {
       // Failures are reported through MvccStore.onFailure.
       store.compactPhysically(store.compactedRevision());

@@ -77,6 +77,7 @@ final class StateMachine {
       case DELETE_RANGE -> kv.deleteRange(command.getDeleteRange(), applyContext);
       case TXN -> transactions.execute(command.getTxn(), applyContext);
       case COMPACTION -> KvCommands.compact(command.getCompaction(), applyContext);
+      case PURGE -> KvCommands.purge(command.getPurge(), applyContext);
       case LEASE_GRANT -> leases.grant(command.getLeaseGrant(), applyContext);
       case LEASE_REVOKE -> leases.revoke(command.getLeaseRevoke(), applyContext);
       case LEASE_EXPIRY -> leases.expire(command.getLeaseExpiry(), applyContext);

@@ -171,7 +171,7 @@ public sealed interface RequiredAccess {
           new Leases(AccessType.WRITE, List.of(new LeaseId(command.getLeaseRevoke().getID())));
       case ALARM ->
           command.getAlarm().getAction() == AlarmRequest.AlarmAction.GET ? ANY_USER : ROOT;
-      case COMPACTION, MEMBER_CHANGE, MEMBER_ADDRESSES, AUTH_CHANGE, PROMOTION -> ROOT;
+      case COMPACTION, MEMBER_CHANGE, MEMBER_ADDRESSES, AUTH_CHANGE, PROMOTION, PURGE -> ROOT;
       case LEASE_EXPIRY,
           LEASE_CHECKPOINTS,
           MEMBER_ATTRIBUTES,

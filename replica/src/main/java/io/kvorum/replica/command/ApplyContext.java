@@ -31,8 +31,8 @@ public record ApplyContext(
     if (command.getVersion() == 0) {
       return batch.beginWrite(); // translated from etcd's log, which has no times
     }
-    return batch.beginWrite(
-        new RevisionMetadata(command.getTimeMillis(), command.getUser().getName(), cause()));
+    String author = command.hasUser() ? command.getUser().getName() : command.getCertificateName();
+    return batch.beginWrite(new RevisionMetadata(command.getTimeMillis(), author, cause()));
   }
 
   private Cause cause() {

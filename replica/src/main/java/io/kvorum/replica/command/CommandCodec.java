@@ -48,9 +48,13 @@ public final class CommandCodec {
         .toByteString();
   }
 
-  /// Returns the encoded size of the format version, proposal ID and time.
-  public static int headerSize(ProposalId id, long timeMillis) {
-    return CodedOutputStream.computeUInt32Size(LogCommand.VERSION_FIELD_NUMBER, VERSION)
+  /// Returns the encoded size of the format version, proposal ID, time and certificate name.
+  public static int headerSize(LogCommand.Builder command, ProposalId id, long timeMillis) {
+    String name = command.getCertificateName();
+    return (name.isEmpty()
+            ? 0
+            : CodedOutputStream.computeStringSize(LogCommand.CERTIFICATE_NAME_FIELD_NUMBER, name))
+        + CodedOutputStream.computeUInt32Size(LogCommand.VERSION_FIELD_NUMBER, VERSION)
         + CodedOutputStream.computeUInt64Size(
             LogCommand.MEMBER_ID_FIELD_NUMBER, id.proposer().member().value())
         + CodedOutputStream.computeUInt64Size(

@@ -106,7 +106,7 @@ public record CommandTraits(
           etcdCommand("ClusterMemberAttrSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
       case CLUSTER_VERSION -> etcdCommand("ClusterVersionSet", RESERVED, RETRY, NO_ALARM, BOUNDED);
       case MEMBER_CHANGE, MEMBER_ADDRESSES -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
-      case AUTH_CHANGE -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
+      case AUTH_CHANGE, PURGE -> internalCommand(RESERVED, RETRY, NO_ALARM, BOUNDED);
       case AUTHENTICATE -> etcdCommand("Authenticate", RESERVED, RETRY, NO_ALARM, BOUNDED);
       case STANDBY_STEP -> internalCommand(RESERVED, FAIL_FAST, CORRUPT, BOUNDED);
       case PROMOTION -> internalCommand(RESERVED, RETRY, ANY_ALARM, BOUNDED);

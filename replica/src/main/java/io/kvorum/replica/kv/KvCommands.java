@@ -10,6 +10,8 @@ import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.CompactionResponse;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
@@ -67,6 +69,12 @@ public final class KvCommands {
           new ApplyResult.Rejected(
               new Rejection.FutureRevision(new RevisionBounds(revision, currentRevision)));
     };
+  }
+
+  public static ApplyResult purge(PurgeRequest request, ApplyContext applyContext) {
+    applyContext.batch().purge(request.getRevision());
+    return new ApplyResult.Applied(
+        PurgeResponse.getDefaultInstance(), applyContext.batch().currentRevision());
   }
 
   /// Rejects a put whose lease does not exist, or that sets `ignore_value` or `ignore_lease` for a

@@ -175,7 +175,8 @@ public final class ProposalTracker implements AutoCloseable {
     long timeMillis = Math.max(0, wallClock.millis());
     boolean isSizeChecked = command.getSizeChecked();
     ByteString payload = CommandCodec.encode(principal, command.clearSizeChecked(), id, timeMillis);
-    if (!isSizeChecked && isTooLarge(priority, payload, CommandCodec.headerSize(id, timeMillis))) {
+    if (!isSizeChecked
+        && isTooLarge(priority, payload, CommandCodec.headerSize(command, id, timeMillis))) {
       reject(eventLoop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
       return;
     }
@@ -199,7 +200,7 @@ public final class ProposalTracker implements AutoCloseable {
         && isTooLarge(
             priority,
             CommandCodec.encode(principal, command.clone(), id, 0),
-            CommandCodec.headerSize(id, 0));
+            CommandCodec.headerSize(command, id, 0));
   }
 
   private boolean isTooLarge(Priority priority, ByteString payload, int headerBytes) {

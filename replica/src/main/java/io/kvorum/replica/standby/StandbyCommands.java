@@ -94,6 +94,7 @@ public final class StandbyCommands {
           AUTHENTICATE,
           STANDBY_STEP,
           PROMOTION,
+          PURGE,
           COMMAND_NOT_SET ->
           false;
     };

@@ -47,7 +47,8 @@ class CommandCodecTest {
     ByteString payload = CommandCodec.encode(Principal.ANONYMOUS, usedBefore, ID, TIME_MILLIS);
 
     assertThat(payload.size())
-        .isEqualTo(put().build().getSerializedSize() + CommandCodec.headerSize(ID, TIME_MILLIS));
+        .isEqualTo(
+            put().build().getSerializedSize() + CommandCodec.headerSize(put(), ID, TIME_MILLIS));
   }
 
   @Test

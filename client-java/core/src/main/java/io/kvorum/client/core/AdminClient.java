@@ -11,6 +11,8 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.HistoryUsageRequest;
+import io.kvorum.proto.admin.HistoryUsageResponse;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LeasesResponse;
 import io.kvorum.proto.admin.ListRequest;
@@ -18,6 +20,8 @@ import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
 import io.kvorum.proto.admin.PromoteRequest;
+import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -95,6 +99,15 @@ public final class AdminClient {
     return request.getDryRun()
         ? streams.readStream(AdminGrpc.getRollbackMethod(), request, consumer)
         : streams.writeStream(AdminGrpc.getRollbackMethod(), request, consumer);
+  }
+
+  public CompletableFuture<HistoryUsageResponse> historyUsage(HistoryUsageRequest request) {
+    return calls.read(AdminGrpc.getHistoryUsageMethod(), request);
+  }
+
+  public CompletableFuture<PurgeResponse> purge(long revision) {
+    return calls.write(
+        AdminGrpc.getPurgeMethod(), PurgeRequest.newBuilder().setRevision(revision).build());
   }
 
   public CompletableFuture<TopResponse> top(TopRequest request) {

@@ -17,6 +17,7 @@ import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
+import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.proto.storage.Membership;
 import java.util.ArrayList;
@@ -42,11 +43,30 @@ public final class AppliedHistory {
   private long appliedIndex;
   private long compactedRevision;
   private boolean isAlone;
+  private boolean hasEqualChains;
   private Position visible = new Position(1, 0);
 
   record Position(long revision, long compactedRevision) {}
 
   private record Fingerprint(long revision, long compacted, long keys, long leases, long auth) {}
+
+  /// Compares the replicas' keys byte by byte. That requires that none has an undo window, on which
+  /// the links between versions depend (mvcc-K1).
+  public void expectEqualChains() {
+    hasEqualChains = true;
+  }
+
+  /// Returns a key's puts and deletes in `(after, last]`, newest first. A delete has version 0.
+  public List<KeyValue> changes(ByteString key, long after, long last) {
+    List<KeyValue> changes = new ArrayList<>();
+    for (long revision = last; revision > after; revision--) {
+      store.eventsAt(revision).reversed().stream()
+          .map(Event::getKv)
+          .filter(kv -> kv.getKey().equals(key))
+          .forEach(changes::add);
+    }
+    return changes;
+  }
 
   ReferenceStore store() {
     return store;
@@ -111,7 +131,7 @@ public final class AppliedHistory {
         new Fingerprint(
             state.currentRevision(),
             state.compactedRevision(),
-            rows.hash(ColumnFamily.LATEST),
+            hasEqualChains ? rows.hash(ColumnFamily.LATEST) : state.liveHashSum(),
             rows.hash(ColumnFamily.LEASE),
             rows.hash(ColumnFamily.AUTH));
     Fingerprint first = fingerprints.computeIfAbsent(state.appliedIndex(), _ -> actual);
@@ -137,10 +157,10 @@ public final class AppliedHistory {
     }
   }
 
-  /// Checks that the rows still have the oldest revision that they do not consider compacted.
+  /// Checks that the rows still have the oldest revision that they claim to retain.
   public static void checkRetained(MemoryRows rows) {
     StateRecord state = MetaTable.state(rows);
-    long oldest = Math.max(2, state.compactedRevision());
+    long oldest = Math.max(2, state.retention().revision());
     RETAINED_HISTORY.check(
         oldest > state.currentRevision()
             || rows.get(ColumnFamily.HISTORY, KeyLayout.historyKey(oldest, 0)) != null,

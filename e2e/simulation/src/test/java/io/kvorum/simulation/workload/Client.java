@@ -23,6 +23,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -101,6 +102,13 @@ public final class Client {
     return send(member, method, request).await();
   }
 
+  /// Sends one request, and waits for all responses.
+  <Q, R> Optional<List<R>> readStream(
+      SimulatedHost member, MethodDescriptor<Q, R> method, Q request) {
+    PendingCall<Q, R> call = send(member, method, request);
+    return call.await().response().map(_ -> call.responses);
+  }
+
   /// Sends one request without waiting for the response.
   <Q, R> PendingCall<Q, R> send(SimulatedHost member, MethodDescriptor<Q, R> method, Q request) {
     return new PendingCall<>(member, method, request);
@@ -110,7 +118,7 @@ public final class Client {
     private final SimulatedHost member;
     private final ClientCall<Q, R> call;
     private final CompletableFuture<Status> end = new CompletableFuture<>();
-    private Optional<R> response = Optional.empty();
+    private final List<R> responses = new ArrayList<>();
 
     private PendingCall(SimulatedHost member, MethodDescriptor<Q, R> method, Q request) {
       scheduler
@@ -118,14 +126,14 @@ public final class Client {
           .print(() -> member + " <- " + method.getBareMethodName() + " " + show(request));
       this.member = member;
       this.call = start(member, method, CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT), this);
-      call.request(2);
+      call.request(Integer.MAX_VALUE);
       call.sendMessage(request);
       call.halfClose();
     }
 
     @Override
     public void onMessage(R message) {
-      response = Optional.of(message);
+      responses.add(message);
     }
 
     @Override
@@ -140,6 +148,7 @@ public final class Client {
 
     Reply<R> await() {
       Status status = end.join();
+      Optional<R> response = responses.reversed().stream().findFirst();
       scheduler.timeline().count(status.isOk() ? "call succeeded" : "call failed");
       scheduler
           .timeline()

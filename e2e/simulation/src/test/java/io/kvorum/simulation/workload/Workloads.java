@@ -84,6 +84,7 @@ public final class Workloads {
           repeat("lock", scheduler.random().nextInt(6), () -> new LockWorkload(this, client)::step);
           if (isFirst) {
             repeat("compact", 1, () -> new KvWorkload(this, client)::compact);
+            repeat("undo", 1, () -> new UndoWorkload(this, client)::step);
           }
           if (isFirst && hasAuth) {
             Client user = new Client(members, AuthWorkload.USER);

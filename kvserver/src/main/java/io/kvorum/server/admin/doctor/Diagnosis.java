@@ -7,8 +7,10 @@ import io.kvorum.proto.admin.MemberHealth;
 import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.admin.inspect.HistoryBreakdown;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Runs all checks on the members' reports. A pure function.
@@ -17,7 +19,9 @@ final class Diagnosis {
 
   /// Returns a response without its header, time and leader changes. Findings of equal severity are
   /// ordered so that causes come before their effects.
-  static DoctorResponse of(ClusterReport cluster) {
+  ///
+  /// @param historySource empty if the history is small, or if the caller may not see every key
+  static DoctorResponse of(ClusterReport cluster, Optional<HistoryBreakdown.Source> historySource) {
     QuorumCheck quorum = new QuorumCheck(cluster);
     List<Finding> findings =
         Stream.of(
@@ -30,7 +34,9 @@ final class Diagnosis {
                 ClockCheck.clocks(cluster),
                 StorageChecks.alarms(cluster),
                 StorageChecks.quota(cluster),
+                StorageChecks.history(cluster, historySource),
                 StorageChecks.compaction(cluster),
+                StorageChecks.undo(cluster),
                 ActionCheck.actions(cluster),
                 BackupCheck.backups(cluster),
                 SecurityChecks.certificates(cluster),

@@ -7,6 +7,7 @@ import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.command.Principal;
 import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
@@ -24,13 +25,19 @@ public final class Doctor {
   private final ServiceContext context;
   private final AuthService auth;
   private final HealthReporter reporter;
+  private final HistorySourceMonitor history;
   private final InstantSource clock;
 
   public Doctor(
-      ServiceContext context, AuthService auth, HealthReporter reporter, InstantSource clock) {
+      ServiceContext context,
+      AuthService auth,
+      HealthReporter reporter,
+      HistorySourceMonitor history,
+      InstantSource clock) {
     this.context = context;
     this.auth = auth;
     this.reporter = reporter;
+    this.history = history;
     this.clock = clock;
   }
 
@@ -39,21 +46,27 @@ public final class Doctor {
     Reply<DoctorResponse> reply = Reply.to(observer);
     AuthState state = context.access().state();
     if (state.isEnabled() && !request.getName().isEmpty()) {
-      auth.verifyPassword(request.getName(), request.getPassword(), reply, () -> respond(reply));
+      Principal user = new Principal.User(request.getName(), state.revision());
+      boolean isRoot =
+          state.authorize(user, RequiredAccess.ROOT, (lease, condition) -> false).isEmpty();
+      auth.verifyPassword(
+          request.getName(), request.getPassword(), reply, () -> respond(reply, isRoot));
     } else {
+      boolean isRoot = context.access().authorize(state, RequiredAccess.ROOT).isEmpty();
       context
           .access()
           .authorize(state, RequiredAccess.ANY_USER)
-          .ifPresentOrElse(error -> reply.fail(GrpcErrors.toStatus(error)), () -> respond(reply));
+          .ifPresentOrElse(
+              error -> reply.fail(GrpcErrors.toStatus(error)), () -> respond(reply, isRoot));
     }
   }
 
-  private void respond(Reply<DoctorResponse> reply) {
+  private void respond(Reply<DoctorResponse> reply, boolean isRoot) {
     Executor loop = Context.current().fixedContextExecutor(context.loops().current());
     var unused =
         reporter
             .collect()
-            .thenApplyAsync(this::buildResponse, loop)
+            .thenApplyAsync(cluster -> buildResponse(cluster, isRoot), loop)
             .whenCompleteAsync(
                 (response, failure) -> {
                   if (failure == null) {
@@ -66,9 +79,9 @@ public final class Doctor {
                 loop);
   }
 
-  private DoctorResponse buildResponse(ClusterReport cluster) {
+  private DoctorResponse buildResponse(ClusterReport cluster, boolean isRoot) {
     long nowMillis = clock.millis();
-    return Diagnosis.of(cluster).toBuilder()
+    return Diagnosis.of(cluster, history.source().filter(source -> isRoot)).toBuilder()
         .setHeader(context.headers().at(context.store().currentRevision()))
         .addAllLeaderChanges(reporter.leaderChanges(cluster, nowMillis))
         .setTimeMillis(nowMillis)

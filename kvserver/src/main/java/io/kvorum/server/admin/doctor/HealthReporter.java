@@ -61,6 +61,7 @@ public final class HealthReporter {
       DiskSpaceMonitor diskSpace,
       PeerConnectionTracker connections,
       Supplier<StandbyStatus> standby,
+      Supplier<HealthReport.UndoWindow> undoWindow,
       InstantSource clock) {}
 
   public HealthReporter(
@@ -217,6 +218,7 @@ public final class HealthReporter {
         .setCompactRevision(Math.max(0, store.compactedRevision()))
         .setUncompactedMillis(recorder.millisSince(progress.compactionNanos()))
         .setSizeBytes(store.historyBytes())
+        .setUndoWindow(sources.undoWindow().get())
         .setAutoCompaction(
             !(config.compaction() instanceof MemberConfig.AutoCompaction.Off)
                 || config.compactsNearQuota());

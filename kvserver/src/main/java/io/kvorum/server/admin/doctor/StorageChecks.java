@@ -11,18 +11,19 @@ import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.replica.integrity.CorruptAlarm;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.server.admin.inspect.HistoryBreakdown;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks the alarms, the storage quota, and that the history is being compacted.
+/// Checks the alarms, the storage quota, the history, and the undo window.
 final class StorageChecks {
   private static final int QUOTA_WARNING_PERCENT = 80;
   private static final int QUOTA_CRITICAL_PERCENT = 95;
 
   /// History that nothing compacts becomes a warning at this share of the quota.
-  private static final int HISTORY_WARNING_PERCENT = 25;
+  static final int HISTORY_WARNING_PERCENT = 25;
 
   /// A client that compacts is expected to do so at least this often. It allows for a daily job.
   private static final Duration MAX_COMPACTION_INTERVAL = Duration.ofDays(2);
@@ -45,8 +46,8 @@ final class StorageChecks {
           Severity.CRITICAL,
           "The NOSPACE alarm is active for %s: the quota was exceeded, and puts are rejected."
               .formatted(list(full)),
-          "Delete the keys that you do not need and then discard all history with `kvorum ctl"
-              + " compaction 0s`, or raise --quota-backend-bytes. By default, a member clears its alarm"
+          "See what takes the space with `kvorum ctl du`. Delete the keys that you do not need, and"
+              + " compact all history with `kvorum ctl compaction 0s`, or raise --quota-backend-bytes. By default, a member clears its alarm"
               + " after a minute below 90% of its quota. If the alarm stays, run `kvorum ctl alarm"
               + " disarm`.");
     }
@@ -100,6 +101,67 @@ final class StorageChecks {
 
   private static double percentUsed(HealthReport report) {
     return 100.0 * report.getHealth().getSizeBytes() / report.getHealth().getQuotaBytes();
+  }
+
+  /// Names what causes a large history, which is as urgent as the quota.
+  static Findings history(ClusterReport cluster, Optional<HistoryBreakdown.Source> source) {
+    Findings findings = new Findings("history");
+    boolean isFull =
+        fullest(cluster).filter(it -> percentUsed(it) >= QUOTA_WARNING_PERCENT).isPresent();
+    source.ifPresent(
+        main ->
+            findings.add(
+                isFull ? Severity.WARNING : Severity.INFO,
+                "The history takes %s. About %d%% of it comes from changes to %s%s."
+                    .formatted(
+                        size(cluster.max(report -> report.getHistory().getSizeBytes())),
+                        Math.round(100 * main.share()),
+                        main.prefix().toStringUtf8(),
+                        main.writer().isEmpty() ? "" : ", mostly by " + main.writer()),
+                "Find the client that writes there with `kvorum ctl top`, and slow it down. Free the"
+                    + " space with `kvorum ctl compaction 0s`."));
+    return findings;
+  }
+
+  /// Any member can serve an undo, so only the shortest window is certain.
+  static Findings undo(ClusterReport cluster) {
+    Findings findings = new Findings("undo");
+    cluster.reports().stream()
+        .max(
+            Comparator.comparingLong(
+                report -> report.getHistory().getUndoWindow().getOldestRevision()))
+        .ifPresent(shortest -> describeUndo(shortest, findings));
+    return findings;
+  }
+
+  private static void describeUndo(HealthReport report, Findings findings) {
+    HealthReport.UndoWindow window = report.getHistory().getUndoWindow();
+    String reach =
+        "Undo reaches back to revision %d%s."
+            .formatted(
+                window.getOldestRevision(),
+                window.hasAgeMillis() ? ", " + duration(window.getAgeMillis()) + " ago" : "");
+    switch (window.getLimit()) {
+      case DISABLED ->
+          findings.add(
+              Severity.INFO,
+              reach
+                  + " The undo window is off on "
+                  + name(report)
+                  + ", so each compaction ends it.",
+              "Set --undo-window and --undo-window-bytes to keep compacted history for undo.");
+      case SIZE ->
+          findings.add(
+              Severity.INFO,
+              reach + " The undo window of " + name(report) + " has reached its size limit.",
+              "Raise --undo-window-bytes to reach further back.");
+      case DISK ->
+          findings.add(
+              Severity.INFO,
+              reach + " The undo window of " + name(report) + " was cut short to free disk space.",
+              "Give the member a larger disk, or lower --undo-window-bytes.");
+      case TIME, UNRECOGNIZED -> findings.addOkIfEmpty(reach);
+    }
   }
 
   /// Goes by the compactions that have happened, since a client such as Kubernetes can request

@@ -10,9 +10,10 @@ import io.kvorum.proto.admin.RevisionSelector.SelectorCase;
 import io.kvorum.proto.admin.RevisionTime;
 import java.util.Optional;
 
-/// Lists the keys whose values differ between two revisions (spec/admin.md §4.2).
+/// Lists the keys whose values differ between two revisions (spec/admin.md §4.3).
 final class DiffScan implements Scan<DiffResponse> {
   private final DiffRequest request;
+  private final Selection selection;
   private final ValueFormatter formatter;
   private final ChangedKeys keys = new ChangedKeys();
 
@@ -29,12 +30,13 @@ final class DiffScan implements Scan<DiffResponse> {
     }
     Scan.checkLimit(request.getLimit());
     this.request = request;
+    this.selection = new Selection(request.getSelector());
     this.formatter = new ValueFormatter(request.getValues());
   }
 
   @Override
   public KeyRange range() {
-    return KeyRange.prefix(request.getPrefix());
+    return selection.span();
   }
 
   @Override
@@ -57,8 +59,14 @@ final class DiffScan implements Scan<DiffResponse> {
     DiffResponse.Builder response =
         DiffResponse.newBuilder().setHeader(view.header()).setFrom(from).setTo(to);
     responseBytes = 0;
+    var interval =
+        new Selection.Interval(
+            Math.min(from.getRevision(), to.getRevision()),
+            Math.max(from.getRevision(), to.getRevision()));
     keys.advance(
-        view, Math.min(from.getRevision(), to.getRevision()), key -> compare(key, response));
+        view.restrictedTo(selection.ranges()),
+        interval.after(),
+        key -> selection.changesOf(key, interval).isEmpty() || compare(key, response));
     boolean isLast = keys.isDone() || response.getMore();
     return new Step<>(
         isLast || response.getDifferencesCount() > 0

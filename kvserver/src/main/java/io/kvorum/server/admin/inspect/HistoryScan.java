@@ -9,16 +9,14 @@ import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.KeyChange;
 import io.kvorum.proto.admin.RevisionInfo;
 import io.kvorum.proto.admin.RevisionSelector.SelectorCase;
-import io.kvorum.replica.kv.RequestValidator.ValidationError;
-import io.kvorum.server.rpc.GrpcErrors;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Lists the changes to a key or prefix, newest first (spec/admin.md §4.1).
+/// Lists the changes to some keys, newest first (spec/admin.md §4.2).
 final class HistoryScan implements Scan<HistoryResponse> {
   private final HistoryRequest request;
-  private final KeyRange range;
+  private final Selection selection;
   private final ValueFormatter formatter;
 
   private @Nullable Revision end; // null until the first step
@@ -29,19 +27,15 @@ final class HistoryScan implements Scan<HistoryResponse> {
 
   /// @throws io.grpc.StatusRuntimeException if the request is invalid
   HistoryScan(HistoryRequest request) {
-    if (!request.getPrefix() && request.getKey().isEmpty()) {
-      throw GrpcErrors.toStatus(ValidationError.EMPTY_KEY).asRuntimeException();
-    }
     Scan.checkLimit(request.getLimit());
     this.request = request;
-    this.range =
-        request.getPrefix() ? KeyRange.prefix(request.getKey()) : KeyRange.single(request.getKey());
+    this.selection = new Selection(request.getSelector());
     this.formatter = new ValueFormatter(request.getValues());
   }
 
   @Override
   public KeyRange range() {
-    return range;
+    return selection.span();
   }
 
   @Override
@@ -60,22 +54,25 @@ final class HistoryScan implements Scan<HistoryResponse> {
     HistoryResponse.Builder response = HistoryResponse.newBuilder().setHeader(view.header());
     responseBytes = 0;
     Predicate<StoredVersion> visitor =
-        change -> !view.isReadable(change.key()) || add(change, view, response);
+        change ->
+            !view.isReadable(change.key())
+                || !selection.contains(change)
+                || add(change, view, response);
     VersionReader versions = view.txn().versions();
     Optional<Revision> next =
-        request.getPrefix()
-            ? versions.scanChanges(since + 1, end, visitor)
-            : versions.scanChanges(request.getKey(), since + 1, end, visitor);
+        range().isSingleKey()
+            ? versions.scanChanges(range().start(), since + 1, end, visitor)
+            : versions.scanChanges(since + 1, end, visitor);
     end = next.orElse(end);
 
-    long compactRevision = Math.max(0, view.txn().compactedRevision());
-    if (since > 0 && since < compactRevision) {
+    long retainedRevision = Math.max(0, view.txn().retainedRevision());
+    if (since > 0 && since < retainedRevision) {
       throw view.timeline().unavailable(since);
     }
     boolean isLast = next.isEmpty() || response.getMore();
     return new Step<>(
         isLast || response.getChangesCount() > 0
-            ? Optional.of(response.setCompactRevision(compactRevision).build())
+            ? Optional.of(response.setRetainedRevision(retainedRevision).build())
             : Optional.empty(),
         isLast);
   }

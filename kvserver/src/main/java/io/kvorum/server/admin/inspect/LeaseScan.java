@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.LeaseScanner;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.proto.admin.LeaseInfo;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LeasesResponse;
@@ -76,6 +77,10 @@ final class LeaseScan implements Scan<LeasesResponse> {
     if (!view.isReadable(key)) {
       lease.setHasOtherKeys(true);
       return;
+    }
+    if (lease.getKeyCount() == 0) {
+      Optional<StoredVersion> first = view.txn().versions().chain(key).current();
+      first.flatMap(StoredVersion::origin).ifPresent(origin -> lease.setHolder(origin.user()));
     }
     lease.setKeyCount(lease.getKeyCount() + 1);
     if (lease.getKeysCount() < request.getKeyLimit() && listedBytes < MAX_LISTED_BYTES) {

@@ -29,15 +29,10 @@ final class ListScan implements Scan<ListResponse> {
   /// @param storeUsage returns the usage of the whole store, if the caller may see it
   /// @throws io.grpc.StatusRuntimeException if the request is invalid
   ListScan(ListRequest request, Function<ReadTxn, Optional<StoreUsage>> storeUsage) {
-    ByteString separator = request.getSeparator();
-    if (separator.size() > 1) {
-      throw Scan.invalid("the separator is longer than one byte");
-    }
     Scan.checkLimit(request.getLimit());
     this.request = request;
     this.storeUsage = storeUsage;
-    this.directory =
-        new Directory(request.getPrefix(), separator.isEmpty() ? (byte) '/' : separator.byteAt(0));
+    this.directory = Directory.of(request.getPrefix(), request.getSeparator());
     this.page = newPage(directory.keysAfter(request.getStartAfter()));
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.mvcc.VersionChain;
 import io.kvorum.proto.admin.RollbackAction;
 import io.kvorum.proto.admin.RollbackAction.Kind;
 import io.kvorum.proto.admin.RollbackAction.Result;
+import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.PutRequest;
@@ -16,21 +17,22 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.auth.RequiredAccess.AccessType;
 import io.kvorum.replica.auth.RequiredAccess.KeyAccess;
+import io.kvorum.server.admin.inspect.Selection.Interval;
 import io.kvorum.server.rpc.AccessControl;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Decides what a rollback does to each key (spec/admin.md §4.3). It predicts the checks that the
+/// Decides what a rollback does to each key (spec/admin.md §4.4). It predicts the checks that the
 /// applier makes, so a transaction fails only if the store changes in the meantime.
 final class RollbackPlanner {
   private static final int MAX_CACHED_LEASES = 256;
 
   private final AccessControl access;
-  private final long targetRevision;
-  private final long baseRevision;
-  private final boolean includesLeased;
+  private final RollbackRequest request;
+  private final Selection selection;
+  private final Interval interval;
 
   /// Whether the caller may attach keys to a lease. Finding out reads all of the lease's keys.
   private final Map<Long, Boolean> leasePermissions = new HashMap<>();
@@ -43,59 +45,87 @@ final class RollbackPlanner {
       RollbackAction action, Optional<StoredVersion> target, long guardRevision, long lease) {
     /// Adds the guard and the write to a transaction. This loads the value.
     void addTo(TxnRequest.Builder txn) {
-      ByteString key = action.getKey();
-      txn.addCompareBuilder()
-          .setKey(key)
-          .setTarget(Compare.CompareTarget.MOD)
-          .setResult(Compare.CompareResult.EQUAL)
-          .setModRevision(guardRevision);
-      if (target.isPresent()) {
-        txn.addSuccessBuilder()
-            .setRequestPut(
-                PutRequest.newBuilder()
-                    .setKey(key)
-                    .setValue(target.get().load().value())
-                    .setLease(lease));
-      } else {
-        txn.addSuccessBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
-      }
+      addWrite(txn, action.getKey(), guardRevision, target.map(this::toPut));
+    }
+
+    private PutRequest.Builder toPut(StoredVersion version) {
+      return PutRequest.newBuilder().setValue(version.load().value()).setLease(lease);
     }
   }
 
+  /// Adds a guard on the key's mod revision, and a put of the key or else its delete.
+  static void addWrite(
+      TxnRequest.Builder txn,
+      ByteString key,
+      long guardRevision,
+      Optional<PutRequest.Builder> put) {
+    txn.addCompareBuilder()
+        .setKey(key)
+        .setTarget(Compare.CompareTarget.MOD)
+        .setResult(Compare.CompareResult.EQUAL)
+        .setModRevision(guardRevision);
+    if (put.isPresent()) {
+      txn.addSuccessBuilder().setRequestPut(put.get().setKey(key));
+    } else {
+      txn.addSuccessBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+    }
+  }
+
+  /// @param interval the revisions to undo
   RollbackPlanner(
-      AccessControl access, long targetRevision, long baseRevision, boolean includesLeased) {
+      AccessControl access, RollbackRequest request, Selection selection, Interval interval) {
     this.access = access;
-    this.targetRevision = targetRevision;
-    this.baseRevision = baseRevision;
-    this.includesLeased = includesLeased;
+    this.request = request;
+    this.selection = selection;
+    this.interval = interval;
   }
 
   long targetRevision() {
-    return targetRevision;
+    return interval.after();
   }
 
   /// Returns the plan for a key, or empty if there is nothing to undo.
   Optional<Plan> plan(VersionChain key, ReadTxn txn) {
-    Optional<StoredVersion> target = key.at(targetRevision);
-    Optional<StoredVersion> base = key.at(baseRevision);
-    boolean hasChanged = modRevision(key.current()) != modRevision(base);
+    return selection.changesOf(key, interval).flatMap(changes -> plan(key, changes, txn));
+  }
+
+  private Optional<Plan> plan(VersionChain key, Interval changes, ReadTxn txn) {
+    Optional<StoredVersion> target = key.at(changes.after());
+    Optional<StoredVersion> base = key.at(changes.last());
+    boolean hasChanged = modRevision(key.lastChange()) > changes.last();
     if (ChangedKeys.isSame(target, base)
         || (hasChanged && ChangedKeys.isSame(target, key.current()))) {
       return Optional.empty();
     }
+
     long lease = lease(target) != 0 && txn.hasLease(lease(target)) ? lease(target) : 0;
     Result result;
-    if (!includesLeased && (lease(target) != 0 || lease(base) != 0)) {
+    if (skipsLeased(request, key.key(), lease(target), lease(base) != 0)) {
       result = Result.SKIPPED_LEASED;
     } else if (!mayWrite(key.key(), txn) || (lease != 0 && !mayAttachTo(lease, txn))) {
       result = Result.SKIPPED_DENIED;
+    } else if (!hasChanged) {
+      result = Result.APPLIED;
     } else {
-      result = hasChanged ? Result.CONFLICT : Result.APPLIED;
+      boolean isByAnother = modRevision(key.lastChangeAt(interval.last())) > changes.last();
+      result = isByAnother || request.getSkipChanged() ? Result.SKIPPED_CHANGED : Result.CONFLICT;
     }
-    Kind kind = target.isEmpty() ? Kind.DELETE : base.isEmpty() ? Kind.RESTORE : Kind.REVERT;
-    RollbackAction action =
-        RollbackAction.newBuilder().setKey(key.key()).setKind(kind).setResult(result).build();
-    return Optional.of(new Plan(action, target, modRevision(base), lease));
+    RollbackAction.Builder action =
+        RollbackAction.newBuilder().setKey(key.key()).setKind(kind(target, base)).setResult(result);
+    key.lastChange().map(Timeline::info).ifPresent(action::setLastChange);
+    return Optional.of(new Plan(action.build(), target, modRevision(base), lease));
+  }
+
+  /// A lock's key is always skipped. Its owner does not know of it, so nobody would release it.
+  static boolean skipsLeased(
+      RollbackRequest request, ByteString key, long targetLease, boolean isLeasedNow) {
+    return request.getIncludeLeased()
+        ? targetLease != 0 && LockScan.queueOf(key, targetLease).isPresent()
+        : targetLease != 0 || isLeasedNow;
+  }
+
+  static Kind kind(Optional<?> target, Optional<?> base) {
+    return target.isEmpty() ? Kind.DELETE : base.isEmpty() ? Kind.RESTORE : Kind.REVERT;
   }
 
   /// Must be called after a transaction is rejected, because the cached permissions may be stale.

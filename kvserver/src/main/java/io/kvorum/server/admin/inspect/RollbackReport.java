@@ -2,18 +2,23 @@ package io.kvorum.server.admin.inspect;
 
 import io.kvorum.proto.admin.RevisionTime;
 import io.kvorum.proto.admin.RollbackAction;
+import io.kvorum.proto.admin.RollbackActionOrBuilder;
 import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.proto.admin.RollbackSummary;
 import io.kvorum.proto.etcd.ResponseHeader;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// The totals of a rollback, and the actions that have yet to be sent.
 final class RollbackReport {
   private final long limit;
+  private final Map<List<?>, Long> counts = new HashMap<>();
   private final RollbackResponse.Builder response = RollbackResponse.newBuilder();
   private final RollbackSummary.Builder summary = RollbackSummary.newBuilder();
 
-  /// @param limit the number of actions to report for each result, or 0 for all
+  /// @param limit the number of actions to report for each kind and result, or 0 for all
   RollbackReport(long limit) {
     this.limit = limit == 0 ? Long.MAX_VALUE : limit;
   }
@@ -23,14 +28,7 @@ final class RollbackReport {
   }
 
   void add(RollbackAction action) {
-    if (count(action) <= limit) {
-      response.addActions(action);
-    }
-  }
-
-  /// Counts an action, and returns the number of actions with its result.
-  private long count(RollbackAction action) {
-    return switch (action.getResult()) {
+    switch (action.getResult()) {
       case APPLIED -> {
         switch (action.getKind()) {
           case REVERT -> summary.setReverted(summary.getReverted() + 1);
@@ -38,15 +36,32 @@ final class RollbackReport {
           case DELETE -> summary.setDeleted(summary.getDeleted() + 1);
           case UNRECOGNIZED -> throw new IllegalArgumentException("unknown kind");
         }
-        yield summary.getReverted() + summary.getRestored() + summary.getDeleted();
       }
-      case SKIPPED_LEASED ->
-          summary.setSkippedLeased(summary.getSkippedLeased() + 1).getSkippedLeased();
-      case SKIPPED_DENIED ->
-          summary.setSkippedDenied(summary.getSkippedDenied() + 1).getSkippedDenied();
-      case CONFLICT -> summary.setConflicts(summary.getConflicts() + 1).getConflicts();
+      case SKIPPED_LEASED -> summary.setSkippedLeased(summary.getSkippedLeased() + 1);
+      case SKIPPED_DENIED -> summary.setSkippedDenied(summary.getSkippedDenied() + 1);
+      case SKIPPED_CHANGED -> summary.setSkippedChanged(summary.getSkippedChanged() + 1);
+      case CONFLICT -> summary.setConflicts(summary.getConflicts() + 1);
       case UNRECOGNIZED -> throw new IllegalArgumentException("unknown result");
-    };
+    }
+    if (counts.merge(group(action), 1L, Long::sum) <= limit) {
+      response.addActions(action);
+    }
+  }
+
+  /// Returns whether [#add] would report the action, rather than only count it.
+  boolean wouldList(RollbackActionOrBuilder action) {
+    return counts.getOrDefault(group(action), 0L) < limit;
+  }
+
+  private static List<?> group(RollbackActionOrBuilder action) {
+    return List.of(action.getKind(), action.getResult());
+  }
+
+  void addWrittenRevision(long revision) {
+    if (response.getFirstWrittenRevision() == 0) {
+      response.setFirstWrittenRevision(revision);
+    }
+    response.setLastWrittenRevision(revision);
   }
 
   void markAtomic() {

@@ -32,7 +32,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Returns a prefix to an earlier revision with guarded transactions (spec/admin.md §4.3).
+/// Returns keys to an earlier revision with guarded transactions (spec/admin.md §4.4). Every step
+/// holds that revision in the undo window.
 ///
 /// ```
 /// find keys ──a transaction is full, or no keys remain──▶ prepare ──▶ commit ──▶ report
@@ -49,6 +50,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
   private static final Step<RollbackResponse> NO_RESPONSE = new Step<>(Optional.empty(), false);
 
   private final RollbackRequest request;
+  private final Selection selection;
   private final ServiceContext context;
   private final ChangedKeys keys = new ChangedKeys();
   private final RollbackQueue queue;
@@ -68,6 +70,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
     }
     Scan.checkLimit(request.getReportLimit());
     this.request = request;
+    this.selection = new Selection(request.getSelector());
     this.context = context;
     this.queue = queue;
     this.report = new RollbackReport(request.getReportLimit());
@@ -75,7 +78,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
 
   @Override
   public KeyRange range() {
-    return KeyRange.prefix(request.getPrefix());
+    return selection.span();
   }
 
   /// Also covers the transaction, which is in memory until the response is sent.
@@ -95,6 +98,10 @@ final class RollbackScan implements Scan<RollbackResponse> {
   public Step<RollbackResponse> next(View view) {
     if (planner == null) {
       planner = newPlanner(view.timeline());
+    }
+    context.store().undoWindow().hold(planner.targetRevision());
+    if (planner.targetRevision() < view.timeline().oldest()) {
+      return report.send(State.COMPACTED, view.header());
     }
     try {
       return keys.isDone() || queue.hasFullBatch()
@@ -116,13 +123,14 @@ final class RollbackScan implements Scan<RollbackResponse> {
       throw Scan.invalid("the base revision precedes the revision to return to");
     }
     report.setRevisions(timeline.time(target), base);
-    return new RollbackPlanner(context.access(), target, base, request.getIncludeLeased());
+    return new RollbackPlanner(
+        context.access(), request, selection, new Selection.Interval(target, base));
   }
 
   private Step<RollbackResponse> findKeys(RollbackPlanner planner, View view) {
     stepKeyBytes = 0;
     keys.advance(
-        view,
+        view.restrictedTo(selection.ranges()),
         planner.targetRevision(),
         key -> {
           planner.plan(key, view.txn()).ifPresent(this::enqueueOrSkip);
@@ -185,10 +193,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
             outcome -> {
               switch (outcome) {
                 case Outcome.Completed(ApplyResult.Applied applied) ->
-                    onSuccess.accept(
-                        ((TxnResponse) applied.response()).getSucceeded()
-                            ? finishBatch(batch.actions(), context.headers().at(applied.revision()))
-                            : retry());
+                    onSuccess.accept(onApplied(batch, applied));
                 case Outcome.Completed(ApplyResult.Rejected(var rejection)) -> {
                   if (isRace(rejection)) {
                     onSuccess.accept(retry());
@@ -199,6 +204,14 @@ final class RollbackScan implements Scan<RollbackResponse> {
                 case Outcome.Failed(var failure) -> onFailure.accept(toStatus(failure, batch));
               }
             });
+  }
+
+  private Step<RollbackResponse> onApplied(Batch batch, ApplyResult.Applied applied) {
+    if (!((TxnResponse) applied.response()).getSucceeded()) {
+      return retry();
+    }
+    report.addWrittenRevision(applied.revision());
+    return finishBatch(batch.actions(), context.headers().at(applied.revision()));
   }
 
   private static boolean isRace(Rejection rejection) {

@@ -66,6 +66,18 @@ interface Scan<T> {
       return readable.stream().anyMatch(part -> part.contains(key));
     }
 
+    /// Returns a view in which only the keys of these ranges are readable.
+    ///
+    /// @param ranges disjoint, and in key order
+    View restrictedTo(List<KeyRange> ranges) {
+      List<KeyRange> parts =
+          ranges.stream()
+              .flatMap(range -> readable.stream().map(range::intersect))
+              .filter(part -> !part.isEmpty())
+              .toList();
+      return new View(txn, parts, header, timeline);
+    }
+
     /// Returns the number and size of the readable keys at the current revision.
     KeyUsage readableUsage() {
       return readable.stream().map(txn::usage).reduce(KeyUsage.ZERO, KeyUsage::plus);

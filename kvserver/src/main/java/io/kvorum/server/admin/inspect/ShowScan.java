@@ -1,8 +1,6 @@
 package io.kvorum.server.admin.inspect;
 
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
-import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ShowResponse;
 import java.util.Optional;
@@ -36,9 +34,15 @@ final class ShowScan implements Scan<ShowResponse> {
     long revision = view.timeline().resolve(request.getAt());
     ShowResponse.Builder response =
         ShowResponse.newBuilder().setHeader(view.header()).setRevision(revision);
-    for (KeyValue kv : view.txn().range(RangeQuery.all(range()), revision).kvs()) {
-      response.setVersion(formatter.format(kv)).setModified(view.timeline().info(kv.modRevision()));
-    }
+    view.txn()
+        .versions()
+        .chain(request.getKey())
+        .at(revision)
+        .ifPresent(
+            version ->
+                response
+                    .setVersion(formatter.format(version.load()))
+                    .setModified(Timeline.info(version)));
     return new Step<>(Optional.of(response.build()), true);
   }
 }

@@ -9,12 +9,16 @@ import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.HistoryUsageRequest;
+import io.kvorum.proto.admin.HistoryUsageResponse;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LeasesResponse;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
+import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -26,6 +30,7 @@ import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.StoreUsage;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ServiceContext;
@@ -95,6 +100,7 @@ public final class StoreInspector {
       response
           .setHeader(context.headers().at(txn.currentRevision()))
           .setOldest(timeline.time(timeline.oldest()))
+          .setCompactRevision(Math.max(0, txn.compactedRevision()))
           .setCurrent(timeline.time(txn.currentRevision()));
       request
           .getSelectorsList()
@@ -126,6 +132,7 @@ public final class StoreInspector {
         StoreUsage.newBuilder()
             .setLiveBytes(txn.sizeBytes() - txn.historyBytes())
             .setHistoryBytes(txn.historyBytes())
+            .setUndoWindowBytes(context.store().undoWindow().bytes())
             .setQuotaBytes(Math.max(0, context.quota().quotaBytes()));
     context.quota().timeUntilFull().ifPresent(time -> usage.setSecondsUntilQuota(time.toSeconds()));
     return Optional.of(usage.build());
@@ -154,6 +161,28 @@ public final class StoreInspector {
   public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
     RollbackQueue queue = new RollbackQueue(maxTxnOperations, sizes.requestBytes());
     start(() -> new RollbackScan(request, context, queue), observer);
+  }
+
+  public void historyUsage(
+      HistoryUsageRequest request, StreamObserver<HistoryUsageResponse> observer) {
+    start(() -> new HistoryUsageScan(request), observer);
+  }
+
+  /// Goes through the log, and so is not a scan.
+  public void purge(PurgeRequest request, StreamObserver<PurgeResponse> observer) {
+    Reply<PurgeResponse> reply = Reply.to(observer);
+    if (request.getRevision() < 1) {
+      reply.fail(Scan.invalid("the revision is not positive").getStatus());
+      return;
+    }
+    // A copy has no unknown fields, which would enter the log.
+    var known = PurgeRequest.newBuilder().setRevision(request.getRevision());
+    context
+        .writes()
+        .propose(
+            LogCommand.newBuilder().setPurge(known),
+            reply,
+            (response, header) -> PurgeResponse.newBuilder().setHeader(header).build());
   }
 
   private <T> void start(Supplier<Scan<T>> factory, StreamObserver<T> observer) {

@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.proto.admin.RevisionInfo;
 import io.kvorum.proto.admin.RevisionSelector;
@@ -38,7 +39,7 @@ final class Timeline {
 
   /// Returns the oldest revision that can be read.
   long oldest() {
-    return Math.min(Math.max(1, txn.compactedRevision()), txn.currentRevision());
+    return Math.min(Math.max(1, txn.retainedRevision()), txn.currentRevision());
   }
 
   /// Returns the selected revision, or the current one if the selector is empty.
@@ -76,14 +77,17 @@ final class Timeline {
 
   /// Searches for the last revision that is not later than a time. The revisions without a time
   /// come first (mvcc-T1). They were created or restored at an unknown time before this member
-  /// started. From then on, the last of them was current until its successor.
-  private long revisionAt(long timeMillis) {
+  /// started. From then on, the last of them was current until its successor. Revision 1, the empty
+  /// store, also stands for all times before the cluster existed.
+  private long revisionAt(long wantedMillis) {
+    long timeMillis = Math.max(0, wantedMillis);
     long firstOrdered = Math.max(oldest(), txn.timeDecreaseRevision());
     long revision = searchOrdered(firstOrdered, timeMillis);
     if (revision < firstOrdered && firstOrdered > oldest()) {
       revision = searchUnordered(firstOrdered, timeMillis);
     }
-    if (revision < oldest() || (timeMillis < startMillis && metadata(revision).isEmpty())) {
+    boolean isUnknown = revision > 1 && timeMillis < startMillis && metadata(revision).isEmpty();
+    if (revision < oldest() || isUnknown) {
       throw outOfRange("no revision is known for " + Instant.ofEpochMilli(timeMillis));
     }
     if (revision < txn.currentRevision() && isInTheFuture(timeOf(revision + 1))) {
@@ -184,18 +188,26 @@ final class Timeline {
 
   /// Returns a revision with its time, principal and cause, as far as they are known.
   RevisionInfo info(long revision) {
+    return info(revision, metadata(revision));
+  }
+
+  /// Describes the revision of a change. A put knows its own, even once that has been compacted.
+  static RevisionInfo info(StoredVersion change) {
+    return info(change.modRevision(), change.origin());
+  }
+
+  private static RevisionInfo info(long revision, Optional<RevisionMetadata> origin) {
     RevisionInfo.Builder info = RevisionInfo.newBuilder().setRevision(revision);
-    metadata(revision)
-        .ifPresent(
-            metadata ->
-                info.setTimeMillis(metadata.timeMillis())
-                    .setPrincipal(metadata.user())
-                    .setCause(
-                        switch (metadata.cause()) {
-                          case REQUEST -> RevisionInfo.Cause.REQUEST;
-                          case INTERNAL -> RevisionInfo.Cause.INTERNAL;
-                          case LEASE_EXPIRY -> RevisionInfo.Cause.LEASE_EXPIRY;
-                        }));
+    origin.ifPresent(
+        metadata ->
+            info.setTimeMillis(metadata.timeMillis())
+                .setPrincipal(metadata.user())
+                .setCause(
+                    switch (metadata.cause()) {
+                      case REQUEST -> RevisionInfo.Cause.REQUEST;
+                      case INTERNAL -> RevisionInfo.Cause.INTERNAL;
+                      case LEASE_EXPIRY -> RevisionInfo.Cause.LEASE_EXPIRY;
+                    }));
     return info.build();
   }
 

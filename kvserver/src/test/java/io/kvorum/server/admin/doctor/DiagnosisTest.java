@@ -34,7 +34,10 @@ class DiagnosisTest {
         commit_index: 900 earlier_commit_index: 800 applied_index: 900
       }
       disk { recent_syncs: 32 }
-      history { revision: 4711 size_bytes: 2048 auto_compaction: true }
+      history {
+        revision: 4711 size_bytes: 2048 auto_compaction: true
+        undo_window { oldest_revision: 17 age_millis: 86400000 }
+      }
       backups { download_age_millis: 180000 }
       auth_enabled: true
       listeners { url: "https://0.0.0.0:2379" exposed: true tls: true }
@@ -94,7 +97,7 @@ class DiagnosisTest {
   }
 
   private DoctorResponse diagnose() {
-    return Diagnosis.of(cluster());
+    return Diagnosis.of(cluster(), Optional.empty());
   }
 
   private ClusterReport cluster() {
@@ -164,10 +167,20 @@ class DiagnosisTest {
             "alarms: No alarm is active.",
             "quota: The store uses 1.0 MiB, which is 1% of the 100.0 MiB quota of n1.",
             "compaction: The history is compacted automatically.",
+            "undo: Undo reaches back to revision 17, 24 hours ago.",
             "backup: The latest known backup was downloaded from n1 3 minutes ago.",
             "certificates: The first certificate expires in 14 days.",
             "tls: All client and peer traffic that crosses the network uses TLS.",
             "auth: Authentication is enabled.");
+  }
+
+  @Test
+  void oneUndoWindowCutShort_diagnosed_reportsThatOne() {
+    change(3, "history { undo_window { oldest_revision: 40 age_millis: 600000 limit: DISK } }");
+
+    assertThat(diagnose().getFindings(0).getMessage())
+        .isEqualTo(
+            "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 was cut short to free disk space.");
   }
 
   @Test

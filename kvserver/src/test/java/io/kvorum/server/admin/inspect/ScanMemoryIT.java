@@ -91,7 +91,13 @@ class ScanMemoryIT {
 
   @Test
   void hugeKeys_compared_positionIsCharged() {
-    assertThat(bytesChargedFor(admin.diff(DiffRequest.newBuilder().setFrom(at(1)).build())))
+    assertThat(
+            bytesChargedFor(
+                admin.diff(
+                    DiffRequest.newBuilder()
+                        .setSelector(UndoClient.prefix(""))
+                        .setFrom(at(1))
+                        .build())))
         .isGreaterThan(KEY_BYTES);
   }
 

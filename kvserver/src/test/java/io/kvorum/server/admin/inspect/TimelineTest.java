@@ -88,9 +88,9 @@ class TimelineTest {
         .containsExactly(1L, 1L, 2L, 2L, 4L, 5L);
     assertThat(LongStream.of(0, 30_000, 30_001).map(this::ago)).containsExactly(5L, 5L, 4L);
     assertThat(resolve(RevisionSelector.newBuilder())).isEqualTo(5);
-    assertThatThrownBy(() -> at(START_MILLIS - 1)).hasMessageStartingWith("OUT_OF_RANGE");
+    assertThat(at(START_MILLIS - 1)).isEqualTo(1);
     assertThatThrownBy(() -> ago(-1)).hasMessageStartingWith("INVALID_ARGUMENT");
-    assertThatThrownBy(() -> ago(Long.MAX_VALUE)).hasMessageStartingWith("OUT_OF_RANGE");
+    assertThat(ago(Long.MAX_VALUE)).isEqualTo(1);
   }
 
   @Test

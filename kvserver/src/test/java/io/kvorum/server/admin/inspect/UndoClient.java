@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
@@ -78,7 +79,15 @@ record UndoClient(Channel channel) {
   }
 
   static RollbackRequest.Builder rollbackOf(String prefix, long revision) {
-    return RollbackRequest.newBuilder().setPrefix(bytes(prefix)).setTo(at(revision));
+    return RollbackRequest.newBuilder().setSelector(prefix(prefix)).setTo(at(revision));
+  }
+
+  static KeySelector prefix(String prefix) {
+    return KeySelector.newBuilder().addPrefixes(bytes(prefix)).build();
+  }
+
+  static KeySelector key(String key) {
+    return KeySelector.newBuilder().addKeys(bytes(key)).build();
   }
 
   /// Returns `key KIND RESULT` for each action.

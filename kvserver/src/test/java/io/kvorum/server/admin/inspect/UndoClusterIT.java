@@ -147,7 +147,9 @@ class UndoClusterIT {
     await().atMost(Duration.ofSeconds(30)).until(() -> leader.get("lock", 0).isEmpty());
 
     List<KeyChange> changes =
-        all(follower.admin().history(HistoryRequest.newBuilder().setKey(bytes("lock")).build()))
+        all(follower
+                .admin()
+                .history(HistoryRequest.newBuilder().setSelector(UndoClient.key("lock")).build()))
             .getLast()
             .getChangesList();
 

@@ -20,6 +20,7 @@ import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.RevisionInfo;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
@@ -100,14 +101,14 @@ class UndoFailureIT {
   }
 
   @Test
-  void keyCreatedAndDeletedAfterTheBase_rollback_restoresIt() {
+  void keyCreatedAndDeletedAfterTheBase_rollback_isAConflict() {
     long target = putAndDelete(1);
     put("p/000", "theirs");
     write(txn -> txn.deleteRange(KeyRange.all()));
 
     var responses = client.rollback(rollbackOf("p/", target).setBaseRevision(target + 1));
 
-    assertThat(actions(responses)).containsExactly("p/000 RESTORE APPLIED");
+    assertThat(actions(responses)).containsExactly("p/000 RESTORE CONFLICT");
   }
 
   @Test
@@ -125,9 +126,35 @@ class UndoFailureIT {
   }
 
   @Test
-  void largeRollback_targetCompactedMidway_endsWithTheTotals() {
+  void largeRollback_targetCompactedMidway_keepsWhatItNeeds() {
     long target = putAndDelete(MANY);
-    before(2, () -> applyEntry(batch -> batch.compact(target + 1)));
+    before(2, () -> applyEntry(batch -> batch.compact(target + 2)));
+
+    List<RollbackResponse> responses = client.rollback(rollbackOf("p/", target));
+
+    assertThat(responses.getLast().getSummary())
+        .isEqualTo(summary(State.COMPLETE).setRestored(MANY).build());
+  }
+
+  @Test
+  void lockKey_rolledBackWithLeasedKeys_isSkipped() {
+    long target = onApplyThread(() -> server.lease(0x7a, "p/7a"));
+    write(txn -> txn.deleteRange(KeyRange.all()));
+
+    var responses = client.rollback(rollbackOf("p/", target).setIncludeLeased(true));
+
+    assertThat(actions(responses)).containsExactly("p/7a RESTORE SKIPPED_LEASED");
+  }
+
+  @Test
+  void largeRollback_targetPurgedMidway_endsWithTheTotals() {
+    long target = putAndDelete(MANY);
+    before(
+        2,
+        () -> {
+          applyEntry(batch -> batch.compact(target + 1));
+          applyEntry(batch -> batch.purge(target + 1));
+        });
 
     List<RollbackResponse> responses = client.rollback(rollbackOf("p/", target));
 
@@ -223,7 +250,10 @@ class UndoFailureIT {
     long revision = put("k", "v");
 
     var responses =
-        all(client.admin().history(HistoryRequest.newBuilder().setPrefix(true).build()));
+        all(
+            client
+                .admin()
+                .history(HistoryRequest.newBuilder().setSelector(UndoClient.prefix("")).build()));
 
     assertThat(responses.getLast().getChanges(0).getRevision())
         .isEqualTo(RevisionInfo.newBuilder().setRevision(revision).build());
@@ -233,7 +263,7 @@ class UndoFailureIT {
   void prefixHistory_overtakenByCompaction_endsThereUnlessSinceIsSet() {
     long first = putAndDelete(1);
     putAndDelete(2_000);
-    HistoryRequest.Builder request = HistoryRequest.newBuilder().setPrefix(true);
+    HistoryRequest.Builder request = HistoryRequest.newBuilder().setSelector(UndoClient.prefix(""));
     compactBeforeSecondStep(first + 1);
     assertFails(
         "OUT_OF_RANGE",
@@ -245,7 +275,7 @@ class UndoFailureIT {
     assertThat(responses.stream().flatMap(response -> response.getChangesList().stream()))
         .hasSize(2_000)
         .noneMatch(change -> change.hasVersion());
-    assertThat(responses.getLast().getCompactRevision()).isEqualTo(first + 3);
+    assertThat(responses.getLast().getRetainedRevision()).isEqualTo(first + 3);
   }
 
   private void compactBeforeSecondStep(long revision) {
@@ -263,8 +293,9 @@ class UndoFailureIT {
     long compacted = putAndDelete(1);
     put("p/000", "again");
     applyEntry(batch -> batch.compact(compacted + 1));
-    HistoryRequest history = HistoryRequest.newBuilder().setKey(bytes("k")).build();
-    DiffRequest diff = DiffRequest.newBuilder().setFrom(at(compacted)).build();
+    HistoryRequest history = HistoryRequest.newBuilder().setSelector(UndoClient.key("k")).build();
+    DiffRequest diff =
+        DiffRequest.newBuilder().setSelector(UndoClient.prefix("")).setFrom(at(compacted)).build();
 
     assertFails(
         "INVALID_ARGUMENT", () -> all(client.admin().history(HistoryRequest.getDefaultInstance())));
@@ -277,6 +308,14 @@ class UndoFailureIT {
     assertFails(
         "INVALID_ARGUMENT", () -> all(client.admin().diff(DiffRequest.getDefaultInstance())));
     assertFails("OUT_OF_RANGE", () -> all(client.admin().diff(diff)));
+    for (String glob : List.of("a\\", "*".repeat(1_025))) {
+      var selector = KeySelector.newBuilder().addGlobs(bytes(glob));
+      assertFails(
+          "INVALID_ARGUMENT",
+          () -> all(client.admin().diff(diff.toBuilder().setSelector(selector).build())));
+    }
+    assertFails(
+        "INVALID_ARGUMENT", () -> client.rollback(rollbackOf("", compacted + 1).clearSelector()));
     assertFails("INVALID_ARGUMENT", () -> client.rollback(RollbackRequest.newBuilder()));
     assertFails("OUT_OF_RANGE", () -> client.rollback(rollbackOf("p/", compacted)));
     assertFails(

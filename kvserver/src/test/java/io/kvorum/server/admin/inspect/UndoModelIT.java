@@ -19,7 +19,10 @@ import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.KeyVersion;
+import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.proto.admin.RollbackSummary;
 import io.kvorum.proto.admin.ValueOptions;
@@ -53,9 +56,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares History, Diff and Rollback with a list of all changes, over a random history that
-/// includes the rollbacks' own writes (spec/admin.md §4).
+/// includes compactions, purges, and the rollbacks' own writes (spec/admin.md §4).
 class UndoModelIT {
-  private static final int ROUNDS = 80;
+  private static final int ROUNDS = 200;
   private static final int MAX_TXN_OPS = 4;
   private static final List<String> PREFIXES = List.of("", "a/", "b/", "c/", "d/", "a/1");
   private static final List<String> KEYS =
@@ -71,6 +74,16 @@ class UndoModelIT {
 
   private record Change(String key, long revision, String user, Optional<Entry> entry) {}
 
+  /// A selector, and the keys that it matches.
+  private record Selector(KeySelector message, Predicate<String> matches) {
+    boolean isByAuthor(Change change) {
+      return message.getAuthor().isEmpty() || message.getAuthor().equals(change.user());
+    }
+  }
+
+  /// The revisions `(after, last]`.
+  private record Interval(long after, long last) {}
+
   private record User(
       String name, UndoClient client, Predicate<String> reads, Predicate<String> writes) {}
 
@@ -80,6 +93,7 @@ class UndoModelIT {
   private final Set<String> outcomes = new TreeSet<>();
   private long revision = 1;
   private long compactRevision;
+  private long retainedRevision;
 
   @Test
   void randomHistory_inspectedAndRolledBack_matchesModel(@TempDir Path directory) throws Exception {
@@ -106,14 +120,18 @@ class UndoModelIT {
       for (int round = 0; round < ROUNDS; round++) {
         for (int i = random.nextInt(8); i >= 0; i--) {
           writeRandomly(root.client());
+          if (random.nextInt(3) == 0) {
+            String key = pick(KEYS.stream().filter(alice.writes()).toList());
+            String value = pick(VALUES);
+            revision = alice.client().put(key, value);
+            changes.add(
+                new Change(key, revision, "alice", Optional.of(new Entry(value, 0, revision))));
+          }
         }
         User user = random.nextBoolean() ? root : alice;
-        String prefix =
-            pick(PREFIXES.stream().filter(p -> p.isEmpty() || user.reads().test(p)).toList());
-        checkHistory(user, prefix, true);
-        checkHistory(user, pick(KEYS.stream().filter(user.reads()).toList()), false);
-        checkDiff(user, prefix);
-        checkRollback(user, prefix);
+        checkHistory(user, randomSelector(user));
+        checkDiff(user, randomSelector(user));
+        checkRollback(user, randomSelector(user));
         for (String directoryName : List.of("a/", "b/", "c/", "d/")) {
           assertThat(root.client().get(directoryName, 0)).isEqualTo(values(directoryName));
         }
@@ -130,11 +148,68 @@ class UndoModelIT {
             "APPLIED",
             "SKIPPED_LEASED",
             "SKIPPED_DENIED",
+            "SKIPPED_CHANGED",
             "CONFLICT",
+            "compacted",
             "ABORTED",
             "atomic",
             "split");
     assertThat(embedded.exitCodes()).isEmpty();
+  }
+
+  private Selector randomSelector(User user) {
+    KeySelector.Builder message = KeySelector.newBuilder();
+    Predicate<String> matches = _ -> false;
+    for (int i = random.nextInt(3); i >= 0; i--) {
+      switch (random.nextInt(4)) {
+        case 0 -> {
+          String key = pick(KEYS.stream().filter(user.reads()).toList());
+          message.addKeys(bytes(key));
+          matches = matches.or(key::equals);
+        }
+        case 1 -> {
+          String glob = pick(List.of("*/1", "a/1*", "?/?", "*0", "d\\/*"));
+          message.addGlobs(bytes(glob));
+          matches = matches.or(key -> key.matches(glob.replace("?", ".").replace("*", ".*")));
+        }
+        default -> {
+          String prefix =
+              pick(PREFIXES.stream().filter(p -> p.isEmpty() || user.reads().test(p)).toList());
+          message.addPrefixes(bytes(prefix));
+          matches = matches.or(key -> key.startsWith(prefix));
+        }
+      }
+    }
+    message
+        .setAuthor(pick(List.of("", "", "", "root", "alice")))
+        .setOnlyDeleted(random.nextInt(5) == 0);
+    return new Selector(message.build(), matches.and(user.reads()));
+  }
+
+  /// Returns the revisions of a key that the selector undoes in `(after, last]`.
+  private Optional<Interval> selected(Selector selector, String key, long after, long last) {
+    Optional<Interval> interval = Optional.of(new Interval(after, last));
+    if (!selector.message().getAuthor().isEmpty()) {
+      List<Change> run =
+          changesOf(key).stream()
+              .filter(change -> change.revision() > after && change.revision() <= last)
+              .dropWhile(change -> !selector.isByAuthor(change))
+              .takeWhile(selector::isByAuthor)
+              .toList();
+      interval =
+          run.stream()
+              .findFirst()
+              .map(newest -> new Interval(run.getLast().revision() - 1, newest.revision()));
+    }
+    return interval.filter(
+        it ->
+            selector.matches().test(key)
+                && !(selector.message().getOnlyDeleted() && entryAt(key, it.last()).isPresent()));
+  }
+
+  /// Returns a key's changes, newest first.
+  private List<Change> changesOf(String key) {
+    return changes.reversed().stream().filter(change -> change.key().equals(key)).toList();
   }
 
   private void writeRandomly(UndoClient root) {
@@ -150,7 +225,7 @@ class UndoModelIT {
         }
       }
       case 2 -> {
-        long next = Math.max(compactRevision, revision - random.nextInt(30));
+        long next = Math.max(compactRevision, revision - random.nextInt(10));
         if (next > compactRevision) {
           var _ =
               root.kv()
@@ -160,6 +235,11 @@ class UndoModelIT {
                           .setPhysical(random.nextInt(4) == 0)
                           .build());
           compactRevision = next;
+          if (random.nextInt(4) == 0) {
+            retainedRevision = Math.max(Math.max(1, retainedRevision), next - random.nextInt(10));
+            var _ =
+                root.admin().purge(PurgeRequest.newBuilder().setRevision(retainedRevision).build());
+          }
         }
       }
       case 3, 4, 5 -> {
@@ -195,14 +275,13 @@ class UndoModelIT {
     keys.forEach(key -> changes.add(new Change(key, revision, "root", Optional.empty())));
   }
 
-  private void checkHistory(User user, String key, boolean isPrefix) {
+  private void checkHistory(User user, Selector selector) {
     long since = random.nextBoolean() ? 0 : recentRevision();
     long until = random.nextBoolean() ? revision : recentRevision();
     int limit = random.nextInt(3) * 3;
     HistoryRequest.Builder request =
         HistoryRequest.newBuilder()
-            .setKey(bytes(key))
-            .setPrefix(isPrefix)
+            .setSelector(selector.message())
             .setUntil(at(until))
             .setLimit(limit)
             .setValues(CONTENT);
@@ -214,10 +293,10 @@ class UndoModelIT {
 
     List<String> expected =
         changes.reversed().stream()
-            .filter(change -> isPrefix ? change.key().startsWith(key) : change.key().equals(key))
-            .filter(change -> user.reads().test(change.key()))
+            .filter(change -> selector.matches().test(change.key()) && selector.isByAuthor(change))
+            .filter(change -> !selector.message().getOnlyDeleted() || change.entry().isEmpty())
             .filter(change -> change.revision() > since && change.revision() <= until)
-            .filter(change -> change.revision() >= compactRevision)
+            .filter(change -> change.revision() >= retainedRevision)
             .map(
                 change ->
                     line(change.key(), change.revision(), change.user(), describe(change.entry())))
@@ -235,16 +314,16 @@ class UndoModelIT {
         .as("%s", request)
         .isEqualTo(limited(expected, limit));
     assertThat(responses.getLast().getMore()).isEqualTo(limit > 0 && expected.size() > limit);
-    assertThat(responses.getLast().getCompactRevision()).isEqualTo(compactRevision);
+    assertThat(responses.getLast().getRetainedRevision()).isEqualTo(retainedRevision);
   }
 
-  private void checkDiff(User user, String prefix) {
+  private void checkDiff(User user, Selector selector) {
     long from = recentRevision();
     long to = recentRevision();
     int limit = random.nextInt(3) * 2;
     DiffRequest request =
         DiffRequest.newBuilder()
-            .setPrefix(bytes(prefix))
+            .setSelector(selector.message())
             .setFrom(at(from))
             .setTo(at(to))
             .setLimit(limit)
@@ -254,7 +333,11 @@ class UndoModelIT {
     List<DiffResponse> responses = all(user.client().admin().diff(request));
 
     List<String> expected =
-        differingKeys(user, prefix, from, to).stream()
+        KEYS.stream()
+            .filter(
+                key ->
+                    selected(selector, key, Math.min(from, to), Math.max(from, to)).isPresent()
+                        && differs(key, from, to))
             .map(key -> line(key, describe(entryAt(key, from)), describe(entryAt(key, to))))
             .toList();
     assertThat(
@@ -271,13 +354,15 @@ class UndoModelIT {
     assertThat(responses.getLast().getMore()).isEqualTo(limit > 0 && expected.size() > limit);
   }
 
-  private void checkRollback(User user, String prefix) {
+  private void checkRollback(User user, Selector selector) {
     long target = recentRevision();
     long base = random.nextBoolean() ? revision : Math.max(target, recentRevision());
     boolean isDryRun = random.nextInt(4) == 0;
     boolean includesLeased = random.nextBoolean();
     var request =
-        rollbackOf(prefix, target)
+        rollbackOf("", target)
+            .setSelector(selector.message())
+            .setSkipChanged(random.nextBoolean())
             .setBaseRevision(base)
             .setDryRun(isDryRun)
             .setIncludeLeased(includesLeased);
@@ -285,9 +370,14 @@ class UndoModelIT {
     List<RollbackResponse> responses = user.client().rollback(request);
 
     Map<String, String> results = new TreeMap<>();
-    differingKeys(user, prefix, target, base).stream()
-        .filter(key -> differs(key, target, revision))
-        .forEach(key -> results.put(key, expectedResult(user, key, target, base, includesLeased)));
+    Map<String, Interval> intervals = new TreeMap<>();
+    for (String key : KEYS) {
+      selected(selector, key, target, base)
+          .filter(it -> differs(key, it.after(), it.last()) && differs(key, it.after(), revision))
+          .ifPresent(it -> intervals.put(key, it));
+    }
+    intervals.forEach(
+        (key, interval) -> results.put(key, expectedResult(user, key, interval, request.build())));
     List<String> queued =
         results.keySet().stream()
             .filter(key -> !Objects.requireNonNull(results.get(key)).startsWith("SKIPPED"))
@@ -297,7 +387,9 @@ class UndoModelIT {
     results.values().removeIf(result -> isAborted && result.equals("APPLIED"));
     List<String> expected = new ArrayList<>();
     results.forEach(
-        (key, result) -> expected.add(line(key, expectedKind(key, target, base), result)));
+        (key, result) ->
+            expected.add(
+                line(key, expectedKind(key, Objects.requireNonNull(intervals.get(key))), result)));
     RollbackSummary summary = responses.getLast().getSummary();
     assertThat(actions(responses)).as("%s", request).containsExactlyInAnyOrderElementsOf(expected);
     assertThat(summary)
@@ -311,29 +403,43 @@ class UndoModelIT {
                 .setDeleted(count(expected, "DELETE APPLIED"))
                 .setSkippedLeased(count(expected, "SKIPPED_LEASED"))
                 .setSkippedDenied(count(expected, "SKIPPED_DENIED"))
+                .setSkippedChanged(count(expected, "SKIPPED_CHANGED"))
                 .setConflicts(count(expected, "CONFLICT"))
                 .build());
 
+    for (RollbackResponse response : responses) {
+      for (var action : response.getActionsList()) {
+        Change last = changesOf(action.getKey().toStringUtf8()).getFirst();
+        assertThat(
+                line(action.getLastChange().getRevision(), action.getLastChange().getPrincipal()))
+            .isEqualTo(line(last.revision(), last.user()));
+      }
+    }
+    outcomes.add(target < compactRevision && !expected.isEmpty() ? "compacted" : "uncompacted");
     expected.forEach(action -> outcomes.addAll(List.of(action.split(" "))));
     outcomes.addAll(List.of(summary.getState().name(), isAtomic ? "atomic" : "split"));
     for (int i = 0; !isDryRun && i < queued.size(); i += MAX_TXN_OPS) {
       List<String> batch = queued.subList(i, Math.min(queued.size(), i + MAX_TXN_OPS));
       recordRollback(
-          user, batch.stream().filter(key -> "APPLIED".equals(results.get(key))).toList(), target);
+          user,
+          batch.stream().filter(key -> "APPLIED".equals(results.get(key))).toList(),
+          intervals);
     }
     assertThat(responses.getLast().getHeader().getRevision()).isEqualTo(revision);
   }
 
-  private String expectedKind(String key, long target, long base) {
-    return entryAt(key, target).isEmpty()
+  private String expectedKind(String key, Interval interval) {
+    return entryAt(key, interval.after()).isEmpty()
         ? "DELETE"
-        : entryAt(key, base).isEmpty() ? "RESTORE" : "REVERT";
+        : entryAt(key, interval.last()).isEmpty() ? "RESTORE" : "REVERT";
   }
 
-  private String expectedResult(
-      User user, String key, long target, long base, boolean includesLeased) {
+  private String expectedResult(User user, String key, Interval interval, RollbackRequest request) {
+    long target = interval.after();
+    long base = interval.last();
     long lease = entryAt(key, target).map(Entry::lease).orElse(0L);
-    if (!includesLeased && (lease != 0 || entryAt(key, base).map(Entry::lease).orElse(0L) != 0)) {
+    if (!request.getIncludeLeased()
+        && (lease != 0 || entryAt(key, base).map(Entry::lease).orElse(0L) != 0)) {
       return "SKIPPED_LEASED";
     }
     boolean mayAttach =
@@ -345,27 +451,27 @@ class UndoModelIT {
     if (!user.writes().test(key) || !mayAttach) {
       return "SKIPPED_DENIED";
     }
-    return entryAt(key, base).equals(entryAt(key, revision)) ? "APPLIED" : "CONFLICT";
+    List<Change> later =
+        changesOf(key).stream().filter(change -> change.revision() > base).toList();
+    if (later.isEmpty()) {
+      return "APPLIED";
+    }
+    return request.getSkipChanged() || later.getLast().revision() <= request.getBaseRevision()
+        ? "SKIPPED_CHANGED"
+        : "CONFLICT";
   }
 
-  private void recordRollback(User user, List<String> keys, long target) {
+  private void recordRollback(User user, List<String> keys, Map<String, Interval> intervals) {
     revision += keys.isEmpty() ? 0 : 1;
     for (String key : keys) {
       Optional<Entry> entry =
-          entryAt(key, target)
+          entryAt(key, Objects.requireNonNull(intervals.get(key)).after())
               .map(
                   old ->
                       new Entry(
                           old.value(), leases.contains(old.lease()) ? old.lease() : 0, revision));
       changes.add(new Change(key, revision, user.name(), entry));
     }
-  }
-
-  private List<String> differingKeys(User user, String prefix, long first, long second) {
-    return KEYS.stream()
-        .filter(
-            key -> key.startsWith(prefix) && user.reads().test(key) && differs(key, first, second))
-        .toList();
   }
 
   private boolean differs(String key, long first, long second) {
@@ -393,7 +499,7 @@ class UndoModelIT {
   }
 
   private long recentRevision() {
-    return Math.max(Math.max(1, compactRevision), revision - random.nextInt(25));
+    return Math.max(Math.max(1, retainedRevision), revision - random.nextInt(25));
   }
 
   private <T> T pick(List<T> choices) {

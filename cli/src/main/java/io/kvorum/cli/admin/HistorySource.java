@@ -1,0 +1,29 @@
+package io.kvorum.cli.admin;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.DiffResponse;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.RollbackResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// Where the past comes from: the cluster's own history, or a backup file. The methods block, pass
+/// each response to a consumer, and return the last one.
+interface HistorySource extends AutoCloseable {
+  @CanIgnoreReturnValue
+  HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer);
+
+  DiffResponse diff(DiffRequest request, Consumer<DiffResponse> consumer);
+
+  /// @param interruption fails to make this method throw the same exception as soon as possible
+  RollbackResponse rollback(
+      RollbackRequest request,
+      Consumer<RollbackResponse> consumer,
+      CompletableFuture<?> interruption);
+
+  @Override
+  default void close() {}
+}

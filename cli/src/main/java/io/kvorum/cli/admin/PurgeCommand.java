@@ -1,0 +1,120 @@
+package io.kvorum.cli.admin;
+
+import static io.kvorum.cli.command.Rpcs.await;
+
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.RevisionArgument;
+import io.kvorum.cli.command.Rpcs;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.admin.RevisionsRequest;
+import io.kvorum.proto.admin.RevisionsResponse;
+import io.kvorum.proto.etcd.Member;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Erases history for good, for example a secret that has leaked. A compaction alone leaves it in
+/// the undo window, and in files that have not been rewritten yet.
+@Command(
+    name = "purge",
+    description =
+        "Erase the history before a revision from every member's store. It cannot be undone.")
+final class PurgeCommand implements Runnable {
+  private final CommandContext context;
+
+  @Parameters(
+      paramLabel = "<when>",
+      description = "The oldest revision, time or age to keep; 0s keeps only the present.")
+  private RevisionArgument target = RevisionArgument.none();
+
+  @Option(
+      names = {"-y", "--yes"},
+      description = "Do not ask for confirmation.")
+  private boolean confirmed;
+
+  PurgeCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public void run() {
+    if (target.equals(RevisionArgument.none())) {
+      throw CommandException.badArguments("0 is not a revision; 0s keeps only the present");
+    }
+    RpcClient client = context.client();
+    long revision = target.resolve(() -> client);
+    RevisionsResponse bounds =
+        await(client.admin().revisions(RevisionsRequest.getDefaultInstance()));
+    if (revision < 1 || revision > bounds.getCurrent().getRevision()) {
+      throw CommandException.badArguments("revision " + revision + " does not exist");
+    }
+    if (!confirmed) {
+      context.warn("Nothing before revision " + revision + " can be read or undone afterward.");
+      Confirmation.ask(context);
+    }
+
+    if (revision > bounds.getCompactRevision()) {
+      compact(client, revision);
+    }
+    await(client.admin().purge(revision));
+    context.println("Purged the history before revision " + revision + ".");
+    List<String> pending = new ArrayList<>();
+    for (Member member : await(client.members().list()).getMembersList()) {
+      if (!erase(member)) {
+        pending.add(Humanize.name(member.getName()));
+      }
+    }
+    context.println(
+        """
+
+        The purge cannot reach these copies:
+          * Backups, scheduled or not, and snapshots of the members' volumes.
+          * Each member's Raft log, until later writes have replaced its segments.
+          * The directories stale-N and etcd-original in the members' data and log directories.
+          * Standbys, mirrors, and the caches of clients.
+          * Blocks that the file system has freed but not overwritten.
+        If a credential has leaked, replace it.""");
+    if (!pending.isEmpty()) {
+      throw new CommandException(
+          "the data is still in the files of "
+              + String.join(", ", pending)
+              + "; repeat the command later");
+    }
+  }
+
+  /// Another client may compact first.
+  private static void compact(RpcClient client, long revision) {
+    try {
+      await(client.kv().compact(revision));
+    } catch (RpcException e) {
+      if (await(client.admin().revisions(RevisionsRequest.getDefaultInstance()))
+              .getCompactRevision()
+          < revision) {
+        throw e;
+      }
+    }
+  }
+
+  /// Rewrites a member's files once it has applied the purge, and returns whether that succeeded.
+  private boolean erase(Member member) {
+    String name = Humanize.name(member.getName());
+    if (member.getClientURLsCount() == 0 || member.getIsLearner()) {
+      context.warn(name + ": it is a learner, or has not started");
+      return false;
+    }
+    String url = member.getClientURLs(0);
+    try {
+      await(context.client(url).admin().revisions(RevisionsRequest.getDefaultInstance()));
+      await(context.clientWithoutTimeout(url).maintenance().defragment());
+    } catch (RpcException e) {
+      context.warn(name + ": " + Rpcs.describe(e));
+      return false;
+    }
+    context.println("Rewrote the files of " + name + ".");
+    return true;
+  }
+}

@@ -1,0 +1,30 @@
+package io.kvorum.cli.admin;
+
+import io.kvorum.cli.command.CommandException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Consecutive revisions, written as `17` or `17..23`. Both ends are included.
+record RevisionSpan(long first, long last) {
+  private static final Pattern SYNTAX = Pattern.compile("([0-9]{1,18})(?:\\.\\.([0-9]{1,18}))?");
+
+  /// @throws CommandException if the text is invalid
+  static RevisionSpan parse(String text) {
+    Matcher numbers = SYNTAX.matcher(text);
+    if (numbers.matches()) {
+      long first = Long.parseLong(numbers.group(1));
+      long last = numbers.group(2) == null ? first : Long.parseLong(numbers.group(2));
+      if (first > 1 && last >= first) { // revision 1 is the empty store
+        return new RevisionSpan(first, last);
+      }
+    }
+    throw CommandException.badArguments(
+        "'%s' is not the revision of a change (17) or a range of them (17..23)"
+            .formatted(Escaping.text(text)));
+  }
+
+  @Override
+  public String toString() {
+    return first == last ? Long.toString(first) : first + ".." + last;
+  }
+}

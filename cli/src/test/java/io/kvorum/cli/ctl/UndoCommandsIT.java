@@ -1,0 +1,189 @@
+package io.kvorum.cli.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.SnapshotRequest;
+import io.kvorum.server.KvorumServer;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Stages mistakes on a new member, and undoes them after a compaction.
+class UndoCommandsIT {
+  private static final String NAMESPACE =
+      "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{%s\"name\":\"shop\"}}";
+
+  @TempDir private Path directory;
+
+  private KvorumServer server;
+  private RpcClient client;
+  private CtlFixture ctl;
+
+  @BeforeEach
+  void start() throws Exception {
+    server =
+        KvorumServer.builder()
+            .dataDir(directory.resolve("data"))
+            .ephemeralPorts()
+            .set("unsafe-no-fsync", "true")
+            .set("quota-backend-bytes", "4000000")
+            .start();
+    client = RpcClient.of(server.endpoint().toString());
+    ctl = new CtlFixture().connectedTo(server.endpoint().toString());
+    ctl.environment.put("ETCDCTL_COMMAND_TIMEOUT", "1m");
+  }
+
+  @AfterEach
+  void stop() {
+    ctl.close();
+    client.close();
+    server.close();
+  }
+
+  @CanIgnoreReturnValue
+  private long put(String key, String value) {
+    return client.kv().put(key, value).join().getHeader().getRevision();
+  }
+
+  @CanIgnoreReturnValue
+  private String output(String commandLine) {
+    return ctl.run(commandLine).output();
+  }
+
+  private List<String> keyValues() {
+    return client.kv().get(Get.of(KeyRange.all())).join().getKvsList().stream()
+        .map(kv -> kv.getKey().toStringUtf8() + "=" + kv.getValue().toStringUtf8())
+        .toList();
+  }
+
+  @Test
+  void deletedPrefix_undone_leavesLaterChangesAlone() {
+    List.of("a", "b", "c").forEach(name -> put("/app/" + name, "old"));
+    output("del --prefix /app/");
+    put("/app/b", "new");
+    put("/app/c", "new");
+    output("del /app/c");
+    put("/app/d", "new");
+    output("compaction 0s --physical");
+
+    assertThat(output("undo 5 --yes")).contains("It skips 2 keys with a later change.");
+
+    assertThat(keyValues()).containsExactly("/app/a=old", "/app/b=new", "/app/d=new");
+  }
+
+  @Test
+  void deletedNamespace_undone_isAsBeforeItWasTerminating() {
+    put("/registry/namespaces/shop", NAMESPACE.formatted(""));
+    put("/registry/pods/shop/web", "running");
+    put("/registry/pods/shopping/web", "running");
+    put("/registry/secrets/shop/old", "leaked");
+    output("del /registry/secrets/shop/old");
+    List<String> before = keyValues();
+    put("/registry/namespaces/shop", NAMESPACE.formatted("\"deletionTimestamp\":\"now\","));
+    put("/registry/pods/shop/web", "terminating");
+    output("del --prefix /registry/pods/");
+    output("del /registry/namespaces/shop");
+    output("compaction 0s");
+
+    output("undo --namespace shop --yes");
+
+    assertThat(keyValues()).containsExactly(before.get(0), before.get(1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "undo --prefix /app/",
+        "rollback --prefix /app/ --to 1h",
+        "rollback /app/a --to 3"
+      })
+  void newCluster_latestChangeUndone_hasItsKeyBack(String commandLine) {
+    put("/app/a", "1");
+    put("/other", "1");
+    output("del --prefix /app/");
+    put("/other", "2");
+
+    output(commandLine + " --yes");
+
+    assertThat(keyValues()).containsExactly("/app/a=1", "/other=2");
+  }
+
+  @Test
+  void purgedMistake_inspectedAndRolledBackFromABackup_isUndone() throws IOException {
+    IntStream.range(100, 300).forEach(i -> put("/app/" + i, "old"));
+    put("/other", "old");
+    List<String> before = keyValues();
+    Path file = directory.resolve("backup.db");
+    try (OutputStream out = Files.newOutputStream(file)) {
+      var stub = MaintenanceGrpc.newBlockingStub(channel());
+      for (var chunks = stub.snapshot(SnapshotRequest.getDefaultInstance()); chunks.hasNext(); ) {
+        chunks.next().getBlob().writeTo(out);
+      }
+      ((ManagedChannel) stub.getChannel()).shutdownNow();
+    }
+    output("del --prefix /app/1");
+    put("/app/250", "new");
+    IntStream.range(0, 70).forEach(i -> put("/app/260/" + i, "new"));
+    put("/other", "new");
+    assertThat(output("purge 0s --yes")).contains("Rewrote the files", "Raft log");
+    assertThat(ctl.run("undo 203 --yes").stderr()).contains("has been compacted");
+    String backup = " --backup " + file;
+
+    assertThat(output("history /app/250" + backup)).contains("create", "old").doesNotContain("new");
+    assertThat(ctl.run("diff --prefix /app/" + backup).stderr())
+        .contains("70 added, 100 removed, 1 changed");
+    assertThat(ctl.run("diff 2 4" + backup).stderr()).contains("2 added, 0 removed");
+    assertThat(output("rollback --prefix /app/ --only-deleted --yes" + backup))
+        .contains("100 restored, 0 overwritten, 0 deleted");
+    assertThat(output("rollback --prefix /app/ --yes" + backup))
+        .contains("0 restored, 1 overwritten, 70 deleted");
+
+    assertThat(keyValues()).containsAll(before.subList(0, 200)).contains("/other=new").hasSize(201);
+  }
+
+  private ManagedChannel channel() {
+    return Grpc.newChannelBuilder(
+            server.endpoint().getAuthority(), InsecureChannelCredentials.create())
+        .build();
+  }
+
+  @Test
+  void storeFilledByHistory_examined_namesThePrefix() {
+    IntStream.range(0, 20).forEach(i -> put("/jobs/" + i, "x".repeat(10_000)));
+    IntStream.range(0, 3).forEach(i -> put("session:" + i, ""));
+    IntStream.range(0, 200).forEach(i -> put("/cache/" + i % 4, "x".repeat(10_000)));
+
+    assertThat(output("du")).containsSubsequence("/cache/", "/jobs/", " 3  session:\n");
+    await().until(() -> ctl.run("doctor").stdout().toStringUtf8().contains("changes to /cache/."));
+  }
+
+  @Test
+  void lockKeyWithoutALease_listed_isShown() {
+    put("/locks/a/694d71ddacfda227", "");
+    put("/commits/694d71ddacfda227", "a value");
+    put("/flags/beef", "");
+
+    assertThat(output("locks").lines().skip(1))
+        .singleElement()
+        .asString()
+        .contains("/locks/a/", "(no lease)");
+  }
+}

@@ -1,0 +1,202 @@
+package io.kvorum.replica.maintenance;
+
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.UndoWindow;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.replica.data.DiskSpace;
+import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.proto.peer.HealthReport.UndoWindow.Limit;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Keeps this member's [UndoWindow] within its duration and size, and gives it up before the disk
+/// fills (decision 68).
+///
+/// Every trim costs a flush, so the window may last a sixteenth longer than its duration, and is
+/// cut to a sixteenth below its size. [#tick] runs on the `clock` thread and performs no I/O. At
+/// most one trim is in flight. [#report] is thread-safe.
+public final class UndoWindowTrimmer {
+  private static final long ALL = Long.MAX_VALUE;
+  private static final int SLACK_DIVISOR = 16;
+  private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
+
+  /// The time that a trim gets to free disk space, before more is given up.
+  private static final Duration DISK_INTERVAL = Duration.ofSeconds(10);
+
+  /// A hold lasts between one and two of these.
+  private static final Duration HOLD_INTERVAL = Duration.ofMinutes(1);
+
+  private final MvccStore store;
+  private final Limits limits;
+  private final Supplier<DiskSpace> disk;
+  private final InstantSource clock;
+  private final Executor executor;
+  private CompletableFuture<Void> pending = CompletableFuture.completedFuture(null);
+  private long lastTrimNanos;
+  private long lastHoldNanos;
+  private boolean wasNearlyFull;
+  private volatile Start start = new Start(0, 0);
+  private volatile Limit limit = Limit.TIME;
+
+  /// The configured extent of the window.
+  ///
+  /// @param holdBytes by how much a running rollback can exceed `maxBytes`
+  public record Limits(Duration duration, long maxBytes, long holdBytes) {
+    public boolean isEnabled() {
+      return duration.isPositive() && maxBytes > 0;
+    }
+  }
+
+  /// @param firstChangeMillis the time of the revision after it, or 0 if that is unknown
+  private record Start(long revision, long firstChangeMillis) {}
+
+  /// @param executor runs the searches of the history
+  public UndoWindowTrimmer(
+      MvccStore store,
+      Limits limits,
+      Supplier<DiskSpace> disk,
+      InstantSource clock,
+      Executor executor,
+      long nowNanos) {
+    this.store = store;
+    this.limits = limits;
+    this.disk = disk;
+    this.clock = clock;
+    this.executor = executor;
+    this.lastTrimNanos = nowNanos - MAX_INTERVAL.toNanos();
+    this.lastHoldNanos = nowNanos;
+  }
+
+  /// Called a few times per second.
+  public void tick(long nowNanos) {
+    if (!pending.isDone()) {
+      return;
+    }
+    pending.join();
+    if (nowNanos - lastHoldNanos >= HOLD_INTERVAL.toNanos()) {
+      lastHoldNanos = nowNanos;
+      store.undoWindow().expireHolds();
+    }
+    DiskSpace space = disk.get();
+    if (isDue(Duration.ofNanos(nowNanos - lastTrimNanos), space)) {
+      lastTrimNanos = nowNanos;
+      wasNearlyFull = space.isNearlyFull();
+      run(txn -> trim(txn, space));
+    } else if (start.revision() != oldest() && store.currentRevision() > oldest()) {
+      run(this::readStart);
+    }
+  }
+
+  private boolean isDue(Duration elapsed, DiskSpace space) {
+    if (elapsed.compareTo(MIN_INTERVAL) < 0) {
+      return false;
+    }
+    return elapsed.compareTo(MAX_INTERVAL) >= 0
+        || (limits.isEnabled()
+            && elapsed.compareTo(limits.duration().dividedBy(SLACK_DIVISOR)) >= 0)
+        || store.undoWindow().bytes() > (limits.isEnabled() ? limits.maxBytes() : 0)
+        || space.isNearlyFull() != wasNearlyFull
+        || (shortfallBytes(space) > 0 && elapsed.compareTo(DISK_INTERVAL) >= 0);
+  }
+
+  /// The window shrinks from one and a half times the reserve, so that it is gone before writes are
+  /// rejected.
+  private static long shortfallBytes(DiskSpace space) {
+    return Math.max(0, space.reserveBytes() + space.reserveBytes() / 2 - space.freeBytes());
+  }
+
+  private void run(Consumer<ReadTxn> task) {
+    pending =
+        CompletableFuture.runAsync(
+            () -> {
+              try (ReadTxn txn = store.read()) {
+                task.accept(txn);
+              } catch (RevisionOutOfRangeException e) {
+                // The window has moved meanwhile, so the next run starts over.
+              }
+            },
+            executor);
+  }
+
+  private void trim(ReadTxn txn, DiskSpace space) {
+    UndoWindow window = store.undoWindow();
+    long shortfall = shortfallBytes(space);
+    long byDisk = -1;
+    if (shortfall > 0) {
+      byDisk =
+          space.isNearlyFull() || shortfall >= window.bytes()
+              ? ALL
+              : txn.undoWindowStartFor(window.bytes() - shortfall);
+    }
+    long maxBytes = limits.isEnabled() ? limits.maxBytes() : 0;
+    long byHolds = txn.undoWindowStartFor(maxBytes + Math.min(limits.holdBytes(), ALL - maxBytes));
+    long wanted = ALL;
+    if (limits.isEnabled()) {
+      long byTime = lastRevisionAt(txn, clock.millis() - limits.duration().toMillis());
+      long bySize =
+          window.bytes() > maxBytes
+              ? txn.undoWindowStartFor(maxBytes - maxBytes / SLACK_DIVISOR)
+              : -1;
+      wanted = Math.max(byTime, bySize);
+      if (byDisk > wanted) {
+        limit = Limit.DISK;
+      } else if (bySize > byTime) {
+        limit = Limit.SIZE;
+      } else if (byTime > oldest()) {
+        limit = Limit.TIME;
+      }
+    }
+    window.trim(wanted, Math.max(byDisk, byHolds));
+  }
+
+  /// Returns the revision that was current at a time, or −1 if all retained changes are later. A
+  /// revision without a time counts as earlier.
+  private long lastRevisionAt(ReadTxn txn, long timeMillis) {
+    long first = oldest();
+    long low = first;
+    long high = txn.currentRevision();
+    while (low < high) {
+      long middle = high - (high - low) / 2;
+      if (timeOf(txn, middle) <= timeMillis) {
+        low = middle;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return low > first ? low : -1;
+  }
+
+  private static long timeOf(ReadTxn txn, long revision) {
+    return txn.metadata(revision).map(RevisionMetadata::timeMillis).orElse(0L);
+  }
+
+  private void readStart(ReadTxn txn) {
+    long revision = oldest();
+    start = new Start(revision, timeOf(txn, revision + 1));
+  }
+
+  private long oldest() {
+    return Math.max(1, store.undoWindow().start());
+  }
+
+  /// Describes the window from memory.
+  public HealthReport.UndoWindow report() {
+    Start known = start;
+    HealthReport.UndoWindow.Builder report =
+        HealthReport.UndoWindow.newBuilder()
+            .setOldestRevision(oldest())
+            .setSizeBytes(store.undoWindow().bytes())
+            .setLimit(limits.isEnabled() ? limit : Limit.DISABLED);
+    if (known.revision() == report.getOldestRevision() && known.firstChangeMillis() > 0) {
+      report.setAgeMillis(Math.max(0, clock.millis() - known.firstChangeMillis()));
+    }
+    return report.build();
+  }
+}
