@@ -102,6 +102,10 @@ final class RollbackOptions {
               .formatted(preview.getTo().getRevision()));
     }
     printer.printPlan(wording.intent(preview), includeLeased);
+    if (selector.namespaceKey().isPresent() && !preview.getSummary().getAtomic()) {
+      context.warn(
+          "Stop kube-controller-manager first, or it may delete objects that return before their owners.");
+    }
     if (dryRun) {
       return;
     }
