@@ -8,6 +8,7 @@ import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.command.Rpcs;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.etcd.Member;
@@ -60,11 +61,12 @@ final class PurgeCommand implements Runnable {
     if (revision > bounds.getCompactRevision()) {
       compact(client, revision);
     }
-    await(client.admin().purge(revision));
+    PurgeRequest purge = PurgeRequest.newBuilder().setRevision(revision).build();
+    await(client.admin().purge(purge));
     context.println("Purged the history before revision " + revision + ".");
     List<String> pending = new ArrayList<>();
     for (Member member : await(client.members().list()).getMembersList()) {
-      if (!erase(member)) {
+      if (!erase(member, purge)) {
         pending.add(Humanize.name(member.getName()));
       }
     }
@@ -99,8 +101,9 @@ final class PurgeCommand implements Runnable {
     }
   }
 
-  /// Rewrites a member's files once it has applied the purge, and returns whether that succeeded.
-  private boolean erase(Member member) {
+  /// Rewrites a member's files, and returns whether that succeeded. The first call times out if the
+  /// member is down.
+  private boolean erase(Member member, PurgeRequest purge) {
     String name = Humanize.name(member.getName());
     if (member.getClientURLsCount() == 0 || member.getIsLearner()) {
       context.warn(name + ": it is a learner, or has not started");
@@ -109,7 +112,11 @@ final class PurgeCommand implements Runnable {
     String url = member.getClientURLs(0);
     try {
       await(context.client(url).admin().revisions(RevisionsRequest.getDefaultInstance()));
-      await(context.clientWithoutTimeout(url).maintenance().defragment());
+      await(
+          context
+              .clientWithoutTimeout(url)
+              .admin()
+              .purge(purge.toBuilder().setErase(true).build()));
     } catch (RpcException e) {
       context.warn(name + ": " + Rpcs.describe(e));
       return false;

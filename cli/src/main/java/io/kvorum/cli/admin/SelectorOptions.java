@@ -86,12 +86,9 @@ final class SelectorOptions {
             .addAllGlobs(globs)
             .setAuthor(Objects.requireNonNullElse(author, ""))
             .setOnlyDeleted(onlyDeleted);
-    namespaceKey()
-        .ifPresent(
-            key ->
-                selector
-                    .addKeys(key)
-                    .addGlobs(ByteString.copyFromUtf8("/registry/*/" + namespace + "/*")));
+    if (namespaceKey().isPresent()) {
+      selector.addNamespaces(Objects.requireNonNull(namespace));
+    }
     return selector.build();
   }
 

@@ -94,18 +94,21 @@ class UndoCommandsIT {
     put("/registry/namespaces/shop", NAMESPACE.formatted(""));
     put("/registry/pods/shop/web", "running");
     put("/registry/pods/shopping/web", "running");
+    put("/registry/shop.io/shop/other/web", "running");
+    put("/registry/shop.io/things/shop/web", "running");
     put("/registry/secrets/shop/old", "leaked");
     output("del /registry/secrets/shop/old");
     List<String> before = keyValues();
     put("/registry/namespaces/shop", NAMESPACE.formatted("\"deletionTimestamp\":\"now\","));
     put("/registry/pods/shop/web", "terminating");
     output("del --prefix /registry/pods/");
+    output("del --prefix /registry/shop.io/");
     output("del /registry/namespaces/shop");
     output("compaction 0s");
 
     output("undo --namespace shop --yes");
 
-    assertThat(keyValues()).containsExactly(before.get(0), before.get(1));
+    assertThat(keyValues()).containsExactly(before.get(0), before.get(1), before.get(4));
   }
 
   @ParameterizedTest

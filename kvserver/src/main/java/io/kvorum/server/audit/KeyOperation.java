@@ -76,12 +76,15 @@ record KeyOperation(Kind kind, ByteString key, ByteString rangeEnd, boolean isPr
     };
   }
 
-  /// A glob is listed as a prefix, with its wildcards.
+  /// A glob or a namespace is listed as a prefix with wildcards.
   private static List<KeyOperation> selected(Kind kind, KeySelector selector) {
     List<KeyOperation> operations = new ArrayList<>();
     selector.getKeysList().forEach(key -> operations.addAll(key(kind, key)));
     selector.getPrefixesList().forEach(prefix -> operations.addAll(prefix(kind, prefix)));
     selector.getGlobsList().forEach(glob -> operations.addAll(prefix(kind, glob)));
+    for (String name : selector.getNamespacesList()) {
+      operations.addAll(prefix(kind, ByteString.copyFromUtf8("/registry/*/" + name + "/")));
+    }
     return operations;
   }
 

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
 /// most one trim is in flight. [#report] is thread-safe.
 public final class UndoWindowTrimmer {
   private static final long ALL = Long.MAX_VALUE;
+  private static final long MAX_SCANNED_REVISIONS = 200_000;
   private static final int SLACK_DIVISOR = 16;
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
@@ -160,6 +161,9 @@ public final class UndoWindowTrimmer {
   /// revision without a time counts as earlier.
   private long lastRevisionAt(ReadTxn txn, long timeMillis) {
     long first = oldest();
+    if (txn.timeDecreaseRevision() > first) {
+      return scanForward(txn, first, timeMillis);
+    }
     long low = first;
     long high = txn.currentRevision();
     while (low < high) {
@@ -171,6 +175,23 @@ public final class UndoWindowTrimmer {
       }
     }
     return low > first ? low : -1;
+  }
+
+  /// While times are out of order, a search could land on a revision from a slow clock, and give up
+  /// everything before it. One from a fast clock must not keep everything after it either.
+  private long scanForward(ReadTxn txn, long first, long timeMillis) {
+    long futureMillis = clock.millis() + RevisionMetadata.MAX_SKEW_MILLIS;
+    long last = Math.min(txn.currentRevision(), first + MAX_SCANNED_REVISIONS);
+    long expired = -1;
+    for (long revision = first + 1; revision <= last; revision++) {
+      long millis = timeOf(txn, revision);
+      if (millis <= timeMillis) {
+        expired = revision;
+      } else if (millis <= futureMillis) {
+        break;
+      }
+    }
+    return expired;
   }
 
   private static long timeOf(ReadTxn txn, long revision) {

@@ -81,6 +81,20 @@ class UndoWindowTrimmerTest {
   }
 
   @Test
+  void laterWritesFromASlowClock_trimmed_doNotExpireTheEarlierOnes() {
+    ApplyBatch batch = store.newBatch();
+    for (int i = 0; i < 200; i++) {
+      WriteTxn txn = batch.beginWrite(new RevisionMetadata(1, "", RevisionMetadata.Cause.REQUEST));
+      txn.put(ByteString.copyFromUtf8("slow"), ByteString.EMPTY, 0);
+      txn.end();
+    }
+    batch.commit(1, 1);
+
+    assertThat(startAfter(Duration.ZERO, trimmer(Duration.ofMinutes(30), Long.MAX_VALUE)))
+        .isEqualTo(71);
+  }
+
+  @Test
   void sizeLimit_exceeded_cutsSlightlyBelowIt() {
     UndoWindowTrimmer trimmer = trimmer(DAY, 32 * VERSION_BYTES);
 

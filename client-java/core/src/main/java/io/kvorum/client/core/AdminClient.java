@@ -105,9 +105,8 @@ public final class AdminClient {
     return calls.read(AdminGrpc.getHistoryUsageMethod(), request);
   }
 
-  public CompletableFuture<PurgeResponse> purge(long revision) {
-    return calls.write(
-        AdminGrpc.getPurgeMethod(), PurgeRequest.newBuilder().setRevision(revision).build());
+  public CompletableFuture<PurgeResponse> purge(PurgeRequest request) {
+    return calls.write(AdminGrpc.getPurgeMethod(), request);
   }
 
   public CompletableFuture<TopResponse> top(TopRequest request) {

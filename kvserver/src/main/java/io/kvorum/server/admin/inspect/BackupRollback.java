@@ -1,10 +1,14 @@
 package io.kvorum.server.admin.inspect;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.Txn;
 import io.kvorum.mvcc.KeyValue;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.KeySelector;
+import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RollbackAction;
 import io.kvorum.proto.admin.RollbackAction.Result;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -16,8 +20,10 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.server.admin.inspect.BackupComparison.Difference;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
@@ -46,11 +52,12 @@ final class BackupRollback {
       long base = request.getBaseRevision() == 0 ? keys.firstRevision() : request.getBaseRevision();
       report.setRevisions(keys.backupRevision(), base);
       List<Difference> writes = new ArrayList<>();
+      Set<ByteString> deleted = deletedAfter(base, page);
       for (Difference key : page) {
         boolean isLeasedNow = lease(key.current()) != 0;
         if (RollbackPlanner.skipsLeased(request, key.key(), lease(key.saved()), isLeasedNow)) {
           add(key, Result.SKIPPED_LEASED);
-        } else if (modRevision(key) > base) {
+        } else if (modRevision(key) > base || deleted.contains(key.key())) {
           add(key, Result.CONFLICT);
         } else if (request.getDryRun()) {
           add(key, Result.APPLIED);
@@ -70,6 +77,29 @@ final class BackupRollback {
         return response;
       }
     }
+  }
+
+  /// An absent key has no revision that would show that it was deleted after the preview.
+  private Set<ByteString> deletedAfter(long base, List<Difference> page) {
+    KeySelector.Builder absent = KeySelector.newBuilder();
+    page.stream().filter(key -> key.current().isEmpty()).forEach(key -> absent.addKeys(key.key()));
+    Set<ByteString> deleted = new HashSet<>();
+    if (absent.getKeysCount() > 0 && keys.header().getRevision() > base) {
+      DiffRequest diff =
+          DiffRequest.newBuilder()
+              .setSelector(absent)
+              .setFrom(RevisionSelector.newBuilder().setRevision(base))
+              .build();
+      var unused =
+          cluster
+              .admin()
+              .diff(
+                  diff,
+                  response ->
+                      response.getDifferencesList().forEach(key -> deleted.add(key.getKey())))
+              .join();
+    }
+    return deleted;
   }
 
   private RollbackResponse send(State state) {

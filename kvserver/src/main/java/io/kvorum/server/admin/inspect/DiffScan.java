@@ -66,7 +66,9 @@ final class DiffScan implements Scan<DiffResponse> {
     keys.advance(
         view.restrictedTo(selection.ranges()),
         interval.after(),
-        key -> selection.changesOf(key, interval).isEmpty() || compare(key, response));
+        key ->
+            (selection.changesOf(key, interval).isEmpty() || compare(key, response))
+                && selection.continuesStep());
     boolean isLast = keys.isDone() || response.getMore();
     return new Step<>(
         isLast || response.getDifferencesCount() > 0

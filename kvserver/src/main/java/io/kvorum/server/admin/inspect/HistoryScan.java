@@ -55,9 +55,10 @@ final class HistoryScan implements Scan<HistoryResponse> {
     responseBytes = 0;
     Predicate<StoredVersion> visitor =
         change ->
-            !view.isReadable(change.key())
-                || !selection.contains(change)
-                || add(change, view, response);
+            (!view.isReadable(change.key())
+                    || !selection.contains(change)
+                    || add(change, view, response))
+                && selection.continuesStep();
     VersionReader versions = view.txn().versions();
     Optional<Revision> next =
         range().isSingleKey()

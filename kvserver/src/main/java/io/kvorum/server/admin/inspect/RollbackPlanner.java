@@ -39,10 +39,15 @@ final class RollbackPlanner {
 
   /// What to do to one key. Valid only during the step that planned it.
   ///
+  /// @param changes the revisions that it undoes
   /// @param target the version to put, or empty to delete the key
   /// @param guardRevision the mod revision that the key must still have; 0 if it must be absent
   record Plan(
-      RollbackAction action, Optional<StoredVersion> target, long guardRevision, long lease) {
+      RollbackAction action,
+      Interval changes,
+      Optional<StoredVersion> target,
+      long guardRevision,
+      long lease) {
     /// Adds the guard and the write to a transaction. This loads the value.
     void addTo(TxnRequest.Builder txn) {
       addWrite(txn, action.getKey(), guardRevision, target.map(this::toPut));
@@ -89,7 +94,8 @@ final class RollbackPlanner {
     return selection.changesOf(key, interval).flatMap(changes -> plan(key, changes, txn));
   }
 
-  private Optional<Plan> plan(VersionChain key, Interval changes, ReadTxn txn) {
+  /// Plans again, for the same revisions as before.
+  Optional<Plan> plan(VersionChain key, Interval changes, ReadTxn txn) {
     Optional<StoredVersion> target = key.at(changes.after());
     Optional<StoredVersion> base = key.at(changes.last());
     boolean hasChanged = modRevision(key.lastChange()) > changes.last();
@@ -113,7 +119,7 @@ final class RollbackPlanner {
     RollbackAction.Builder action =
         RollbackAction.newBuilder().setKey(key.key()).setKind(kind(target, base)).setResult(result);
     key.lastChange().map(Timeline::info).ifPresent(action::setLastChange);
-    return Optional.of(new Plan(action.build(), target, modRevision(base), lease));
+    return Optional.of(new Plan(action.build(), changes, target, modRevision(base), lease));
   }
 
   /// A lock's key is always skipped. Its owner does not know of it, so nobody would release it.

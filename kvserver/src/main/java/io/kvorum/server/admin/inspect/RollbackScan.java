@@ -1,5 +1,7 @@
 package io.kvorum.server.admin.inspect;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
@@ -27,7 +29,9 @@ import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.ServiceContext;
 import io.kvorum.server.rpc.WriteExecutor.Outcome;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +58,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
   private final ServiceContext context;
   private final ChangedKeys keys = new ChangedKeys();
   private final RollbackQueue queue;
+  private final Map<ByteString, Selection.Interval> queuedChanges = new HashMap<>();
   private final RollbackReport report;
 
   private @Nullable RollbackPlanner planner; // null until the first step
@@ -135,7 +140,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
         key -> {
           planner.plan(key, view.txn()).ifPresent(this::enqueueOrSkip);
           stepKeyBytes += key.key().size();
-          return stepKeyBytes < TARGET_RESPONSE_BYTES;
+          return stepKeyBytes < TARGET_RESPONSE_BYTES && selection.continuesStep();
         });
     return report.send(State.RUNNING, view.header());
   }
@@ -144,6 +149,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
   private void enqueueOrSkip(Plan plan) {
     Result result = plan.action().getResult();
     if (result == Result.APPLIED || result == Result.CONFLICT) {
+      queuedChanges.put(plan.action().getKey(), plan.changes());
       queue.add(plan.action().getKey(), plan.target().map(StoredVersion::valueSize).orElse(0));
     } else {
       report.add(plan.action());
@@ -154,7 +160,9 @@ final class RollbackScan implements Scan<RollbackResponse> {
     VersionReader versions = view.txn().versions();
     List<Plan> plans = new ArrayList<>();
     for (ByteString key : queue.peek()) {
-      planner.plan(versions.chain(key), view.txn()).ifPresent(plans::add);
+      planner
+          .plan(versions.chain(key), requireNonNull(queuedChanges.get(key)), view.txn())
+          .ifPresent(plans::add);
     }
     List<RollbackAction> actions = plans.stream().map(Plan::action).toList();
     if (!queue.isSplit()
@@ -229,6 +237,7 @@ final class RollbackScan implements Scan<RollbackResponse> {
 
   private Step<RollbackResponse> finishBatch(List<RollbackAction> actions, ResponseHeader header) {
     actions.forEach(report::add);
+    queue.peek().forEach(queuedChanges::remove);
     queue.pop();
     if (!queue.isSplit()) {
       report.markAtomic();

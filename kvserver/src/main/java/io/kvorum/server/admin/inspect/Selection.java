@@ -3,6 +3,7 @@ package io.kvorum.server.admin.inspect;
 import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionChain;
@@ -14,29 +15,46 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// The keys and changes that History, Diff, and Rollback work on (spec/admin.md §4.1). Immutable.
+/// The keys and changes that History, Diff, and Rollback work on (spec/admin.md §4.1). Not
+/// thread-safe.
 final class Selection {
   private static final int MAX_PATTERNS = 256;
   private static final int MAX_GLOB_BYTES = 1024;
 
+  /// Bounds the comparisons of bytes in one step, apart from its last key.
+  private static final long MAX_STEP_COST = 8 << 20;
+
+  /// Bounds the search for an author among the versions of one key, which cannot be interrupted.
+  private static final int MAX_SEARCHED_VERSIONS = 100_000;
+
+  private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
+
   private final KeySelector selector;
   private final List<Glob> globs;
   private final List<KeyRange> ranges;
+  private final long globBytes;
+  private long stepCost;
 
   /// The revisions `(after, last]`.
   record Interval(long after, long last) {}
 
   /// @throws io.grpc.StatusRuntimeException if the selector is invalid
   Selection(KeySelector selector) {
-    int count = selector.getKeysCount() + selector.getPrefixesCount() + selector.getGlobsCount();
+    int count =
+        selector.getKeysCount()
+            + selector.getPrefixesCount()
+            + selector.getGlobsCount()
+            + selector.getNamespacesCount();
     if (count < 1 || count > MAX_PATTERNS) {
       throw Scan.invalid(
-          "the selector must have 1 to %d keys, prefixes, and globs".formatted(MAX_PATTERNS));
+          "the selector must have 1 to %d keys, prefixes, globs, and namespaces"
+              .formatted(MAX_PATTERNS));
     }
     if (selector.getKeysList().contains(ByteString.EMPTY)) {
       throw GrpcErrors.toStatus(ValidationError.EMPTY_KEY).asRuntimeException();
     }
-    if (selector.getGlobsList().stream().mapToLong(ByteString::size).sum() > MAX_GLOB_BYTES) {
+    this.globBytes = selector.getGlobsList().stream().mapToLong(ByteString::size).sum();
+    if (globBytes > MAX_GLOB_BYTES) {
       throw Scan.invalid("the globs have more than %d bytes".formatted(MAX_GLOB_BYTES));
     }
     this.selector = selector;
@@ -45,6 +63,9 @@ final class Selection {
     selector.getKeysList().forEach(key -> all.add(KeyRange.single(key)));
     selector.getPrefixesList().forEach(prefix -> all.add(KeyRange.prefix(prefix)));
     globs.forEach(glob -> all.add(glob.range()));
+    if (selector.getNamespacesCount() > 0) {
+      all.add(KeyRange.prefix(REGISTRY));
+    }
     this.ranges = outermost(all);
   }
 
@@ -74,10 +95,36 @@ final class Selection {
     return selector.getOnlyDeleted();
   }
 
+  /// Returns whether a step may match another key. If not, the next call is part of the next step.
+  boolean continuesStep() {
+    boolean continues = stepCost < MAX_STEP_COST;
+    stepCost = continues ? stepCost : 0;
+    return continues;
+  }
+
   boolean contains(ByteString key) {
+    stepCost += globBytes * key.size();
     return selector.getKeysList().contains(key)
         || selector.getPrefixesList().stream().anyMatch(key::startsWith)
-        || globs.stream().anyMatch(glob -> glob.matches(key));
+        || globs.stream().anyMatch(glob -> glob.matches(key))
+        || (selector.getNamespacesCount() > 0
+            && namespaceOf(key).filter(selector.getNamespacesList()::contains).isPresent());
+  }
+
+  /// Returns the Kubernetes namespace that a key is, or is in. The resource takes two segments for
+  /// services, and for an API group, which has a dot in its name.
+  private static Optional<String> namespaceOf(ByteString key) {
+    if (!key.startsWith(REGISTRY)) {
+      return Optional.empty();
+    }
+    String[] path = key.substring(REGISTRY.size()).toStringUtf8().split("/", 5);
+    if (path.length == 2 && path[0].equals("namespaces")) {
+      return Optional.of(path[1]);
+    }
+    int resourceSegments = path[0].equals("services") || path[0].contains(".") ? 2 : 1;
+    return path.length == resourceSegments + 2
+        ? Optional.of(path[resourceSegments])
+        : Optional.empty();
   }
 
   boolean contains(StoredVersion change) {
@@ -97,9 +144,16 @@ final class Selection {
 
   private Optional<Interval> lastRun(VersionChain key, Interval interval) {
     Optional<Interval> run = Optional.empty();
+    int versions = 0;
     for (Optional<StoredVersion> change = key.lastChangeAt(interval.last());
         change.isPresent() && change.get().modRevision() > interval.after();
         change = change.get().previous()) {
+      if (++versions > MAX_SEARCHED_VERSIONS) {
+        throw Status.FAILED_PRECONDITION
+            .withDescription(
+                "kvorum: a key has too many changes to search for the author; select fewer keys or revisions")
+            .asRuntimeException();
+      }
       long revision = change.get().modRevision();
       if (isByAuthor(change.get())) {
         run = Optional.of(new Interval(revision - 1, run.map(Interval::last).orElse(revision)));

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
@@ -179,10 +180,37 @@ public final class StoreInspector {
     var known = PurgeRequest.newBuilder().setRevision(request.getRevision());
     context
         .writes()
-        .propose(
+        .proposeAndHandle(
             LogCommand.newBuilder().setPurge(known),
             reply,
-            (response, header) -> PurgeResponse.newBuilder().setHeader(header).build());
+            (applied, header) -> {
+              PurgeResponse response = PurgeResponse.newBuilder().setHeader(header).build();
+              if (request.getErase()) {
+                erase(response, reply);
+              } else {
+                reply.send(response);
+              }
+            });
+  }
+
+  /// Defragment would not do: it responds at once, and joins a rewrite that may be too far along.
+  private void erase(PurgeResponse response, Reply<PurgeResponse> reply) {
+    Runnable rewrite =
+        () -> {
+          try {
+            context.store().defragment();
+            reply.send(response);
+          } catch (InsufficientSpaceException e) {
+            reply.fail(Status.RESOURCE_EXHAUSTED.withDescription("kvorum: " + e.getMessage()));
+          } catch (RuntimeException e) {
+            reply.fail(UnexpectedFailures.toStatus(e));
+          }
+        };
+    try {
+      context.pools().background().execute(rewrite);
+    } catch (RejectedExecutionException e) {
+      reply.fail(GrpcErrors.STOPPED);
+    }
   }
 
   private <T> void start(Supplier<Scan<T>> factory, StreamObserver<T> observer) {
