@@ -223,7 +223,7 @@ final class DuCommand implements Runnable {
     }
     String share = Humanize.percent(store.getLiveBytes() + store.getHistoryBytes(), quota);
     String forecast =
-        store.hasSecondsUntilQuota()
+        store.getSecondsUntilQuota() > 0
             ? ", full in about %s at the recent rate"
                 .formatted(Humanize.duration(Duration.ofSeconds(store.getSecondsUntilQuota())))
             : "";

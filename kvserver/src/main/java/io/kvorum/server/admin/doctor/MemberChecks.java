@@ -69,7 +69,8 @@ final class MemberChecks {
         findings.add(
             Severity.WARNING,
             "%s does not respond to %s at %s.".formatted(subject, cluster.observer(), urls),
-            "Check its process, its log, and the network. If it has lost its data, remove it with "
+            "Check its process, its log, and the network. If it has lost its data and the others have a"
+                + " quorum, remove it with "
                 + removal
                 + " and add a new member with `kvorum server --join URL`.");
       }

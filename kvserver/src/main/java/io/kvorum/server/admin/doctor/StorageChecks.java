@@ -46,10 +46,12 @@ final class StorageChecks {
           Severity.CRITICAL,
           "The NOSPACE alarm is active for %s: the quota was exceeded, and puts are rejected."
               .formatted(list(full)),
-          "See what takes the space with `kvorum ctl du`. Delete the keys that you do not need, and"
-              + " compact all history with `kvorum ctl compaction 0s`, or raise --quota-backend-bytes. By default, a member clears its alarm"
-              + " after a minute below 90% of its quota. If the alarm stays, run `kvorum ctl alarm"
-              + " disarm`.");
+          (isNearQuota(cluster)
+                  ? "See what takes the space with `kvorum ctl du`. Delete the keys that you do not need, and"
+                      + " compact all history with `kvorum ctl compaction 0s`, or raise --quota-backend-bytes."
+                  : "The store has room again.")
+              + " By default, a member clears its alarm after a minute below 90% of its quota. If the"
+              + " alarm stays, run `kvorum ctl alarm disarm`.");
     }
     findings.addOkIfEmpty("No alarm is active.");
     return findings;
@@ -86,8 +88,8 @@ final class StorageChecks {
       findings.add(
           percent >= QUOTA_CRITICAL_PERCENT ? Severity.CRITICAL : Severity.WARNING,
           usage + " History accounts for " + size(fullest.get().getHistory().getSizeBytes()) + ".",
-          "Find what takes the space with `kvorum ctl du`. Delete keys, discard history with `kvorum"
-              + " ctl compaction REVISION`, or raise --quota-backend-bytes.");
+          "Find what takes the space with `kvorum ctl du`. Delete keys, compact the history with"
+              + " `kvorum ctl compaction 0s`, or raise --quota-backend-bytes.");
     }
     findings.addOkIfEmpty(usage);
     return findings;
@@ -99,6 +101,10 @@ final class StorageChecks {
         .max(Comparator.comparingDouble(StorageChecks::percentUsed));
   }
 
+  private static boolean isNearQuota(ClusterReport cluster) {
+    return fullest(cluster).filter(it -> percentUsed(it) >= QUOTA_WARNING_PERCENT).isPresent();
+  }
+
   private static double percentUsed(HealthReport report) {
     return 100.0 * report.getHealth().getSizeBytes() / report.getHealth().getQuotaBytes();
   }
@@ -106,12 +112,10 @@ final class StorageChecks {
   /// Names what causes a large history, which is as urgent as the quota.
   static Findings history(ClusterReport cluster, Optional<HistoryBreakdown.Source> source) {
     Findings findings = new Findings("history");
-    boolean isFull =
-        fullest(cluster).filter(it -> percentUsed(it) >= QUOTA_WARNING_PERCENT).isPresent();
     source.ifPresent(
         main ->
             findings.add(
-                isFull ? Severity.WARNING : Severity.INFO,
+                isNearQuota(cluster) ? Severity.WARNING : Severity.INFO,
                 "The history takes %s. About %d%% of it comes from changes to %s%s."
                     .formatted(
                         size(cluster.max(report -> report.getHistory().getSizeBytes())),

@@ -395,8 +395,17 @@ class DiagnosisTest {
   @Test
   void noSpaceAlarm_diagnosed_givesTheCommands() {
     changeAll("alarms { memberID: 3 alarm: NOSPACE }");
+    change(3, "health { size_bytes: 990 quota_bytes: 1000 }");
 
-    assertOnlyProblem(CRITICAL, "alarms", "NOSPACE alarm is active for n3", "ctl compaction 0s`");
+    assertThat(worst().getMessage()).contains("NOSPACE alarm is active for n3");
+    assertThat(worst().getRemedy()).contains("ctl compaction 0s`");
+  }
+
+  @Test
+  void noSpaceAlarm_spaceAlreadyFreed_doesNotAskToDeleteMore() {
+    changeAll("alarms { memberID: 3 alarm: NOSPACE }");
+
+    assertOnlyProblem(CRITICAL, "alarms", "NOSPACE alarm is active for n3", "has room again");
   }
 
   @Test
