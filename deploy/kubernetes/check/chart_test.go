@@ -205,7 +205,7 @@ func TestBackupsHaveTheirOwnDisk(t *testing.T) {
 		mounts[mount.Name] = mount.MountPath
 	}
 
-	same(t, "disks", disks, map[string]string{"data": "8Gi", "backups": "16Gi"})
+	same(t, "disks", disks, map[string]string{"data": "10Gi", "backups": "16Gi"})
 	same(t, "mounts", mounts, map[string]string{"data": "/var/lib/kvorum", "backups": "/var/backups/kvorum"})
 	same(t, "number of disks without backups", len(without.VolumeClaimTemplates), 1)
 	if command := fmt.Sprint(without.Template.Spec.Containers[0].Command); strings.Contains(command, "--snapshot") {

@@ -15,13 +15,14 @@ resources:
   limits:
     memory: 1Gi
 
-# Each member's data volume. An empty storageClass selects the default.
+# Each member's data volume. This size suffices for the default quota and undo window of 2 GiB each: see "Disk" in
+# docs/operate/sizing.md. On a smaller volume, undo reaches less far. An empty storageClass selects the default.
 storage:
-  size: 8Gi
+  size: 10Gi
   storageClass: ""
 
-# Each member writes periodic backups to a dedicated volume. A backup is about as large as the store. These sizes suffice for stores
-# of up to 2 GiB, the default quota. An empty size disables backups and the volume.
+# Each member writes periodic backups to a dedicated volume. A backup is about as large as the store, without its undo window.
+# These sizes suffice for stores of up to 2 GiB, the default quota. An empty size disables backups and the volume.
 #
 # Kubernetes cannot add this volume to a running cluster: see "Backups" in docs/operate/kubernetes.md.
 backups:
