@@ -20,14 +20,16 @@ validation:
 theme:
   name: material
   font: false
-  icon:
-    logo: material/database-sync
+  logo: assets/logo.svg  # added by docs/hooks.py
+  favicon: assets/logo.svg
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
+      primary: white
       toggle: {icon: material/weather-night, name: Switch to dark mode}
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
+      primary: black
       toggle: {icon: material/weather-sunny, name: Switch to light mode}
   features:
     - content.code.copy
@@ -74,9 +76,9 @@ nav:
       - operate/monitoring.md
       - operate/console.md
       - operate/upgrades.md
-      - operate/incidents.md
-      - operate/troubleshooting.md
-      - operate/manual-recovery.md
+  - Incidents:
+      - Start here: operate/incidents.md
+      - operate/runbooks.md
   - Reference:
       - reference/etcd.md
       - reference/flags.md

@@ -9,6 +9,7 @@ from mkdocs.structure.files import File
 
 ROOT = Path(__file__).parent.parent
 ROOT_PAGES = ["ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "RELEASING.md"]
+LOGO = ROOT / "kvserver/console/src/main/resources/io/kvorum/console/logo.svg"
 RELATIVE_LINK = re.compile(r"\[([^\[\]]*)\]\((?!\w+:)([^)#\s]+)(#[^)\s]*)?\)")
 LIST_AFTER_PARAGRAPH = re.compile(r"^((?![*\s]|\d+\. ).+|\*\*.+)\n(?=\* |1\. )", re.MULTILINE)
 
@@ -16,7 +17,8 @@ log = logging.getLogger("mkdocs.hooks")
 
 
 def on_files(files, config):
-    """Adds the top-level documents to the site."""
+    """Adds the top-level documents and the console's logo to the site."""
+    files.append(File.generated(config, "assets/logo.svg", abs_src_path=str(LOGO)))
     for name in ROOT_PAGES:
         files.append(File.generated(config, name, abs_src_path=str(ROOT / name)))
 

@@ -10,7 +10,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is unreachable.'
-          description: 'Restart the member; it catches up automatically. If its disk is lost, see "Replace a failed member" in docs/operate/clusters.md.'
+          description: 'Restart the member; it catches up automatically. If its disk is lost, replace it.'
+          runbook: docs/operate/runbooks.md#a-member-is-down
 
       - alert: KvorumQuorumLost
         expr: avg without (instance, pod) (up{job=~".*(etcd|kvorum).*"}) <= 0.5
@@ -18,7 +19,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }} has only {{ $value | humanizePercentage }} of its members up and has lost quorum.'
-          description: 'The cluster rejects writes. Start members until a majority is up. If that is impossible, see "Recover from quorum loss" in docs/operate/clusters.md.'
+          description: 'The cluster rejects writes. Start members until a majority is up. If that is impossible, rebuild the cluster from a survivor.'
+          runbook: docs/operate/runbooks.md#no-leader-or-no-quorum
 
       - alert: KvorumNoFailureTolerance
         # The highest value counts, because a member that is cut off underestimates it. One or two voters never tolerate a failure.
@@ -28,6 +30,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} cannot tolerate the failure of another member.'
           description: 'Run "kvorum ctl doctor" to see which members are unavailable. Do not restart or upgrade another member until they are back.'
+          runbook: docs/operate/runbooks.md#a-member-is-down
 
       - alert: KvorumReplacementStuck
         # The lowest value counts, because a member that is cut off misses the promotion.
@@ -37,6 +40,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} has replaced a member with a learner that has not become a voter.'
           description: 'The cluster is one voter short, and cannot replace another. Run "kvorum ctl doctor", and check the log of the learner. If it will not return, remove it with "kvorum ctl member remove".'
+          runbook: docs/operate/runbooks.md#a-member-is-not-replaced
 
       - alert: KvorumNoLeader
         expr: etcd_server_has_leader == 0
@@ -45,6 +49,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no leader.'
           description: 'Writes and linearizable reads on this member time out. Check that a majority of the members is up, and that this member can reach them on their peer ports.'
+          runbook: docs/operate/runbooks.md#no-leader-or-no-quorum
 
       - alert: KvorumLeaderChanges
         expr: max without (instance, pod) (increase(etcd_server_leader_changes_seen_total[15m])) >= 4
@@ -53,6 +58,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} has had {{ $value | humanize }} leader changes in 15 minutes.'
           description: 'Heartbeats are delayed. Check for slow log fsyncs, peer network latency and CPU starvation. Members that are far apart need a higher --heartbeat-interval and --election-timeout.'
+          runbook: docs/operate/runbooks.md#the-leader-changes-often
 
       - alert: KvorumPeerUnreachable
         expr: etcd_network_active_peers == 0 and etcd_network_known_peers == 1
@@ -61,6 +67,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no connection to member {{ $labels.Remote }}.'
           description: 'If that member is up, check that both can reach each other on the peer URLs that "kvorum ctl member list" shows.'
+          runbook: docs/operate/runbooks.md#a-member-is-down
 
       - alert: KvorumMemberBehind
         # Compares with an earlier value, because Prometheus does not scrape all members simultaneously.
@@ -70,13 +77,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is more than 5 minutes behind the other members.'
           description: 'Its serializable reads return stale data, and its watches lag. Check its CPU, disk and network. A new member is behind until it has received the data.'
+          runbook: docs/operate/runbooks.md#a-member-or-a-watcher-is-behind
 
       - alert: KvorumDataDiffers
         expr: max without (instance, pod) (etcd_debugging_server_alarms{alarm_type="CORRUPT"}) == 1
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has diverged from the other members.'
-          description: 'The cluster rejects writes. Start any members that are down, so that a majority can repair the one that differs, or else replace it (see "The CORRUPT alarm is raised" in docs/operate/manual-recovery.md). Then run "kvorum ctl alarm disarm".'
+          description: 'The cluster rejects writes. Start any members that are down, so that a majority can repair the one that differs, or else replace it. Then run "kvorum ctl alarm disarm".'
+          runbook: docs/operate/runbooks.md#corrupt-cluster
 
       - alert: KvorumScrubOverdue
         expr: time() - kvorum_scrub_last_success_timestamp_seconds > 3 * (kvorum_scrub_interval_seconds > 0)
@@ -85,6 +94,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has not verified its data for {{ $value | humanizeDuration }}.'
           description: 'Damage to its files can go unnoticed. Scrubs are postponed while its disk is nearly full, and start over after a restart. Its log gives other reasons ("failed to complete scrub", "stored data has been altered").'
+          runbook: docs/operate/runbooks.md#a-scrub-is-overdue
 
       - alert: KvorumStoreDamaged
         expr: kvorum_store_damaged == 1 unless kvorum_repair_limit_reached == 1
@@ -92,21 +102,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The store of {{ $labels.instance }} is damaged, and has not been repaired yet.'
-          description: 'Its log says what it is waiting for. See "A member is not repaired" in docs/operate/manual-recovery.md.'
+          description: 'Its log says what it is waiting for.'
+          runbook: docs/operate/runbooks.md#corrupted-file
 
       - alert: KvorumRepairsStopped
         expr: kvorum_repair_limit_reached == 1
         labels: {severity: critical}
         annotations:
           summary: 'The store of {{ $labels.instance }} keeps getting damaged, and the member has stopped repairing it.'
-          description: 'Its disk is probably failing. See "A member is not repaired" in docs/operate/manual-recovery.md.'
+          description: 'Its disk is probably failing.'
+          runbook: docs/operate/runbooks.md#corrupted-file
 
       - alert: KvorumReplacementsStopped
         expr: kvorum_quarantine_limit_reached == 1
         labels: {severity: critical}
         annotations:
           summary: 'The data directory of {{ $labels.instance }} is stale again, and the member has stopped replacing itself.'
-          description: 'It continues once you remove a quarantined copy. See "A member is not replaced" in docs/operate/manual-recovery.md.'
+          description: 'It continues once you remove a quarantined copy.'
+          runbook: docs/operate/runbooks.md#a-member-is-not-replaced
 
   - name: kvorum-requests
     rules:
@@ -119,7 +132,8 @@ groups:
         labels: {severity: warning}
         annotations: &failure
           summary: '{{ $value | humanizePercentage }} of the {{ $labels.grpc_method }} calls to {{ $labels.instance }} fail.'
-          description: 'The Errors panel of the dashboard shows the error codes. Unavailable: check that there is a leader. ResourceExhausted: see "Database space exceeded" in docs/operate/troubleshooting.md. DeadlineExceeded: check for slow fsyncs and CPU saturation.'
+          description: 'The Errors panel of the dashboard shows the error codes. Unavailable: check that there is a leader. ResourceExhausted: check the quota and the load. DeadlineExceeded: check for slow fsyncs and CPU saturation.'
+          runbook: docs/operate/runbooks.md#requests-fail
 
       - alert: KvorumRequestsFail
         expr: >-
@@ -137,6 +151,7 @@ groups:
         annotations:
           summary: 'The p99 latency of {{ $labels.type }} requests is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
           description: 'The Latency row of the dashboard shows which step is slow: syncing the log, reaching the other members, or applying commands.'
+          runbook: docs/operate/runbooks.md#requests-are-slow
 
       - alert: KvorumReadsSlow
         expr: histogram_quantile(0.99, sum without (success) (rate(etcd_server_range_duration_seconds_bucket[5m]))) > 0.15
@@ -145,6 +160,7 @@ groups:
         annotations:
           summary: 'The p99 read latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
           description: 'Large responses are slow, so clients should paginate with a limit. Otherwise, check the CPU and the connection to the leader, which must confirm linearizable reads.'
+          runbook: docs/operate/runbooks.md#requests-are-slow
 
       - alert: KvorumReadsUnconfirmed
         expr: rate(etcd_server_slow_read_indexes_total[5m]) + rate(etcd_server_read_indexes_failed_total[5m]) > 0.1
@@ -153,6 +169,7 @@ groups:
         annotations:
           summary: 'Read index requests on {{ $labels.instance }} are slow or failing.'
           description: 'The leader must hear from a quorum to confirm a linearizable read. Check CPU usage on the leader and peer round-trip times.'
+          runbook: docs/operate/runbooks.md#requests-are-slow
 
       - alert: KvorumWatchersLate
         expr: etcd_debugging_mvcc_slow_watcher_total / etcd_debugging_mvcc_watcher_total > 0.1
@@ -161,6 +178,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the watchers on {{ $labels.instance }} are behind.'
           description: 'Their clients read events too slowly, or the member is short of CPU. If the events that a watcher still needs are compacted, it is canceled.'
+          runbook: docs/operate/runbooks.md#a-member-or-a-watcher-is-behind
 
   - name: kvorum-log
     rules:
@@ -171,6 +189,7 @@ groups:
         annotations: &sync
           summary: 'The p99 log fsync latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
           description: 'Every write waits for an fsync. Give the member a faster or dedicated disk.'
+          runbook: docs/operate/runbooks.md#slow-or-stalled-disk
 
       - alert: KvorumSyncSlow
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 1
@@ -185,6 +204,7 @@ groups:
         annotations:
           summary: 'The p99 store commit latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}.'
           description: 'The disk is too slow for the write load. Give the member a faster or dedicated disk.'
+          runbook: docs/operate/runbooks.md#slow-or-stalled-disk
 
       - alert: KvorumApplySlow
         expr: rate(etcd_server_slow_apply_total[5m]) > 0.1
@@ -193,6 +213,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} applies some commands slowly, which delays all later commands.'
           description: 'The member logs these commands ("apply request took too long"). Split large transactions and deletions of large ranges. If the commands are small, check the CPU.'
+          runbook: docs/operate/runbooks.md#requests-are-slow
 
       - alert: KvorumProposalsFail
         expr: rate(etcd_server_proposals_failed_total[15m]) > 5
@@ -201,6 +222,7 @@ groups:
         annotations:
           summary: '{{ $value | humanize }} proposals fail per second on {{ $labels.instance }}.'
           description: 'Check whether the leader is missing or changes often. If not, the member is overloaded: check its disk and CPU.'
+          runbook: docs/operate/runbooks.md#requests-fail
 
       - alert: KvorumPeerSlow
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
@@ -209,6 +231,7 @@ groups:
         annotations:
           summary: 'The p99 round-trip time from {{ $labels.instance }} to member {{ $labels.To }} is {{ $value | humanizeDuration }}.'
           description: 'Check the network between them, and the CPU of both.'
+          runbook: docs/operate/runbooks.md#the-leader-changes-often
 
   - name: kvorum-store
     rules:
@@ -217,7 +240,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} has exceeded its quota, and {{ $labels.job }} rejects writes.'
-          description: 'Delete keys or compact the history. By default, writes resume after a minute below 90% of the quota. See "Database space exceeded" in docs/operate/troubleshooting.md.'
+          description: 'Run "kvorum ctl du" to see what fills the store, and then delete keys or compact the history. By default, writes resume after a minute below 90% of the quota.'
+          runbook: docs/operate/runbooks.md#database-space-exceeded
 
       - alert: KvorumDisksFull
         expr: max without (instance, pod) (kvorum_disk_rejecting_writes) == 1
@@ -225,7 +249,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }} rejects writes, because too few members have disk space.'
-          description: 'See "Disk full" in docs/operate/troubleshooting.md.'
+          description: 'Run "kvorum ctl doctor" to see which disks are full, and enlarge them or remove other files.'
+          runbook: docs/operate/runbooks.md#disk-full
 
       - alert: KvorumDiskNearlyFull
         expr: max without (directory) (kvorum_disk_nearly_full) == 1
@@ -233,7 +258,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A disk of {{ $labels.instance }} is nearly full.'
-          description: 'The member exits if it fills up. See "Disk full" in docs/operate/troubleshooting.md.'
+          description: 'The member exits if it fills up.'
+          runbook: docs/operate/runbooks.md#disk-full
 
       - alert: KvorumQuotaNear
         expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.95
@@ -241,7 +267,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota.'
-          description: 'Once the quota is exceeded, the cluster rejects writes. Compact now (see "Database space exceeded" in docs/operate/troubleshooting.md), or start the members with a higher --quota-backend-bytes.'
+          description: 'Once the quota is exceeded, the cluster rejects writes. Compact now, or start the members with a higher --quota-backend-bytes.'
+          runbook: docs/operate/runbooks.md#database-space-exceeded
 
       - alert: KvorumQuotaSoonUsedUp
         # This is a ratio, because a member without a quota exports a negative number.
@@ -250,7 +277,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} will exceed its quota within four hours.'
-          description: 'Identify the client causing the growth, and compact regularly with --auto-compaction-retention. See "Database space exceeded" in docs/operate/troubleshooting.md.'
+          description: 'Identify the client causing the growth, and compact regularly with --auto-compaction-retention.'
+          runbook: docs/operate/runbooks.md#database-space-exceeded
 
       - alert: KvorumFilesLarge
         expr: (etcd_mvcc_db_total_size_in_use_in_bytes + kvorum_undo_window_bytes) / kvorum_store_file_bytes < 0.5 and etcd_mvcc_db_total_size_in_use_in_bytes > 100 * 2^20
@@ -259,6 +287,7 @@ groups:
         annotations:
           summary: 'Only {{ $value | humanizePercentage }} of the database size on {{ $labels.instance }} is in use.'
           description: 'Run "kvorum ctl defrag" to free disk space. The member continues to serve clients.'
+          runbook: docs/operate/runbooks.md#disk-full
 
   - name: kvorum-backups
     rules:
@@ -269,6 +298,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has not written a backup for {{ $value | humanizeDuration }}.'
           description: 'Its log gives the reason ("failed to write backup"). Often the --snapshot-dir volume is full: enlarge it, or lower --snapshot-keep and delete old backups.'
+          runbook: docs/operate/runbooks.md#backups-fail
 
   - name: kvorum-standby
     rules:
@@ -278,6 +308,7 @@ groups:
         annotations:
           summary: 'The standby of {{ $labels.instance }} has stopped following its source.'
           description: 'The source was restored, emptied or replaced, and the standby has kept its data. "kvorum ctl doctor" gives the reason and the options.'
+          runbook: docs/operate/runbooks.md#a-standby-does-not-follow
       - alert: KvorumStandbySourceFenced
         expr: kvorum_standby_source_fenced == 1
         for: 1m
@@ -285,6 +316,7 @@ groups:
         annotations:
           summary: 'Neither the standby of {{ $labels.instance }} nor its source accepts writes.'
           description: 'A promotion is unfinished. Run "kvorum promote" again, or "kvorum promote --abort".'
+          runbook: docs/operate/runbooks.md#a-standby-does-not-follow
       - alert: KvorumStandbyLagging
         expr: kvorum_standby_lag_seconds > 30
         for: 5m
@@ -292,6 +324,7 @@ groups:
         annotations:
           summary: 'The standby of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its source.'
           description: '"kvorum ctl doctor" says what keeps it from following.'
+          runbook: docs/operate/runbooks.md#a-standby-does-not-follow
       - alert: KvorumStandbyUnverified
         expr: time() - kvorum_standby_verified_timestamp_seconds > 3600 and ignoring (phase) kvorum_standby_phase{phase="following"} == 1
         for: 15m
@@ -299,6 +332,7 @@ groups:
         annotations:
           summary: 'The standby of {{ $labels.instance }} has not been compared with its source for more than an hour.'
           description: 'It does not compact until it has. Run "kvorum promote --dry-run", which compares all keys at full speed.'
+          runbook: docs/operate/runbooks.md#a-standby-does-not-follow
 
   - name: kvorum-audit
     rules:
@@ -308,6 +342,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is dropping audit records.'
           description: 'The --audit-log file is on a full or slow disk, or is a pipe that is not being read. The log of the member gives the reason for a failure ("failed to write audit log").'
+          runbook: docs/operate/runbooks.md#audit-records-are-dropped
 
   - name: kvorum-certificates
     rules:
@@ -316,7 +351,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A certificate of {{ $labels.instance }} for {{ $labels.endpoint }} connections expires in {{ $value | humanize }} days.'
-          description: 'After that, clients and other members can no longer connect to this member. See "Rotate certificates" in docs/operate/tls.md.'
+          description: 'After that, clients and other members can no longer connect to this member.'
+          runbook: docs/operate/runbooks.md#a-certificate-expires-or-cannot-be-loaded
 
       - alert: KvorumCertificateUnusable
         expr: kvorum_certificate_files_unusable == 1
@@ -325,6 +361,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot use its certificate files for {{ $labels.endpoint }} connections.'
           description: 'It keeps using the previous certificates, but would fail to restart. Its log gives the reason ("failed to reload certificates").'
+          runbook: docs/operate/runbooks.md#a-certificate-expires-or-cannot-be-loaded
 
   - name: kvorum-process
     rules:
@@ -333,7 +370,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has started {{ $value }} times in an hour.'
-          description: 'The end of its log shows why it stopped. If there is no reason, it was probably OOM-killed: see "Memory" in docs/operate/sizing.md.'
+          description: 'The end of its log shows why it stopped. If there is no reason, it was probably OOM-killed.'
+          runbook: docs/operate/runbooks.md#a-member-is-down
 
       - alert: KvorumNativeMemory
         expr: process_resident_memory_bytes - jvm_memory_heap_used_bytes{job=~".*(etcd|kvorum).*"} > 2 * 2^30
@@ -341,7 +379,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanize1024 }}B of off-heap memory.'
-          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags (see "Memory" in docs/operate/sizing.md). If they do not explain it, restart the member before it is OOM-killed, and report the problem.'
+          description: 'Usually this is less than 1.5 GiB. Compare it with the --kvorum-…-memory-bytes flags. If they do not explain it, restart the member before it is OOM-killed, and report the problem.'
+          runbook: docs/operate/runbooks.md#out-of-memory
 
       - alert: KvorumFilesRunOut
         expr: process_open_fds{job=~".*(etcd|kvorum).*"} / process_max_fds > 0.8
@@ -350,3 +389,4 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptor limit.'
           description: 'Each connection uses a file descriptor. At the limit, the member cannot accept new ones. Look for clients that leak connections, or raise the limit (ulimit -n).'
+          runbook: docs/operate/runbooks.md#too-many-requests
