@@ -9,6 +9,7 @@ import io.kvorum.server.rpc.CallRecorder;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,6 +52,8 @@ final class CallMetrics implements CallRecorder {
   private final boolean isExtensive;
   private final long slowRequestNanos;
   private final HealthRecorder health;
+  private final Timer succeededRanges;
+  private final Timer failedRanges;
   private final Map<ClientKey, Counter> clientCounters = new ConcurrentHashMap<>();
   private final Map<String, LatencyRecorders> recordersByMethod = new TreeMap<>();
 
@@ -62,11 +65,14 @@ final class CallMetrics implements CallRecorder {
     this.isExtensive = config.get(METRICS).equals("extensive");
     this.slowRequestNanos = config.get(WARNING_UNARY_REQUEST_DURATION).toNanos();
     this.health = health;
+    this.succeededRanges = rangeLatency("true");
+    this.failedRanges = rangeLatency("false");
     recordersByMethod.put(
         "etcdserverpb.Maintenance/Snapshot",
         new LatencyRecorders(nanos -> health.recordDownload(), CallMetrics::ignore));
     recordersByMethod.put(
-        "etcdserverpb.KV/Range", new LatencyRecorders(rangeLatency("true"), rangeLatency("false")));
+        "etcdserverpb.KV/Range",
+        new LatencyRecorders(recorderFor(succeededRanges), recorderFor(failedRanges)));
     recordersByMethod.put(
         "etcdserverpb.Maintenance/Hash",
         new LatencyRecorders(hashLatency("etcd_mvcc_hash_duration_seconds"), CallMetrics::ignore));
@@ -76,14 +82,17 @@ final class CallMetrics implements CallRecorder {
             hashLatency("etcd_mvcc_hash_rev_duration_seconds"), CallMetrics::ignore));
   }
 
-  private LongConsumer rangeLatency(String success) {
-    return recorderFor(
-        meters.histogram(
-            "etcd_server_range_duration_seconds",
-            "Latency of range requests in seconds.",
-            Meters.exponentialBuckets(Duration.ofNanos(100_000), 20),
-            "success",
-            success));
+  Map<Long, Long> rangeLatencies() {
+    return Meters.bucketCounts(List.of(succeededRanges, failedRanges));
+  }
+
+  private Timer rangeLatency(String success) {
+    return meters.histogram(
+        "etcd_server_range_duration_seconds",
+        "Latency of range requests in seconds.",
+        Meters.exponentialBuckets(Duration.ofNanos(100_000), 20),
+        "success",
+        success);
   }
 
   private LongConsumer hashLatency(String name) {

@@ -8,13 +8,19 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.cumulative.CumulativeTimer;
+import io.micrometer.core.instrument.distribution.CountAtBucket;
 import io.micrometer.core.instrument.distribution.DistributionStatisticConfig;
+import io.micrometer.core.instrument.distribution.HistogramSnapshot;
 import io.micrometer.core.instrument.distribution.pause.PauseDetector;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
 /// Creates and registers meters. Thread-safe.
@@ -87,6 +93,24 @@ final class Meters {
         .distributionStatisticExpiry(NO_EXPIRY)
         .distributionStatisticBufferLength(1)
         .register(registry);
+  }
+
+  /// Sums histograms with the same buckets, by upper bound in microseconds. The counts are not
+  /// cumulative. Durations beyond the last bound get a bucket that ends at twice that bound.
+  static Map<Long, Long> bucketCounts(Collection<Timer> histograms) {
+    Map<Long, Long> counts = new TreeMap<>();
+    for (Timer histogram : histograms) {
+      HistogramSnapshot snapshot = histogram.takeSnapshot();
+      long boundMicros = 0;
+      long countBelow = 0;
+      for (CountAtBucket bucket : snapshot.histogramCounts()) {
+        boundMicros = Math.round(bucket.bucket(TimeUnit.MICROSECONDS));
+        counts.merge(boundMicros, (long) bucket.count() - countBelow, Long::sum);
+        countBelow = (long) bucket.count();
+      }
+      counts.merge(2 * boundMicros, Math.max(0, snapshot.count() - countBelow), Long::sum);
+    }
+    return counts;
   }
 
   Counter counter(String name, String help, String... tags) {

@@ -55,6 +55,10 @@ final class RequestMetrics {
         meters.counter("etcd_debugging_lease_renewed_total", "Total number of lease renewals.");
   }
 
+  Map<Long, Long> proposalLatencies() {
+    return Meters.bucketCounts(durations.values());
+  }
+
   private Timer timerFor(DurationKey durationKey) {
     return durations.computeIfAbsent(
         durationKey,

@@ -92,6 +92,8 @@ public final class ServerMetrics {
     this.calls = new CallMetrics(meters, config, health);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
+    health.register(
+        () -> new HealthRecorder.Latencies(calls.rangeLatencies(), requests.proposalLatencies()));
     registerState(state);
     for (AutomaticActions.Kind kind : AutomaticActions.Kind.values()) {
       meters.functionCounter(

@@ -44,6 +44,7 @@ public final class ClusterMonitor {
       pending = null;
       QuorumCheck check = new QuorumCheck(cluster);
       quorum = check;
+      reporter.recordLoad(cluster, nowNanos);
       hasClockDrift = ClockCheck.hasDrift(cluster, self.value());
       listener.accept(
           new DiskSpaceGuard.Voters(check.availableVoters(), check.size(), cluster::isLagging),

@@ -13,6 +13,7 @@ import io.kvorum.server.rpc.GrpcErrors;
 import io.kvorum.server.rpc.Reply;
 import io.kvorum.server.rpc.ServiceContext;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,23 +51,24 @@ public final class Doctor {
       boolean isRoot =
           state.authorize(user, RequiredAccess.ROOT, (lease, condition) -> false).isEmpty();
       auth.verifyPassword(
-          request.getName(), request.getPassword(), reply, () -> respond(reply, isRoot));
+          request.getName(), request.getPassword(), reply, () -> respond(request, reply, isRoot));
     } else {
       boolean isRoot = context.access().authorize(state, RequiredAccess.ROOT).isEmpty();
       context
           .access()
           .authorize(state, RequiredAccess.ANY_USER)
           .ifPresentOrElse(
-              error -> reply.fail(GrpcErrors.toStatus(error)), () -> respond(reply, isRoot));
+              error -> reply.fail(GrpcErrors.toStatus(error)),
+              () -> respond(request, reply, isRoot));
     }
   }
 
-  private void respond(Reply<DoctorResponse> reply, boolean isRoot) {
+  private void respond(DoctorRequest request, Reply<DoctorResponse> reply, boolean isRoot) {
     Executor loop = Context.current().fixedContextExecutor(context.loops().current());
     var unused =
         reporter
             .collect()
-            .thenApplyAsync(cluster -> buildResponse(cluster, isRoot), loop)
+            .thenApplyAsync(cluster -> buildResponse(request, cluster, isRoot), loop)
             .whenCompleteAsync(
                 (response, failure) -> {
                   if (failure == null) {
@@ -79,11 +81,16 @@ public final class Doctor {
                 loop);
   }
 
-  private DoctorResponse buildResponse(ClusterReport cluster, boolean isRoot) {
+  private DoctorResponse buildResponse(
+      DoctorRequest request, ClusterReport cluster, boolean isRoot) {
     long nowMillis = clock.millis();
     return Diagnosis.of(cluster, history.source().filter(source -> isRoot)).toBuilder()
         .setHeader(context.headers().at(context.store().currentRevision()))
         .addAllLeaderChanges(reporter.leaderChanges(cluster, nowMillis))
+        .addAllSamples(
+            request.hasSamplesAfterMillis()
+                ? reporter.loadAfter(request.getSamplesAfterMillis())
+                : List.of())
         .setTimeMillis(nowMillis)
         .setIncarnation(context.clusterState().get().incarnation().toString())
         .build();

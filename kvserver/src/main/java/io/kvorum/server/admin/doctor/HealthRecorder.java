@@ -7,12 +7,14 @@ import io.kvorum.server.rpc.DiskSpaceGuard;
 import io.kvorum.server.tls.Tls;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Remembers the events that a health report needs and that a member's current state does not show.
@@ -31,6 +33,16 @@ public final class HealthRecorder {
   private volatile Optional<BackupScheduler> backups = Optional.empty();
   private volatile OptionalLong downloadNanos = OptionalLong.empty();
   private volatile BooleanSupplier rejectsGrowth = () -> false;
+  private volatile Supplier<Latencies> latencies = () -> new Latencies(Map.of(), Map.of());
+
+  /// The numbers of requests since the member started, by their bucket's upper bound in
+  /// microseconds.
+  public record Latencies(Map<Long, Long> reads, Map<Long, Long> writes) {
+    public Latencies {
+      reads = Map.copyOf(reads);
+      writes = Map.copyOf(writes);
+    }
+  }
 
   /// A period with one leader, or with none.
   record Leadership(long startNanos, long term, Optional<MemberId> leader) {}
@@ -81,6 +93,10 @@ public final class HealthRecorder {
     rejectsGrowth = guard::rejectsGrowth;
   }
 
+  public void register(Supplier<Latencies> histograms) {
+    latencies = histograms;
+  }
+
   public void register(Tls tls) {
     certificates.add(tls);
   }
@@ -108,6 +124,10 @@ public final class HealthRecorder {
 
   long requestMicros() {
     return requestNanos.sum() / 1000;
+  }
+
+  Latencies latencies() {
+    return latencies.get();
   }
 
   List<Leadership> leaderships() {

@@ -7,6 +7,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kvorum.backup.BackupScheduler;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.admin.LeaderChange;
+import io.kvorum.proto.admin.LoadSample;
 import io.kvorum.proto.admin.MemberHealth;
 import io.kvorum.proto.admin.MemberRef;
 import io.kvorum.proto.admin.StandbyStatus;
@@ -46,6 +47,7 @@ public final class HealthReporter {
   private final Sources sources;
   private final HealthRecorder recorder;
   private final ProgressSampler progress;
+  private final LoadHistory load = new LoadHistory();
   private final PeerBroadcaster.Broadcast<HealthReportRequest, HealthReport> method;
   private final SingleFlight<ClusterReport> collection;
 
@@ -85,13 +87,22 @@ public final class HealthReporter {
     progress.sampleCompactedRevision(nowNanos, sources.store().compactedRevision());
   }
 
+  /// Adds the result of a poll to the history of the cluster's load.
+  void recordLoad(ClusterReport cluster, long nowNanos) {
+    load.record(cluster.reports(), nowNanos, sources.clock().millis());
+  }
+
+  List<LoadSample> loadAfter(long timeMillis) {
+    return load.after(timeMillis);
+  }
+
   /// Asks all members for their reports. Concurrent callers share one request to each peer.
   CompletableFuture<ClusterReport> collect() {
     return collection.get();
   }
 
-  /// Asks all members only for their roles, their progress, their clocks, and the state of their
-  /// disks.
+  /// Asks all members only for their roles, their progress, their clocks, their load, and the state
+  /// of their disks.
   CompletableFuture<ClusterReport> collectBrief() {
     return callAll(HealthReportRequest.newBuilder().setBrief(true).build());
   }
@@ -133,10 +144,13 @@ public final class HealthReporter {
   private HealthReport briefReport() {
     RaftStatus status = sources.raft().get();
     SyncLatencyWindow.Summary syncs = recorder.syncLatency();
+    HealthRecorder.Latencies latencies = recorder.latencies();
     return HealthReport.newBuilder()
         .setHealth(health(status).setDiskLatencyMicros(syncs.medianNanos() / 1000))
         .setRaft(raft(status))
         .setClockMillis(sources.clock().millis())
+        .putAllReadLatencies(latencies.reads())
+        .putAllWriteLatencies(latencies.writes())
         .setDisk(
             HealthReport.Disk.newBuilder()
                 .setRecentSyncs(syncs.count())
