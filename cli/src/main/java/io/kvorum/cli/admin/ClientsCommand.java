@@ -2,6 +2,8 @@ package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.admin.Humanize.size;
 import static io.kvorum.cli.command.Rpcs.await;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
@@ -16,25 +18,46 @@ import io.kvorum.proto.admin.MemberClients;
 import io.kvorum.proto.admin.MemberRef;
 import io.kvorum.proto.admin.WatchInfo;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(
     name = "clients",
-    description = "List the client connections of all members, with their watches and leases.")
+    description = "List the clients of all members, or their connections, watches, and leases.")
 final class ClientsCommand implements Runnable {
   private final CommandContext context;
 
-  @Option(names = "--limit", description = "Show this many connections per member (default: 100).")
-  private int limit;
+  @Option(
+      names = "--connections",
+      description = "List each connection with its watches and leases, instead of each client.")
+  private boolean listsConnections;
+
+  @Option(
+      names = "--limit",
+      description = "Cover this many connections per member (default: 1000).")
+  private int limit = 1000;
 
   @Option(
       names = "--disconnect",
       paramLabel = "<id>",
       description = "Close this connection. The client is free to reconnect.")
   private @Nullable String disconnect;
+
+  /// What the connections of one client have in common (spec/admin.md §5.1).
+  private record Client(String host, String principal, String userAgent) {
+    static Client of(Connection connection) {
+      return new Client(
+          connection.getAddress().replaceFirst(":\\d+$", ""),
+          connection.getPrincipal(),
+          connection.getUserAgent());
+    }
+  }
 
   ClientsCommand(CommandContext context) {
     this.context = context;
@@ -45,7 +68,11 @@ final class ClientsCommand implements Runnable {
     AdminSession session = new AdminSession(context);
     if (disconnect == null) {
       ClientsRequest request = ClientsRequest.newBuilder().setLimit(limit).build();
-      session.printer().print(await(session.admin().clients(request)), this::print);
+      session
+          .printer()
+          .print(
+              await(session.admin().clients(request)),
+              listsConnections ? this::printConnections : this::printClients);
     } else {
       long id = parseId(disconnect);
       session
@@ -64,7 +91,61 @@ final class ClientsCommand implements Runnable {
     }
   }
 
-  private void print(ClientsResponse response) {
+  private void printClients(ClientsResponse response) {
+    Map<Client, List<Connection>> clients =
+        response.getMembersList().stream()
+            .flatMap(member -> member.getConnectionsList().stream())
+            .collect(groupingBy(Client::of, LinkedHashMap::new, toList()));
+    TextTable table =
+        new TextTable(
+            context::println,
+            "HOST",
+            "USER",
+            ">CONNECTIONS",
+            ">READS",
+            ">WRITES",
+            ">IN",
+            ">OUT",
+            ">WATCHES",
+            ">LAG",
+            "USER AGENT");
+    clients.values().stream()
+        .sorted(Comparator.comparingLong(ClientsCommand::traffic).reversed())
+        .forEach(connections -> addClient(table, connections));
+    table.flush();
+    response.getMembersList().forEach(this::warnIfIncomplete);
+  }
+
+  private static void addClient(TextTable table, List<Connection> connections) {
+    Client client = Client.of(connections.getFirst());
+    long lag =
+        connections.stream()
+            .flatMap(connection -> connection.getWatchesList().stream())
+            .mapToLong(WatchInfo::getLagRevisions)
+            .max()
+            .orElse(0);
+    table.add(
+        Humanize.name(client.host()),
+        Humanize.name(client.principal()),
+        Humanize.number(connections.size()),
+        Humanize.number(sum(connections, Load::getReads)),
+        Humanize.number(sum(connections, Load::getWrites)),
+        size(sum(connections, Load::getReceivedBytes)),
+        size(sum(connections, Load::getSentBytes)),
+        Humanize.number(connections.stream().mapToLong(Connection::getWatchCount).sum()),
+        Humanize.number(lag),
+        Humanize.name(client.userAgent()));
+  }
+
+  private static long traffic(List<Connection> connections) {
+    return sum(connections, load -> load.getReceivedBytes() + load.getSentBytes());
+  }
+
+  private static long sum(List<Connection> connections, ToLongFunction<Load> figure) {
+    return connections.stream().map(Connection::getLoad).mapToLong(figure).sum();
+  }
+
+  private void printConnections(ClientsResponse response) {
     TextTable connections =
         new TextTable(
             context::println,

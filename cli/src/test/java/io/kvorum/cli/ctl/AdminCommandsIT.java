@@ -136,18 +136,31 @@ class AdminCommandsIT {
   }
 
   @Test
+  void twoConnectionsOfOneClient_listed_shareARow() {
+    try (RpcClient first = RpcClient.of(server.endpoint().toString());
+        RpcClient second = RpcClient.of(server.endpoint().toString())) {
+      var _ = first.kv().get(Get.of("/load/key")).join();
+      var _ = second.kv().get(Get.of("/load/key")).join();
+
+      assertThat(output("clients")).containsPattern("(?m)^127\\.0\\.0\\.1 +\\S+ +([2-9]|\\d\\d+) ");
+    }
+  }
+
+  @Test
   void connection_listedAndDisconnected_isGone() {
     try (RpcClient reader = RpcClient.of(server.endpoint().toString())) {
       for (int i = 0; i < 17; i++) {
         var _ = reader.kv().get(Get.of("/load/key")).join();
       }
-      Matcher row = Pattern.compile("(?m)^(\\p{XDigit}+) .*s +17 +0 ").matcher(output("clients"));
+      Matcher row =
+          Pattern.compile("(?m)^(\\p{XDigit}+) .*s +17 +0 ")
+              .matcher(output("clients --connections"));
       assertThat(row.find()).as("a connection with 17 reads and no writes").isTrue();
       String id = row.group(1);
 
       assertThat(output("clients --disconnect " + id)).contains("Closed connection " + id);
 
-      await().until(() -> !output("clients").contains(id));
+      await().until(() -> !output("clients --connections").contains(id));
     }
   }
 
