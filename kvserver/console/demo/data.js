@@ -62,10 +62,31 @@ export async function loadDemoData(cluster) {
     ["/flags/holiday-banner", json({ enabled: false })],
     ["/flags/search-suggestions", json({ enabled: true, rollout: 1 })],
   ]);
-  await write(cluster, "bob", [["/config/checkout/database", database("checkout", 40)]]);
-  await write(cluster, "alice", [["/config/checkout/database", database("checkout", 64, "db-2")]]);
+}
+
+/**
+ * Changes the configuration a few times, once by mistake.
+ *
+ * @param {Cluster} cluster with the demonstration data
+ * @param {() => Promise<unknown>} pause comes before each change
+ * @returns {Promise<number>} the last revision before the mistake
+ */
+export async function changeConfiguration(cluster, pause) {
+  /** @type {typeof write} */
+  const change = (...args) => pause().then(() => write(...args));
+  await change(cluster, "bob", [["/config/checkout/database", database("checkout", 40)]]);
+  await change(cluster, "alice", [["/config/cart/database", database("cart", 64, "db-2")]]);
+  await pause();
+  const { current } = await cluster.call("kvorum/v1/revisions");
   await cluster.deletePrefix("/config/search/", await cluster.authenticate("deploy-bot"));
-  await write(cluster, "bob", [["/config/checkout/log-level", "debug"]]);
+  await change(cluster, "deploy-bot", [
+    ["/config/checkout/database", database("checkout", 4, "db-staging")],
+    ["/config/payments/database", database("payments", 4, "db-staging")],
+    ["/config/payments/sandbox", "true"],
+  ]);
+  await change(cluster, "bob", [["/config/checkout/log-level", "debug"]]);
+  await pause();
+  return Number(current.revision);
 }
 
 /**

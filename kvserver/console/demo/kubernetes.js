@@ -47,6 +47,19 @@ export function secret(namespace, name, password) {
   );
 }
 
+/**
+ * @param {string} namespace
+ * @param {string} name
+ * @param {string} operation is recorded in its managedFields
+ */
+export function configMap(namespace, name, operation) {
+  const managedFields = message([17, pair("kubectl", operation)]);
+  return object("v1", "ConfigMap", [
+    1,
+    Buffer.concat([metadata(namespace, name, name), managedFields]),
+  ]);
+}
+
 /** @type {(namespace: string, name: string, app: string) => Buffer} */
 const metadata = (namespace, name, app) =>
   message([1, name], [3, namespace], [11, pair("app", app)]);

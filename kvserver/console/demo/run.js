@@ -1,7 +1,7 @@
 // Starts a cluster with the demonstration data, and takes screenshots of its console.
 //
 //   node demo/run.js               prints the URL, and runs until it is interrupted
-//   node demo/run.js readme        updates the screenshot in docs/assets
+//   node demo/run.js readme        updates the screenshots in docs/assets
 //   node demo/run.js pages [NAME]  saves all pages, or those named, in target/screenshots
 import { chromium } from "@playwright/test";
 import { once } from "node:events";
@@ -11,14 +11,12 @@ import { chromiumPath, LAPTOP, saveScreenshots } from "../tests/support/browser.
 import { Cluster, passwordOf } from "../tests/support/cluster.js";
 import { ConsolePage } from "../tests/support/console-page.js";
 import { startDemoClients } from "./clients.js";
-import { loadDemoData } from "./data.js";
+import { changeConfiguration, loadDemoData } from "./data.js";
 
-const README_SCREENSHOT = fileURLToPath(
-  new URL("../../../docs/assets/console.png", import.meta.url),
-);
+const ASSETS = fileURLToPath(new URL("../../../docs/assets", import.meta.url));
 
-// How long the plots and live views get to fill.
-const PLOT_MILLIS = 65_000;
+// How long the plots and live views get to fill: between two changes, and on each page.
+const CHANGE_MILLIS = 25_000;
 const VIEW_MILLIS = 2500;
 
 const VIEWS = {
@@ -38,8 +36,11 @@ const cluster = await Cluster.start(["--auto-compaction-retention=24h"]);
 try {
   await loadDemoData(cluster);
   await startDemoClients(cluster, clients.signal);
+  const good = await changeConfiguration(cluster, () =>
+    sleep(mode === "readme" ? CHANGE_MILLIS : 0),
+  );
   if (mode === "readme") {
-    await withConsole(saveReadmeScreenshot);
+    await withConsole((ui) => saveReadmeScreenshots(ui, good));
   } else if (mode === "pages") {
     await withConsole(savePages);
   } else {
@@ -69,12 +70,19 @@ async function withConsole(action) {
   }
 }
 
-/** @param {ConsolePage} ui */
-async function saveReadmeScreenshot({ page }) {
-  await sleep(PLOT_MILLIS);
+/**
+ * @param {ConsolePage} ui
+ * @param {number} revision the one to travel to
+ */
+async function saveReadmeScreenshots(ui, revision) {
+  const { page } = ui;
+  await sleep(VIEW_MILLIS);
   const checks = await page.getByRole("region", { name: "Checks" }).boundingBox();
   await page.setViewportSize({ ...LAPTOP, height: Math.floor(checks?.y ?? LAPTOP.height) });
-  await page.screenshot({ path: README_SCREENSHOT });
+  await page.screenshot({ path: `${ASSETS}/console.png` });
+  await ui.open(`time-travel?prefix=/config/&revision=${revision}`);
+  await sleep(VIEW_MILLIS);
+  await page.screenshot({ path: `${ASSETS}/time-travel.png` });
 }
 
 /** @param {ConsolePage} ui */

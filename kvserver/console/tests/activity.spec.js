@@ -6,9 +6,17 @@ import {
   test,
 } from "./support/fixtures.js";
 import { HOSTILE_TEXT, hostileKey } from "./support/hostile.js";
+import { button, putAll } from "./support/keys.js";
 
 /** @param {import("@playwright/test").Page} page */
 const changes = (page) => page.getByRole("table", { name: "Recent changes" }).locator("tbody tr");
+
+/** @type {(cluster: import("./support/cluster.js").Cluster, count: number, keyOf: (i: number) => string) => Promise<void>} */
+async function putEach(cluster, count, keyOf) {
+  for (let i = 0; i < count; i++) {
+    await cluster.put(keyOf(i), "");
+  }
+}
 
 test("the tail shows each kind of change under a prefix, with its author", async ({
   page,
@@ -56,7 +64,7 @@ test("the tail shows each kind of change under a prefix, with its author", async
   await saveScreenshots(page, "activity");
 });
 
-test("the tail marks what it skipped or lost to a compaction, and keeps few rows", async ({
+test("the tail marks what it skipped or lost to a purge, and keeps few rows", async ({
   page,
   ui,
   cluster,
@@ -68,21 +76,21 @@ test("the tail marks what it skipped or lost to a compaction, and keeps few rows
   await page.getByRole("button", { name: "Pause" }).click();
   await expect(page.getByText("Paused")).toBeVisible();
   await cluster.put("burst/lost", "");
-  await cluster.call("v3/kv/compaction", { revision: await cluster.put("elsewhere", "") });
-  await cluster.putMany(100, (i) => `burst/${i}`);
+  await cluster.compact(await cluster.put("elsewhere", ""), { purge: true });
+  await putEach(cluster, 60, (i) => `burst/${i}`);
   await page.getByRole("button", { name: "Resume" }).click();
 
   await expect(changes(page)).toHaveCount(53);
   await expect(changes(page)).toContainText([
-    "burst/99",
-    "burst/50",
+    "burst/59",
+    "burst/10",
     "too many to show",
-    "were compacted",
+    "left the history",
     "burst/first",
   ]);
   for (const round of ["a", "b", "c"]) {
-    await cluster.putMany(100, (i) => `burst/${round}${i}`);
-    await expect(changes(page).first()).toContainText(`burst/${round}99`);
+    await putEach(cluster, 50, (i) => `burst/${round}${i}`);
+    await expect(changes(page).first()).toContainText(`burst/${round}49`);
   }
   await expect(changes(page)).toHaveCount(200);
 });
@@ -100,10 +108,103 @@ test("a user with one prefix sees only its changes, and no rankings", async ({
   await ui.open("activity", { user: "bob" });
 
   await expect(changes(page)).toHaveText([/bob\/visible/]);
+  await expect(changes(page).getByRole("button")).toBeDisabled();
   await expect(page.getByText("Only users with the root role")).toBeVisible();
   ui.expectError(/403.*history/);
   await page.getByLabel("Key prefix").fill("secret/");
   await page.keyboard.press("Enter");
   await expect(page).toHaveURL(/prefix=secret\/$/);
   await expect(page.getByText("Permission denied")).toBeVisible();
+});
+
+test("a revision is one row however many keys it has, and rows can be filtered", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.addUser("alice", { "group/": "READWRITE" });
+  await cluster.enableAuth();
+  await cluster.put("group/a*b", "", { token: await cluster.authenticate("alice") });
+  await cluster.putMany(300, (i) => `group/many/${i}`);
+  await cluster.deletePrefix("group/many/");
+
+  await ui.open("activity?prefix=group/", { user: "root" });
+
+  await expect(changes(page)).toHaveText([
+    /Deleted250\+ keys under group\/many\//,
+    /Created44 keys/,
+    /Created128 keys/,
+    /Created128 keys/,
+    /group\/a\*b/,
+  ]);
+  await page.getByLabel("Only deletes").check();
+  await expect(changes(page)).toHaveText([/Deleted/]);
+  await page.getByLabel("Only deletes").uncheck();
+  await page.getByLabel("Key contains").fill("*");
+  await expect(changes(page)).toHaveText([/group\/a\*b/]);
+  await page.getByLabel("Key contains").clear();
+  await page.getByLabel("Author").fill("alice");
+  await page.reload();
+  await expect(changes(page)).toHaveText([/alice/]);
+});
+
+test("an undo reverts one compacted revision, except for a key that has changed since", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await putAll(cluster, { "undo/a": "good", "undo/b": "good" });
+  const mistake = await putAll(cluster, { "undo/a": "bad", "undo/b": "bad", "undo/c": "bad" });
+  await cluster.compact(await putAll(cluster, { "undo/b": "fixed", "undo/d": "new" }));
+  await ui.open("activity?prefix=undo/");
+
+  await button(page, `Undo revision ${mistake}`).click();
+  await expect(page.getByRole("list", { name: "Affected keys" }).getByRole("listitem")).toHaveText([
+    /Deleteundo\/c.*anonymous/,
+    /Overwriteundo\/a/,
+    /Changed sinceundo\/b/,
+  ]);
+  await expectAccessible(page);
+  await saveScreenshots(page, "undo");
+  await button(page, "Undo 2 changes").click();
+
+  await expect(page.getByRole("region", { name: "Undo" })).toContainText("It skipped 1 key");
+  const values = await Promise.all([..."abcd"].map((name) => cluster.get(`undo/${name}`)));
+  expect(values.map((value) => value?.toString())).toEqual(["good", "fixed", undefined, "new"]);
+  await saveScreenshots(page, "undone");
+});
+
+test("undoing the deletion of a namespace brings it back as it was before that began", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const key = "/registry/namespaces/shop";
+  const active = `{"metadata":{"name":"shop"}}`;
+  await putAll(cluster, {
+    [key]: active,
+    "/registry/pods/shop/a": "a",
+    "/registry/secrets/shop/old": "",
+  });
+  await cluster.deletePrefix("/registry/secrets/shop/old");
+  await cluster.put(key, `{"metadata":{"name":"shop","deletionTimestamp":"2026-01-01T00:00:00Z"}}`);
+  await cluster.put("/registry/pods/web/b", "b");
+  await cluster.deletePrefix("/registry/pods/shop/");
+  await cluster.deletePrefix(key);
+  await ui.open("activity?prefix=/registry/");
+
+  await changes(page).first().getByRole("button").click();
+  await expect(page.getByRole("dialog")).toContainText("Undo the deletion of shop?");
+  await expect(button(page, "Undo 2 changes")).toBeVisible();
+  await ui.open(`keys?key=${key}`);
+  await button(page, "Undo its deletion").click();
+  await expect(button(page, "Undo 2 changes")).toBeVisible();
+  await saveScreenshots(page, "undo-namespace");
+  await button(page, "Undo 2 changes").click();
+
+  await expect(page.getByRole("region", { name: "Undo" })).toContainText("Rolled back 2 keys.");
+  expect(String(await cluster.get(key))).toBe(active);
+  expect(String(await cluster.get("/registry/pods/shop/a"))).toBe("a");
+  expect(String(await cluster.get("/registry/pods/web/b"))).toBe("b");
+  expect(await cluster.get("/registry/secrets/shop/old")).toBeUndefined();
 });

@@ -71,3 +71,22 @@ test("a watch that falls behind is listed first, with its lag", async ({ page, u
   await expect(page.getByRole("row").nth(1)).toContainText(/stalled.*1\d\d behind/);
   events.destroy();
 });
+
+test("the connections of one client share a row, which leads to them", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const watches = await Promise.all(
+    cluster.members.map((member) => watch(member, "/app/", "api-server")),
+  );
+  await ui.open("clients");
+  const rows = page.getByRole("row", { name: "api-server" });
+  await expect(rows).toHaveText([/3 connections.*m1, m2, m3.*3$/]);
+
+  await rows.getByRole("link").click();
+
+  await expect(rows).toHaveCount(3);
+  await expect(page.getByRole("row")).toHaveCount(4);
+  watches.forEach((events) => events.destroy());
+});

@@ -1,3 +1,4 @@
+import { configMap } from "../demo/kubernetes.js";
 import { base64 } from "./support/cluster.js";
 import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
 import { button, putAll, row } from "./support/keys.js";
@@ -330,7 +331,7 @@ test("a user with one prefix sees its history, and restores a value", async ({
   await putAll(cluster, { "/team/port": `{"port":80}`, "/private/x": "" });
   await cluster.addUser("alice", { "/team/": "READWRITE" });
   await cluster.enableAuth();
-  await cluster.put("/team/port", `{"port":443}`);
+  await cluster.compact(await cluster.put("/team/port", `{"port":443}`));
   await ui.open("keys?key=/team/port&tab=history", { user: "alice" });
 
   await expect(page.getByRole("treeitem")).toHaveText([/1 key/, /^team\//, /^port/]);
@@ -355,10 +356,29 @@ test("a user with one prefix sees its history, and restores a value", async ({
   await expect(row(page, "team/")).toBeVisible();
 });
 
-test("a user who may only read keeps the text that was denied", async ({ page, ui, cluster }) => {
+test("a user may use only the actions that its roles allow", async ({ page, ui, cluster }) => {
+  await putAll(cluster, { "/team/port": "80", "/team/bob/note": "" });
+  await cluster.addUser("bob", { "/team/": "READ", "/team/bob/": "READWRITE" });
+  await cluster.enableAuth();
+
+  await ui.open("keys?key=/team/port", { user: "bob" });
+
+  await expect(button(page, "Edit")).toBeDisabled();
+  await expect(button(page, "Delete")).toBeDisabled();
+  await ui.open("keys?key=/team/port&edit=true");
+  await expect(button(page, "Review and save")).toBeDisabled();
+  await ui.open("keys?prefix=/team/");
+  await expect(page.getByRole("region", { name: "Directory" })).toContainText("Keys2");
+  await expect(button(page, "Delete")).toBeDisabled();
+  await ui.open("keys?prefix=/team/bob/");
+  await expect(button(page, "Delete")).toBeEnabled();
+});
+
+test("a write that the member denies keeps its text", async ({ page, ui, cluster }) => {
   await cluster.put("/team/port", "80");
   await cluster.addUser("bob", { "/team/": "READ" });
   await cluster.enableAuth();
+  await page.route("**/role/get", () => {}); // The console does not know the permissions.
   await ui.open("keys?key=/team/port&edit=true", { user: "bob" });
   ui.expectError(/403.*txn/);
 
@@ -368,4 +388,39 @@ test("a user who may only read keeps the text that was denied", async ({ page, u
   await expect(page.getByRole("alert")).toContainText("Not saved. Permission denied.");
   await button(page, "Keep editing").click();
   await expect(editor(page)).toHaveValue("443");
+});
+
+test("a colon ends a directory, unless a slash comes before it", async ({ page, ui, cluster }) => {
+  await putAll(cluster, { "session:17": "a", "session:eu/host:80": "b" });
+
+  await ui.open("keys?key=session:eu/host:80");
+
+  await expect(page.getByRole("treeitem")).toHaveText([/^session:/, /^17/, /^eu\//, /^host:80/]);
+  const crumbs = page.getByRole("navigation", { name: "Prefix" }).getByRole("link");
+  await expect(crumbs).toHaveText(["All keys", "session:", "eu/", "host:80"]);
+  await page.getByLabel("Go to key").fill("session:");
+  await page.keyboard.press("Enter");
+  await expect(page).toHaveURL(/prefix=session:$/);
+});
+
+test("objects that differ only in managedFields are not called equal, and can be rolled back", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const key = "/registry/configmaps/shop/app";
+  const first = configMap("shop", "app", "Apply");
+  const from = await cluster.put(key, first);
+  const change = await cluster.put(key, configMap("shop", "app", "Update"));
+  await cluster.compact(change);
+
+  await ui.open(`keys?key=${key}&tab=history&change=${change}`);
+
+  await expect(page.getByText("differ only in details such as managedFields")).toBeVisible();
+  ui.expectError(/400.*range/);
+  await ui.open(`keys?key=${key}&edit=true&from=${from}`);
+  await page.getByRole("link", { name: "Roll the key back" }).click();
+  await button(page, "Roll back").click();
+  await button(page, "Roll back 1 key").click();
+  await expect.poll(() => cluster.get(key)).toEqual(first);
 });

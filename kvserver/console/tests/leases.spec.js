@@ -175,3 +175,29 @@ test("a user with one prefix sees only its leases, and cannot revoke a shared on
   await ui.open("leases?queue=secret/lock/");
   await expect(page.getByText("you must be allowed to read all of its keys")).toBeVisible();
 });
+
+test("a lock names its holder, and an orphaned key can be found and deleted", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.addUser("alice", { "locks/": "READWRITE" });
+  await cluster.enableAuth();
+  const token = await cluster.authenticate("alice");
+  await cluster.put("locks/held/1", "", { lease: await grant(cluster, 1n), token });
+  await cluster.put("locks/stuck/694d8147df1dc4c8", "");
+  await ui.open("leases", { user: "root" });
+  await expect(rows(page, "Queues by name")).toHaveText([/locks\/heldLockalice · 1/]);
+  await expect(rows(page, "Leases by ID")).toHaveText([/alice/]);
+
+  await page.getByRole("button", { name: "Find orphaned keys" }).click();
+  await expect(page.getByRole("list", { name: "orphaned keys" })).toHaveText("locks/stuck: 1 key");
+  await expectAccessible(page);
+  await saveScreenshots(page, "orphans");
+  await page.getByRole("link", { name: "locks/stuck" }).click();
+  await expect(rows(page, "Contenders")).toHaveText([/Orphaned/]);
+  await page.getByRole("button", { name: "Delete" }).click();
+  await page.getByRole("button", { name: "Delete 1 key" }).click();
+
+  await expect(page.getByText("Nobody holds it")).toBeVisible();
+});

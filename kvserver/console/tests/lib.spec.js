@@ -5,6 +5,7 @@ import {
   escapeKey,
   parseKey,
   prefixEnd,
+  segments,
 } from "../src/main/resources/io/kvorum/console/lib/bytes.js";
 import {
   formatBytes,
@@ -47,4 +48,10 @@ test("figures are rounded to readable units, and IDs keep all 64 bits", () => {
     "2d 4h",
   ]);
   expect(formatId("9223372036854775807")).toBe("7fffffffffffffff");
+});
+
+test("a key is split after each slash, and after each colon before the first slash", () => {
+  expect(segments("a:b:c/d:e/")).toEqual(["a:", "b:", "c/", "d:e/"]);
+  expect(segments("/a:b")).toEqual(["/", "a:b"]);
+  expect(segments("")).toEqual([]);
 });

@@ -1,4 +1,10 @@
-import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
+import {
+  expect,
+  expectAccessible,
+  expectFitsPhone,
+  saveScreenshots,
+  test,
+} from "./support/fixtures.js";
 
 /** @import { Page } from "@playwright/test" */
 
@@ -28,20 +34,57 @@ test("a healthy cluster shows its verdict, members, and load, and welcomes a new
     expect(await region(page, "Requests").locator("strong").innerText()).toMatch(/^[1-9]/);
   }).toPass({ intervals: [50] });
   await expect(region(page, "The store is empty")).toBeHidden();
-  await expect(region(page, "Size")).toContainText("of the 2 GiB quota");
+  await expect(region(page, "Size")).toContainText("% of the quota");
 });
 
-test("the plots keep their samples while another page is open", async ({ page, ui }) => {
-  await ui.open("access");
-  await page.waitForResponse(/doctor/);
-  await page.waitForResponse(/doctor/);
-  await page.waitForResponse(/doctor/);
-  await page.route(/doctor/, () => {});
+test("the plots open with the load from before the console was opened", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await expect(async () => {
+    await cluster.put("/load", "");
+    await cluster.get("/load");
+    const { samples } = await cluster.call("kvorum/v1/doctor", { samples_after_millis: 0 });
+    expect(samples.at(-1)).toMatchObject({ reads: {}, writes: {} });
+  }).toPass({ intervals: [50] });
+  await page.route(/doctor/, (route) => {
+    if (route.request().postDataJSON().samples_after_millis === 0) route.continue();
+  });
 
-  await ui.goTo("Overview");
+  await ui.open("overview");
 
-  // A rate takes two reports.
-  await expect(region(page, "Requests").locator("strong")).toHaveText("0");
+  await expect(region(page, "Read latency")).toContainText(/\d .?sp99 · .*s p50/);
+  await expect(region(page, "Write latency")).toContainText(/\d .?sp99 · .*s p50/);
+});
+
+test("every page says that writes are rejected, or that a member is down", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const alarm = {
+    memberID: (await cluster.call("kvorum/v1/doctor")).header.member_id,
+    alarm: "NOSPACE",
+  };
+  const banner = page.locator(".banner");
+  await ui.open("keys");
+
+  await cluster.call("v3/maintenance/alarm", { action: "ACTIVATE", ...alarm });
+  try {
+    await expect(banner).toContainText("Writes are rejected. The NOSPACE alarm");
+    await expect(page.locator(".sidebar .dot")).toHaveClass(/tone-danger/);
+    await expectAccessible(page);
+    await saveScreenshots(page, "banner");
+  } finally {
+    await cluster.call("v3/maintenance/alarm", { action: "DEACTIVATE", ...alarm });
+  }
+  await expect(banner).toBeHidden();
+  ui.expectOutage();
+  await cluster.members[2].kill();
+
+  await expect(banner).toContainText("m3 is down.");
+  await expect(page.locator(".sidebar .dot")).toHaveClass(/tone-warning/);
 });
 
 test("when the leader is killed, another member's page shows the new one", async ({

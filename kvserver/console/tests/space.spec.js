@@ -87,3 +87,28 @@ test("a user with one prefix sees only its space", async ({ page, ui, cluster })
   await ui.open("space?prefix=secret/");
   await expect(page.getByText("Permission denied")).toBeVisible();
 });
+
+test("history is shown by prefix and by writer, however few keys cause it", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.compact(await cluster.put("/jobs/1", "x".repeat(200_000)));
+  await cluster.addUser("alice", { "/cache/": "READWRITE" });
+  await cluster.enableAuth();
+  const token = await cluster.authenticate("alice");
+  for (let i = 0; i < 20; i++) {
+    await cluster.put(`/cache/${i % 2}`, "x".repeat(10_000), { token });
+    await cluster.put("/jobs/2", "x".repeat(2000));
+  }
+
+  await ui.open("space", { user: "root" });
+
+  const first = (/** @type {string} */ name) =>
+    page.getByRole("table", { name }).locator("tbody tr").first();
+  await expect(first("History by prefix")).toContainText("/cache/");
+  await expect(first("History by writer")).toContainText("alice");
+  await expect(rows(page).first()).toContainText("/jobs/");
+  await expect(page.locator(".stats")).toContainText("Undo window");
+  await saveScreenshots(page, "space-history");
+});

@@ -1,4 +1,10 @@
-import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
+import {
+  expect,
+  expectAccessible,
+  expectFitsPhone,
+  saveScreenshots,
+  test,
+} from "./support/fixtures.js";
 import { button, putAll, row } from "./support/keys.js";
 
 /** @import { Page } from "@playwright/test" */
@@ -166,12 +172,10 @@ test("a user who may only read one prefix has nothing to roll back", async ({
   await expect(page.getByRole("table").getByRole("link")).toHaveText(["/web/port"]);
   await expect(row(page, "web/")).toBeVisible();
   await expect(row(page, "app/")).toBeHidden();
-  await button(page, "Roll back").click();
-  await expect(page.getByRole("dialog")).toContainText("Skipped, not writable1");
-  await expect(page.getByRole("dialog").getByRole("button", { name: "Roll back" })).toBeDisabled();
+  await expect(button(page, "Roll back")).toBeDisabled();
 });
 
-test("a compaction that overtakes the view offers the oldest revision", async ({
+test("a purge that overtakes the view offers the oldest revision", async ({
   page,
   ui,
   cluster,
@@ -181,10 +185,52 @@ test("a compaction that overtakes the view offers the oldest revision", async ({
   await expect(row(page, "<b>gone")).toContainText("deleted");
   ui.expectError(/400.*revisions/);
 
-  await cluster.call("v3/kv/compaction", { revision: revision + 1 });
+  await cluster.compact(revision + 1, { purge: true });
 
-  await expect(page.getByText("has been compacted")).toBeVisible();
+  await expect(page.getByText("is no longer retained")).toBeVisible();
   await page.getByRole("link", { name: "Go to the oldest revision" }).click();
   await expect(page.getByRole("table").getByRole("link")).toHaveText(["new", "port"]);
   await expect(row(page, "port")).toContainText("changed");
+});
+
+test("the slider marks changes, and a mark leads to just before its change", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.compact(await cluster.put("/marks/a", ""), { purge: true });
+  await cluster.put("/marks/b", "");
+  const before = await cluster.put("/elsewhere", "");
+  await cluster.deletePrefix("/marks/");
+  await cluster.compact(await cluster.put("/elsewhere", ""));
+  await ui.open("time-travel?prefix=/marks/");
+  await expect(page.locator(".change-marks span")).toHaveCount(2);
+  await expect(page.getByText(/Undo reaches back to revision/)).toBeVisible();
+
+  await page.getByTitle(/^2 changes at/).click();
+
+  await expect(page).toHaveURL(new RegExp(`revision=${before}$`));
+  await expect(row(page, "b")).toContainText("deleted");
+});
+
+test("a preview lists a delete with its author before hundreds of restores", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.addUser("alice", { "/n/": "READWRITE" });
+  await cluster.enableAuth();
+  await cluster.putMany(199, (i) => `/n/${i}`);
+  const revision = await cluster.put("/n/199", "");
+  await cluster.deletePrefix("/n/");
+  await cluster.put("/n/new", "", { token: await cluster.authenticate("alice") });
+  await ui.open(`time-travel?prefix=/n/&revision=${revision}`, { user: "root" });
+
+  await button(page, "Roll back").click();
+
+  await expect(page.getByRole("dialog")).toContainText("Deleted1Overwritten0Restored200");
+  const keys = page.getByRole("list", { name: "Affected keys" }).getByRole("listitem");
+  await expect(keys.first()).toHaveText(/Delete\/n\/new.*alice/);
+  await expect(keys.last()).toHaveText("Restoreand 150 more keys");
+  await saveScreenshots(page, "rollback");
 });

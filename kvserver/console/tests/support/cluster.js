@@ -220,6 +220,18 @@ export class Cluster {
   }
 
   /**
+   * Compacts the history, and unless the undo window is to keep it, purges that too.
+   *
+   * @param {number} revision
+   */
+  async compact(revision, { purge = false } = {}) {
+    await this.call("v3/kv/compaction", { revision, physical: true });
+    if (purge) {
+      await this.call("kvorum/v1/purge", { revision });
+    }
+  }
+
+  /**
    * @param {number} seconds
    * @returns {Promise<string>} the lease's ID
    */

@@ -4,15 +4,24 @@ import { Icon } from "./icon.js";
 /** @import { ComponentChildren } from "preact" */
 /** @import { IconName } from "./icon.js" */
 
+const DENIED = { href: undefined, disabled: true, title: "Your roles do not allow this." };
+
 /**
  * A button, or with `href`, a link that looks like one. A button with only an icon needs a `label`.
- * Other properties are passed to the element.
+ * `denied` disables an action that the user may not perform. Other properties are passed to the element.
  *
  * @param {{ variant?: "primary" | "danger" | "quiet", small?: boolean, icon?: IconName,
- *   label?: string, href?: string, children?: ComponentChildren }} props
+ *   label?: string, href?: string, denied?: boolean, children?: ComponentChildren }} props
  */
-export function Button({ variant, small, icon, label, children, ...rest }) {
-  const classes = ["button", variant, small && "small", !children && "icon-only"];
+export function Button({ variant, small, icon, label, denied, children, ...props }) {
+  const rest = denied ? { ...props, ...DENIED } : props;
+  const classes = [
+    "button",
+    variant,
+    small && "small",
+    denied && "denied",
+    !children && "icon-only",
+  ];
   return html`
     <${rest.href ? "a" : "button"}
       class=${classes.filter(Boolean).join(" ")}

@@ -8,7 +8,7 @@ import uPlot from "../vendor/uplot.js";
  * @typedef {object} PlotProps
  * @property {string} label
  * @property {number[]} times in milliseconds, ascending
- * @property {(number | null)[]} values null leaves a gap
+ * @property {(number | null)[][]} series the main one, and optionally a lower one; null leaves a gap
  * @property {(value: number) => string} format
  * @property {number} minTop the axis reaches at least this high
  * @property {boolean} [binary] puts the grid lines at powers of two
@@ -18,10 +18,10 @@ import uPlot from "../vendor/uplot.js";
 const HEIGHT = 120;
 const AXIS_DIGIT_WIDTH = 7;
 const MIN_SPAN_MILLIS = 60_000;
-const TIME_STEPS_MILLIS = [15_000, 30_000, 60_000, 120_000, 300_000];
+const TIME_STEPS_MILLIS = [0.25, 0.5, 1, 2, 5, 10, 20, 30, 60].map((minutes) => minutes * 60_000);
 
 /**
- * One series over time.
+ * One or two series over time.
  *
  * @param {PlotProps} props
  */
@@ -32,7 +32,11 @@ export function Plot(props) {
 
   useLayoutEffect(() => {
     const container = /** @type {HTMLElement} */ (element.current);
-    const created = new uPlot(options(props, container), [[], []], container);
+    const created = new uPlot(
+      options(props, container),
+      [[], ...props.series.map(() => [])],
+      container,
+    );
     const observer = new ResizeObserver(() =>
       created.setSize({ width: container.clientWidth, height: HEIGHT }),
     );
@@ -45,8 +49,8 @@ export function Plot(props) {
   }, [currentTheme]);
 
   useLayoutEffect(() => {
-    plot.current?.setData([props.times, props.values]);
-  }, [currentTheme, props.times, props.values]);
+    plot.current?.setData([props.times, ...props.series]);
+  }, [currentTheme, props.times, props.series]);
 
   return html`<div class="plot" ref=${element} role="img" aria-label=${props.label} style=${{ height: HEIGHT }} />`;
 }
@@ -56,7 +60,7 @@ export function Plot(props) {
  * @param {HTMLElement} container
  * @returns {uPlot.Options}
  */
-function options({ format, minTop, binary, onHover }, container) {
+function options({ series, format, minTop, binary, onHover }, container) {
   // A canvas cannot use CSS variables, so the style sheet passes the colors in these properties.
   const { color, caretColor, outlineColor, columnRuleColor, fontFamily } =
     getComputedStyle(container);
@@ -94,8 +98,28 @@ function options({ format, minTop, binary, onHover }, container) {
         values: (_plot, values) => values.map((value) => (value ? format(value) : "0")),
       },
     ],
-    series: [{}, { stroke: caretColor, fill: outlineColor, width: 1.5 }],
+    series: [
+      {},
+      ...[{ stroke: caretColor, fill: outlineColor }, { stroke: color }]
+        .slice(0, series.length)
+        .map((style) => ({
+          ...style,
+          width: 1.5,
+          points: { show: false, filter: isolatedPoints, size: 3, fill: style.stroke },
+        })),
+    ],
   };
+}
+
+/**
+ * A value between two gaps is on no line, so it needs a dot.
+ *
+ * @param {uPlot} plot
+ * @param {number} series
+ */
+function isolatedPoints({ data }, series) {
+  const has = (/** @type {number} */ i) => typeof data[series][i] === "number";
+  return Array.from(data[0], (_, i) => i).filter((i) => has(i) && !has(i - 1) && !has(i + 1));
 }
 
 /**

@@ -29,6 +29,7 @@ const PATHS = {
   History: "kvorum/v1/history",
   Diff: "kvorum/v1/diff",
   Rollback: "kvorum/v1/rollback",
+  HistoryUsage: "kvorum/v1/historyusage",
   Top: "kvorum/v1/top",
   Clients: "kvorum/v1/clients",
   Disconnect: "kvorum/v1/disconnect",

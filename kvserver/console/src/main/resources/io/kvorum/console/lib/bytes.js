@@ -107,11 +107,28 @@ export function prefixRange(prefix) {
 }
 
 /**
- * Splits a key after each slash: `/a/b` becomes `/`, `a/`, and `b`.
+ * Returns the directories that contain a key, outermost first: "", "/", and "/a/" for "/a/b". As in
+ * List, a colon also ends a directory, unless a slash comes before it.
  *
- * @type {(key: Bytes) => Bytes[]}
+ * @param {Bytes} key
  */
-export const segments = (key) => key.match(/[^/]*\/|[^/]+/g) ?? [];
+export function directoriesOf(key) {
+  const firstSlash = `${key}/`.indexOf("/");
+  const separators = [...key.matchAll(/[/:]/g)].filter(
+    ({ index }) => index < firstSlash || key[index] === "/",
+  );
+  return ["", ...separators.map(({ index }) => key.slice(0, index + 1))];
+}
+
+/**
+ * Splits a key after each directory: `/a/b` becomes `/`, `a/`, and `b`.
+ *
+ * @param {Bytes} key
+ */
+export function segments(key) {
+  const starts = directoriesOf(key).map(({ length }) => length);
+  return starts.map((start, i) => key.slice(start, starts[i + 1])).filter(Boolean);
+}
 
 /**
  * Returns the directory that contains a key or a directory.

@@ -16,26 +16,27 @@
 /** @typedef {{ create_revision: Int64, mod_revision: Int64, version: Int64, lease?: Int64, value: Value }} KeyVersion */
 /** @typedef {{ header: Header, oldest: RevisionTime, current: RevisionTime, revisions?: RevisionTime[] }} RevisionsResponse */
 /** @typedef {{ header: Header, revision: Int64, version?: KeyVersion, modified?: RevisionInfo }} ShowResponse */
-/** @typedef {{ keys?: Int64, bytes?: Int64 }} Usage */
-/** @typedef {{ live_bytes?: Int64, history_bytes?: Int64, quota_bytes?: Int64, seconds_until_quota?: Int64 }} StoreUsage */
+/** @typedef {{ keys?: Int64, bytes?: Int64, history_bytes?: Int64 }} Usage */
+/** @typedef {{ live_bytes?: Int64, history_bytes?: Int64, quota_bytes?: Int64, seconds_until_quota?: Int64, undo_window_bytes?: Int64 }} StoreUsage */
 /** @typedef {{ key: Base64, directory?: boolean, usage: Usage }} Child */
 /** @typedef {{ header: Header, children?: Child[], total?: Usage, store?: StoreUsage, more?: boolean }} ListResponse */
 /** @typedef {{ before?: string, match?: string, after?: string }} Excerpt */
 /** @typedef {{ key: Base64, mod_revision: Int64, key_matches?: boolean, excerpt?: Excerpt }} SearchMatch */
 /** @typedef {{ header: Header, revision: Int64, matches?: SearchMatch[], more?: boolean }} SearchResponse */
 /** @typedef {{ key: Base64, revision: RevisionInfo, version?: KeyVersion }} KeyChange */
-/** @typedef {{ header: Header, changes?: KeyChange[], more?: boolean, compact_revision?: Int64 }} HistoryResponse */
+/** @typedef {{ header: Header, changes?: KeyChange[], more?: boolean, retained_revision?: Int64 }} HistoryResponse */
 /** @typedef {{ key: Base64, from?: KeyVersion, to?: KeyVersion }} KeyDifference */
 /** @typedef {{ header: Header, from: RevisionTime, to: RevisionTime, differences?: KeyDifference[], more?: boolean }} DiffResponse */
-/** @typedef {{ key: Base64, kind?: "RESTORE" | "DELETE", result?: "SKIPPED_LEASED" | "SKIPPED_DENIED" | "CONFLICT" }} RollbackAction */
-/** @typedef {{ state?: "COMPLETE" | "ABORTED" | "COMPACTED", atomic?: boolean, reverted?: Int64, restored?: Int64, deleted?: Int64, skipped_leased?: Int64, skipped_denied?: Int64, conflicts?: Int64 }} RollbackSummary */
+/** @typedef {{ key: Base64, kind?: "RESTORE" | "DELETE", result?: "SKIPPED_LEASED" | "SKIPPED_DENIED" | "SKIPPED_CHANGED" | "CONFLICT", last_change?: RevisionInfo }} RollbackAction */
+/** @typedef {{ state?: "COMPLETE" | "ABORTED" | "COMPACTED", atomic?: boolean, reverted?: Int64, restored?: Int64, deleted?: Int64, skipped_leased?: Int64, skipped_denied?: Int64, skipped_changed?: Int64, conflicts?: Int64 }} RollbackSummary */
 /** @typedef {{ header: Header, to: RevisionTime, base_revision: Int64, actions?: RollbackAction[], summary: RollbackSummary }} RollbackResponse */
+/** @typedef {{ header: Header, history_bytes?: Int64, children?: Child[], writers?: { principal?: string, history_bytes?: Int64 }[] }} HistoryUsageResponse */
 
 // Leases and locks
 
-/** @typedef {{ id: Int64, granted_ttl_seconds: Int64, key_count?: Int64, keys?: Base64[], has_other_keys?: boolean }} LeaseInfo */
+/** @typedef {{ id: Int64, granted_ttl_seconds: Int64, key_count?: Int64, keys?: Base64[], has_other_keys?: boolean, holder?: string }} LeaseInfo */
 /** @typedef {{ header: Header, leases?: LeaseInfo[], next_id?: Int64 }} LeasesResponse */
-/** @typedef {{ header: Header, locks?: { prefix: Base64, contenders: Int64 }[], next?: Base64 }} LocksResponse */
+/** @typedef {{ header: Header, locks?: { prefix: Base64, contenders?: Int64, orphans?: Int64 }[], next?: Base64 }} LocksResponse */
 
 // Load and clients
 
@@ -54,9 +55,11 @@
 
 /** @typedef {"INFO" | "WARNING" | "CRITICAL"} Severity */
 /** @typedef {{ check: string, severity?: Severity, message: string, remedy?: string }} Finding */
-/** @typedef {{ member: MemberRef, role?: "FOLLOWER" | "CANDIDATE" | "LEADER", learner?: boolean, client_urls?: string[], lag_entries?: Int64, disk_latency_micros?: Int64, size_bytes?: Int64, quota_bytes?: Int64, uptime_millis?: Int64, requests?: Int64, request_micros?: Int64, state?: string, state_description?: string, applied_index?: Int64 }} MemberHealth */
+/** @typedef {{ member: MemberRef, role?: "FOLLOWER" | "CANDIDATE" | "LEADER", learner?: boolean, client_urls?: string[], lag_entries?: Int64, disk_latency_micros?: Int64, size_bytes?: Int64, quota_bytes?: Int64, uptime_millis?: Int64, state?: string, state_description?: string, applied_index?: Int64 }} MemberHealth */
 /** @typedef {{ time_millis: Int64, term?: Int64, leader?: MemberRef }} LeaderChange */
-/** @typedef {{ header: Header, severity?: Severity, verdict: string, findings: Finding[], failure_tolerance?: number, members: MemberHealth[], leader_changes?: LeaderChange[], time_millis: Int64 }} DoctorResponse */
+/** @typedef {{ p50_micros?: Int64, p99_micros?: Int64 }} Latency */
+/** @typedef {{ time_millis: Int64, window_millis: Int64, requests?: Int64, reads?: Latency, writes?: Latency, size_bytes?: Int64 }} LoadSample */
+/** @typedef {{ header: Header, severity?: Severity, verdict: string, findings: Finding[], failure_tolerance?: number, members: MemberHealth[], leader_changes?: LeaderChange[], time_millis: Int64, standby?: { phase?: string }, samples?: LoadSample[] }} DoctorResponse */
 
 // The etcd API
 
@@ -81,6 +84,7 @@
  * @property {HistoryResponse} History
  * @property {DiffResponse} Diff
  * @property {RollbackResponse} Rollback
+ * @property {HistoryUsageResponse} HistoryUsage
  * @property {TopResponse} Top
  * @property {ClientsResponse} Clients
  * @property {{ header: Header }} Disconnect

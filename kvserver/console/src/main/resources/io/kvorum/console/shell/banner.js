@@ -1,55 +1,96 @@
 import { Notice } from "../components/states.js";
-import { memberName } from "../lib/format.js";
+import { memberName, plural } from "../lib/format.js";
 import { hasQuorum, isResponder, leaderOf, useHealth } from "../lib/health.js";
-import { route } from "../lib/router.js";
+import { href, route } from "../lib/router.js";
 import { session } from "../lib/session.js";
 import { useStore } from "../lib/store.js";
 import { html } from "../vendor/preact.js";
 
 /** @import { DoctorResponse } from "../lib/messages.js" */
 
-/** Explains, on every page, why the data may be out of date. */
-export function ConnectionBanner() {
-  const { data, error } = useHealth();
-  const report = data?.report;
-  if (error) {
-    const problem = ["unreachable", "timeout"].includes(error.kind)
-      ? "This member is not responding."
-      : error.message;
-    return html`
-      <${Banner} tone="danger" title=${problem} report=${report}>
-        What you see may be out of date. ${error.transient && "The console keeps trying to reconnect."}
-      <//>
-    `;
-  }
-  if (report && !hasQuorum(report)) {
-    return html`
-      <${Banner} tone="danger" title="This member has no quorum." report=${report}>
-        It cannot read or write keys until a majority of the members is back.
-      <//>
-    `;
-  }
-  if (report && !leaderOf(report)) {
-    return html`
-      <${Banner} tone="warning" title="The cluster is electing a leader.">Requests resume when it has one.<//>
-    `;
-  }
-  return null;
-}
-
 /**
- * @param {{ tone: "warning" | "danger", title: string, report?: DoctorResponse,
- *   children: import("preact").ComponentChildren }} props
+ * @typedef {object} Problem
+ * @property {"warning" | "danger"} tone
+ * @property {string} title
+ * @property {string} detail
+ * @property {boolean} [local] another member may not have it
  */
-function Banner({ tone, title, report, children }) {
+
+/** Explains, on every page, why requests fail or the data may be out of date. */
+export function Banner() {
+  const health = useHealth();
+  const { page } = useStore(route);
+  const problem = problemOf(health);
+  const report = health.data?.report;
+  if (!problem) return null;
   return html`
     <div class="banner">
-      <${Notice} tone=${tone}>
-        <strong>${title}</strong> ${children}
-        ${report && html`<${OtherMembers} report=${report} />`}
+      <${Notice} tone=${problem.tone}>
+        <strong>${problem.title}</strong> ${problem.detail}
+        ${
+          problem.local
+            ? report && html`<${OtherMembers} report=${report} />`
+            : page !== "overview" && html` <a href=${href("overview")}>See the overview</a>`
+        }
       <//>
     </div>
   `;
+}
+
+/**
+ * Returns the most urgent problem.
+ *
+ * @param {ReturnType<typeof useHealth>} health
+ * @returns {Problem | undefined}
+ */
+export function problemOf({ data, error }) {
+  if (error) {
+    const title = ["unreachable", "timeout"].includes(error.kind)
+      ? "This member is not responding."
+      : error.message;
+    const retry = error.transient ? " The console keeps trying to reconnect." : "";
+    return {
+      tone: "danger",
+      title,
+      detail: `What you see may be out of date.${retry}`,
+      local: true,
+    };
+  }
+  return data && clusterProblem(data.report);
+}
+
+/** @type {(report: DoctorResponse) => Problem | undefined} */
+function clusterProblem(report) {
+  if (!hasQuorum(report)) {
+    const detail = "It cannot read or write keys until a majority of the members is back.";
+    return { tone: "danger", title: "This member has no quorum.", detail, local: true };
+  }
+  if (!leaderOf(report)) {
+    const detail = "Requests resume when it has one.";
+    return { tone: "warning", title: "The cluster is electing a leader.", detail };
+  }
+  const critical = report.findings.filter(({ severity }) => severity === "CRITICAL");
+  const alarm = critical.find(({ check }) => check === "alarms");
+  if (critical.length > 0) {
+    const title = alarm ? "Writes are rejected." : "The cluster needs immediate attention.";
+    return { tone: "danger", title, detail: (alarm ?? critical[0]).message };
+  }
+  const down = report.members.filter(({ role }) => !role).map(({ member }) => memberName(member));
+  if (down.length > 0) {
+    const spare = report.failure_tolerance;
+    return {
+      tone: "warning",
+      title: `${down.join(", ")} ${down.length === 1 ? "is" : "are"} down.`,
+      detail: spare
+        ? `The cluster can tolerate ${plural(spare, "more failure")}.`
+        : "The cluster stops serving requests if another voter fails.",
+    };
+  }
+  if (report.standby?.phase && report.standby.phase !== "PROMOTED") {
+    const detail = "It rejects writes until it is promoted.";
+    return { tone: "warning", title: "This cluster is a standby.", detail };
+  }
+  return undefined;
 }
 
 /**
@@ -58,7 +99,6 @@ function Banner({ tone, title, report, children }) {
  * @param {{ report: DoctorResponse }} props
  */
 function OtherMembers({ report }) {
-  useStore(route);
   const links = report.members
     .filter((health) => !isResponder(report, health) && !health.learner)
     .flatMap(({ member, client_urls = [] }) => {

@@ -1,11 +1,12 @@
 import { PageHeader } from "../components/layout.js";
 import { Empty } from "../components/states.js";
 import { HealthContext, useHealthPoll } from "../lib/health.js";
+import { usePermissionsPoll } from "../lib/permissions.js";
 import { route } from "../lib/router.js";
 import { session } from "../lib/session.js";
 import { useStore } from "../lib/store.js";
 import { html, useLayoutEffect, useMemo, useRef } from "../vendor/preact.js";
-import { ConnectionBanner } from "./banner.js";
+import { Banner } from "./banner.js";
 import { PAGES } from "./pages.js";
 import { Sidebar } from "./sidebar.js";
 
@@ -16,6 +17,7 @@ export function Shell() {
   const { page: id, params } = useStore(route);
   const { state } = useStore(session);
   const health = useHealthPoll();
+  usePermissionsPoll();
   const page = PAGES.find((candidate) => candidate.id === id);
   const main = useRef(/** @type {HTMLElement | null} */ (null));
   const shown = useRef(id);
@@ -38,7 +40,7 @@ export function Shell() {
         <button class="button skip-link" onClick=${() => main.current?.focus()}>Skip to content</button>
         <${Sidebar} current=${id} />
         <main ref=${main} tabindex="-1">
-          <${ConnectionBanner} />
+          <${Banner} />
           <div class="page">${content}</div>
         </main>
       </div>

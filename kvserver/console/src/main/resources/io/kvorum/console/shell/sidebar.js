@@ -8,6 +8,7 @@ import { session, signOut } from "../lib/session.js";
 import { useStore } from "../lib/store.js";
 import { theme, toggleTheme } from "../lib/theme.js";
 import { html, useState } from "../vendor/preact.js";
+import { problemOf } from "./banner.js";
 import { PAGES } from "./pages.js";
 
 /**
@@ -49,7 +50,8 @@ export function Sidebar({ current }) {
 }
 
 function ConnectionStatus() {
-  const { data, error } = useHealth();
+  const health = useHealth();
+  const { data, error } = health;
   const responder = data?.report.members.find((member) => isResponder(data.report, member));
   if (error) {
     return html`<p class="row"><span class="dot tone-danger" />Not connected</p>`;
@@ -58,7 +60,7 @@ function ConnectionStatus() {
     responder &&
     html`
       <p class="row">
-        <span class="dot tone-ok" />
+        <span class="dot tone-${problemOf(health)?.tone ?? "ok"}" />
         <span class="truncate">Connected to ${memberName(responder.member)}</span>
       </p>
     `

@@ -1,29 +1,40 @@
-import { Button } from "../../components/controls.js";
+import { Button, Checkbox, Input } from "../../components/controls.js";
 import { Key } from "../../components/key.js";
 import { Badge, Card } from "../../components/layout.js";
 import { Author, Time } from "../../components/revision.js";
 import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
-import { formatBytes, formatCount } from "../../lib/format.js";
+import { decodeText, encodeText } from "../../lib/bytes.js";
+import { formatBytes, formatCount, num } from "../../lib/format.js";
+import { useWritable } from "../../lib/permissions.js";
 import { usePoll } from "../../lib/poll.js";
-import { href } from "../../lib/router.js";
+import { href, updateParams } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
+import { RollbackDialog } from "../time-travel/rollback/dialog.js";
+import { namespaceOf } from "../time-travel/rollback/namespace.js";
 import { advanceTail } from "./tail.js";
 
 /** @import { Column } from "../../components/table.js" */
-/** @import { Bytes } from "../../lib/bytes.js" */
-/** @import { Change, Gap, Tail } from "./tail.js" */
+/** @import { Plan } from "../time-travel/rollback/dialog.js" */
+/** @import { Change, Gap, Selection, Tail } from "./tail.js" */
+
+const TONES = {
+  Created: "ok",
+  Updated: "neutral",
+  Deleted: "danger",
+  Expired: "warning",
+  Mixed: "accent",
+};
 
 /** @type {Column<Change>[]} */
 const COLUMNS = [
-  { title: "Time", cell: ({ revision }) => html`<${Time} millis=${revision.time_millis} />` },
-  { title: "Change", cell: kindOf },
   {
-    title: "Key",
-    fill: true,
-    cell: ({ key }) =>
-      html`<a href=${href("keys", { key, tab: "history" })}><${Key} value=${key} /></a>`,
+    title: "Time",
+    secondary: true,
+    cell: ({ revision }) => html`<${Time} millis=${revision.time_millis} />`,
   },
+  { title: "Change", cell: ({ kind }) => html`<${Badge} tone=${TONES[kind]}>${kind}<//>` },
+  { title: "Key", fill: true, cell: keysOf },
   {
     title: "Author",
     secondary: true,
@@ -34,18 +45,22 @@ const COLUMNS = [
     title: "Size",
     numeric: true,
     secondary: true,
-    cell: ({ version }) => version && formatBytes(version.value.size),
+    cell: ({ bytes, partial }) =>
+      bytes !== undefined && `${formatBytes(bytes)}${partial ? "+" : ""}`,
   },
 ];
 
-/** @param {{ prefix: Bytes }} props */
-export function Changes({ prefix }) {
+/** @param {{ selection: Selection }} props */
+export function Changes({ selection }) {
+  // The dialog is not in its row, which newer changes can push out of the table.
+  const [plan, setPlan] = useState(/** @type {Plan | undefined} */ (undefined));
+  const writable = useWritable();
   const [paused, setPaused] = useState(false);
   const query = usePoll(
     /** @type {(signal: AbortSignal, previous?: Tail) => Promise<Tail>} */
     async (signal, previous) =>
-      paused && previous ? previous : advanceTail(prefix, previous, signal),
-    [prefix],
+      paused && previous ? previous : advanceTail(selection, previous, signal),
+    Object.values(selection),
     { interval: paused ? Infinity : undefined },
   );
   const toggle = html`
@@ -58,24 +73,57 @@ export function Changes({ prefix }) {
     : query.data?.sampling
       ? "Too fast to show every change"
       : "Live";
+  /** @type {Column<Change>} */
+  const undo = {
+    title: "Actions",
+    untitled: true,
+    numeric: true,
+    cell: (row) => html`
+      <${Button}
+        small
+        variant="quiet"
+        aria-label="Undo revision ${row.id}"
+        denied=${!(isGroup(row) ? writable.any(row.key) : writable.key(row.key))}
+        onClick=${() => setPlan(undoPlan(row))}
+      >Undo<//>
+    `,
+  };
   return html`
     <${Card} flush class="changes" title="Changes" note=${!query.error && status} actions=${toggle}>
+      <${Filters} selection=${selection} />
       <${Async} query=${query} denied="Your roles do not allow you to read any key with this prefix.">
-        ${changeTable}
+        ${(/** @type {Tail} */ tail) => changeTable(tail, [...COLUMNS, undo])}
       <//>
     <//>
+    ${plan && html`<${RollbackDialog} plan=${plan} onClose=${() => setPlan(undefined)} />`}
   `;
 }
 
-/** @param {Tail} tail */
-function changeTable({ rows }) {
+/** @param {{ selection: Selection }} props */
+function Filters({ selection: { filter, author, onlyDeleted } }) {
+  const update = (/** @type {import("../../lib/router.js").LinkParams} */ changes) =>
+    updateParams(changes, { replace: true });
+  return html`
+    <div class="row change-filters">
+      <${Input} type="search" aria-label="Key contains" placeholder="Key contains" value=${decodeText(filter)} onValue=${(/** @type {string} */ text) => update({ filter: encodeText(text) })} />
+      <${Input} type="search" aria-label="Author" placeholder="Author (exact name)" value=${author} onValue=${(/** @type {string} */ text) => update({ author: encodeText(text) })} />
+      <${Checkbox} checked=${onlyDeleted} onValue=${(/** @type {boolean} */ deleted) => update({ deleted })}>Only deletes<//>
+    </div>
+  `;
+}
+
+/**
+ * @param {Tail} tail
+ * @param {Column<Change>[]} columns
+ */
+function changeTable({ rows }, columns) {
   if (rows.length === 0) {
     return html`<${Empty} icon="activity" title="No recent changes">Puts and deletes appear here as they happen.<//>`;
   }
   return html`
     <${Table}
       label="Recent changes"
-      columns=${COLUMNS}
+      columns=${columns}
       rows=${rows}
       rowKey=${(/** @type {Change | Gap} */ row) => row.id}
       rowNote=${(/** @type {Change | Gap} */ row) => "gap" in row && describeGap(row)}
@@ -83,16 +131,31 @@ function changeTable({ rows }) {
   `;
 }
 
+/** @type {(change: Change) => boolean} */
+const isGroup = ({ count, partial = false }) => count > 1 || partial;
+
 /** @param {Change} change */
-function kindOf({ version, revision }) {
-  if (version) {
-    return version.version === "1"
-      ? html`<${Badge} tone="ok">Created<//>`
-      : html`<${Badge}>Updated<//>`;
+function keysOf(change) {
+  const { key, count, partial, revision } = change;
+  if (count === 1) {
+    return html`<a href=${href("keys", { key, tab: "history" })}><${Key} value=${key} /></a>${partial && " and more"}`;
   }
-  return revision.cause === "LEASE_EXPIRY"
-    ? html`<${Badge} tone="warning">Expired<//>`
-    : html`<${Badge} tone="danger">Deleted<//>`;
+  return html`
+    <a href=${href("time-travel", { prefix: key, revision: num(revision.revision) - 1 })}>
+      ${formatCount(count)}${partial && "+"} keys${key && html` under <${Key} value=${key} />`}
+    </a>
+  `;
+}
+
+/**
+ * The deletion of a Kubernetes namespace spans many revisions, which are of no use one by one.
+ *
+ * @type {(change: Change) => Plan}
+ */
+function undoPlan({ key, kind, revision }) {
+  const until = num(revision.revision);
+  const namespace = kind === "Deleted" && namespaceOf(key);
+  return { scope: namespace ? { namespace } : { prefix: "" }, revision: until - 1, until };
 }
 
 /** @param {Gap} gap */
@@ -104,6 +167,6 @@ function describeGap({ gap, first, last }) {
   return {
     skipped: `Skipped changes in ${revisions}: there were too many to show.`,
     unexamined: `Skipped any changes in ${revisions} to catch up.`,
-    compacted: `Any changes in ${revisions} were compacted before they could be shown.`,
+    dropped: `Any changes in ${revisions} left the history before they could be shown.`,
   }[gap];
 }

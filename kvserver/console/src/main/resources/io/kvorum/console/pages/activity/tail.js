@@ -1,18 +1,31 @@
 import { asApiError, call, stream } from "../../lib/api.js";
-import { fromBase64, toBase64 } from "../../lib/bytes.js";
+import { directoriesOf, fromBase64, toBase64 } from "../../lib/bytes.js";
 import { num } from "../../lib/format.js";
 import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
-/** @import { KeyVersion, RevisionInfo } from "../../lib/messages.js" */
+/** @import { KeyChange, RevisionInfo } from "../../lib/messages.js" */
 
-/** @typedef {{ id: string, key: Bytes, revision: RevisionInfo, version?: KeyVersion }} Change */
+/** @typedef {{ prefix: Bytes, filter: Bytes, author: string, onlyDeleted: boolean }} Selection */
 
 /**
- * Revisions whose changes are not all shown. `skipped`: there were more than one poll fetches.
+ * The selected changes of one revision.
+ *
+ * @typedef {object} Change
+ * @property {string} id
+ * @property {RevisionInfo} revision
+ * @property {Bytes} key if there are several, the directory that contains them all
+ * @property {number} count
+ * @property {boolean} [partial] there are more than were counted
+ * @property {"Created" | "Updated" | "Deleted" | "Expired" | "Mixed"} kind
+ * @property {number} [bytes] the size of the values that were put
+ */
+
+/**
+ * Revisions whose changes are not shown. `skipped`: there were more than one poll fetches.
  * `unexamined`: the tail had fallen too far behind to look.
  *
- * @typedef {{ id: string, gap: "skipped" | "unexamined" | "compacted", first: number, last: number }} Gap
+ * @typedef {{ id: string, gap: "skipped" | "unexamined" | "dropped", first: number, last: number }} Gap
  */
 
 /**
@@ -22,8 +35,13 @@ import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
  * @property {boolean} sampling whether the latest poll skipped changes
  */
 
-const CHANGES_PER_POLL = 50;
+const ROWS_PER_POLL = 50;
+const CALLS_PER_POLL = 4;
+const CHANGES_PER_CALL = 250;
 const MAX_ROWS = 200;
+
+/** A key can be in as many directories as it has bytes. */
+const MAX_DIRECTORY_BYTES = 256;
 
 // History reads the changes to all keys, so for a quiet prefix, the limit does not bound its cost.
 const MAX_REVISIONS_PER_POLL = 50_000;
@@ -31,12 +49,12 @@ const MAX_REVISIONS_PER_POLL = 50_000;
 /**
  * Adds the changes since the previous poll, or starts with the most recent ones.
  *
- * @param {Bytes} prefix
+ * @param {Selection} selection
  * @param {Tail | undefined} previous
  * @param {AbortSignal} signal
  * @returns {Promise<Tail>}
  */
-export async function advanceTail(prefix, previous, signal) {
+export async function advanceTail(selection, previous, signal) {
   const bounds = await call("Revisions", {}, { signal });
   const oldest = num(bounds.oldest.revision);
   const until = num(bounds.current.revision);
@@ -48,55 +66,113 @@ export async function advanceTail(prefix, previous, signal) {
 
   const since = Math.max(tail?.revision ?? 0, oldest, until - MAX_REVISIONS_PER_POLL);
   try {
-    const { changes, more } = await readChanges(prefix, since, until, signal);
+    const { rows, unread } = await readRows(selectorOf(selection), since, until, signal);
     if (!tail) {
-      return { revision: until, rows: changes, sampling: false };
+      return { revision: until, rows, sampling: false };
     }
     const gaps = [];
-    if (more) {
-      gaps.push(gap("skipped", since, num(changes[changes.length - 1].revision.revision)));
+    const sampling = unread > since;
+    if (sampling) {
+      gaps.push(gap("skipped", since, unread));
     }
     if (since > tail.revision) {
-      gaps.push(gap(since === oldest ? "compacted" : "unexamined", tail.revision, since));
+      gaps.push(gap(since === oldest ? "dropped" : "unexamined", tail.revision, since));
     }
-    return { revision: until, rows: newest([...changes, ...gaps, ...tail.rows]), sampling: more };
+    return { revision: until, rows: newest([...rows, ...gaps, ...tail.rows]), sampling };
   } catch (error) {
     if (asApiError(error).kind !== "out-of-range") {
       throw error;
     }
-    return advanceTail(prefix, previous, signal); // A compaction came between the two calls.
+    return advanceTail(selection, previous, signal); // The history was trimmed between the calls.
   }
 }
 
+/** @param {Selection} selection */
+function selectorOf({ prefix, filter, author, onlyDeleted }) {
+  const literal = (/** @type {Bytes} */ bytes) => bytes.replace(/[*?\\]/g, "\\$&");
+  const keys = filter
+    ? { globs: [toBase64(`${literal(prefix)}*${literal(filter)}*`)] }
+    : { prefixes: [toBase64(prefix)] };
+  return { ...keys, author, only_deleted: onlyDeleted };
+}
+
 /**
- * @param {Bytes} prefix
+ * Reads backward from `until`. A revision with many keys takes one call, so it hides no others.
+ *
+ * @param {object} selector
  * @param {number} since
  * @param {number} until
  * @param {AbortSignal} signal
+ * @returns {Promise<{ rows: Change[], unread: number }>} `unread` is the latest revision left out
  */
-async function readChanges(prefix, since, until, signal) {
-  const request = {
-    key: toBase64(prefix),
-    prefix: true,
-    since: { revision: since },
-    until: { revision: until },
-    limit: CHANGES_PER_POLL,
-  };
+async function readRows(selector, since, until, signal) {
+  const rows = [];
+  let unread = until;
+  for (let calls = 0; calls < CALLS_PER_POLL && rows.length < ROWS_PER_POLL; calls++) {
+    const range = { since: { revision: since }, until: { revision: unread } };
+    const { page, more } = await readPage({ selector, ...range, limit: CHANGES_PER_CALL }, signal);
+    const last = page[page.length - 1];
+    if (more && page.length === 1) {
+      last.partial = true;
+    } else if (more) {
+      page.pop();
+    }
+    rows.push(...page);
+    unread = more ? num(last.revision.revision) - (last.partial ? 1 : 0) : since;
+    if (unread <= since) break;
+  }
+  const omitted = rows.splice(ROWS_PER_POLL);
+  return { rows, unread: omitted.length > 0 ? num(omitted[0].revision.revision) : unread };
+}
+
+/**
+ * @param {object} request
+ * @param {AbortSignal} signal
+ */
+async function readPage(request, signal) {
   /** @type {Change[]} */
-  const changes = [];
+  const page = [];
   const budget = new KeyBudget();
   let more = false;
   for await (const response of stream("History", request, { signal })) {
     for (const change of response.changes ?? []) {
-      const key = fromBase64(change.key);
-      if (!budget.admit(key)) {
-        return { changes, more: true };
+      const row = rowOf(change);
+      if (!budget.admit(row.key)) {
+        return { page, more: true };
       }
-      changes.push({ ...change, key, id: `${until}.${changes.length}` });
+      const last = page.at(-1);
+      if (last?.id === row.id) {
+        merge(last, row);
+      } else {
+        page.push(row);
+      }
     }
     more = Boolean(response.more);
   }
-  return { changes, more };
+  return { page, more };
+}
+
+/** @type {(change: KeyChange) => Change} */
+function rowOf({ key, revision, version }) {
+  const put = version?.version === "1" ? "Created" : "Updated";
+  const removal = revision.cause === "LEASE_EXPIRY" ? "Expired" : "Deleted";
+  return {
+    id: revision.revision,
+    revision,
+    key: fromBase64(key),
+    count: 1,
+    kind: version ? put : removal,
+    bytes: version && num(version.value.size),
+  };
+}
+
+/** @type {(row: Change, other: Change) => void} */
+function merge(row, { key, kind, bytes }) {
+  const directories = directoriesOf(row.key.slice(0, MAX_DIRECTORY_BYTES));
+  row.key = directories.filter((directory) => key.startsWith(directory)).at(-1) ?? "";
+  row.count++;
+  row.kind = row.kind === kind ? kind : "Mixed";
+  row.bytes = bytes === undefined ? row.bytes : num(row.bytes) + bytes;
 }
 
 /** @type {(reason: Gap["gap"], after: number, last: number) => Gap} */

@@ -1,9 +1,10 @@
+import { Button } from "../../components/controls.js";
 import { Filter, filterOf, matchesFilter } from "../../components/filter.js";
 import { Badge, Card, PageHeader, Stats } from "../../components/layout.js";
 import { Async, Denied, Empty, Notice } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { call } from "../../lib/api.js";
-import { escapeText } from "../../lib/bytes.js";
+import { encodeText, escapeText } from "../../lib/bytes.js";
 import {
   formatBytes,
   formatCount,
@@ -23,7 +24,11 @@ import { ConnectionDialog } from "./connection.js";
 /** @import { ClientsResponse, Connection, MemberClients } from "../../lib/messages.js" */
 /** @import { Params } from "../../lib/router.js" */
 
-/** @typedef {Connection & { member: string }} Row */
+/**
+ * A connection or, with a `count`, the sum of a client's connections.
+ *
+ * @typedef {Connection & { member: string, count?: number }} Row
+ */
 
 const INTERVAL_MILLIS = 2000;
 const CONNECTIONS_PER_MEMBER = 1000;
@@ -72,7 +77,7 @@ function Clients({ members, params, onChange }) {
     { label: "Connections", value: formatCount(total) },
     {
       label: "Hosts",
-      value: formatCount(new Set(rows.map((row) => row.address.replace(/:\d+$/, ""))).size),
+      value: formatCount(new Set(rows.map(hostOf)).size),
     },
     { label: "Watches", value: formatCount(sum(rows, (row) => num(row.watch_count))) },
     { label: "Largest watch lag", value: plural(Math.max(0, ...rows.map(lagOf)), "revision") },
@@ -97,11 +102,15 @@ function Clients({ members, params, onChange }) {
 
 /** @param {{ rows: Row[], total: number, filter: string, params: Params }} props */
 function Connections({ rows, total, filter, params }) {
+  const matching = rows.filter((row) =>
+    matchesFilter([row.address, row.principal, row.user_agent, row.member].join("\n"), filter),
+  );
   // Sorting by traffic would move the rows under the pointer.
-  const shown = rows
-    .filter((row) =>
-      matchesFilter([row.address, row.principal, row.user_agent, row.member].join("\n"), filter),
-    )
+  const shown = (
+    params.client
+      ? matching.filter((row) => clientOf(row) === params.client)
+      : groupByClient(matching)
+  )
     .sort(
       (a, b) =>
         Number(isLagging(b)) - Number(isLagging(a)) ||
@@ -109,9 +118,13 @@ function Connections({ rows, total, filter, params }) {
         num(a.id) - num(b.id),
     )
     .slice(0, MAX_ROWS);
-  const search = html`<${Filter} label="Filter connections" value=${filter} />`;
+  const covered = sum(shown, (row) => row.count ?? 1);
+  const actions = html`
+    ${params.client && html`<${Button} icon="chevron-left" href=${href("clients")}>All clients<//>`}
+    <${Filter} label="Filter connections" value=${filter} />
+  `;
   return html`
-    <${Card} title="Connections" note=${shown.length < total && `${formatCount(shown.length)} of ${formatCount(total)}`} actions=${search} flush>
+    <${Card} title=${params.client ? "Connections" : "Connections by client"} note=${covered < total && `${formatCount(covered)} of ${formatCount(total)}`} actions=${actions} flush>
       ${
         shown.length > 0
           ? html`<${Table} label="Connections" columns=${columns(params)} rows=${shown} rowKey=${(/** @type {Row} */ row) => row.id} />`
@@ -119,6 +132,45 @@ function Connections({ rows, total, filter, params }) {
       }
     <//>
   `;
+}
+
+/** @type {(connection: Connection) => string} */
+const hostOf = ({ address }) => address.replace(/:\d+$/, "");
+
+/** @type {(connection: Connection) => import("../../lib/bytes.js").Bytes} */
+const clientOf = (row) => encodeText([hostOf(row), row.principal, row.user_agent].join("\n"));
+
+/**
+ * Merges the connections with the same host, user, and user agent.
+ *
+ * @param {Row[]} rows
+ * @returns {Row[]}
+ */
+function groupByClient(rows) {
+  /** @type {Map<string, Row[]>} */
+  const clients = new Map();
+  for (const row of [...rows].sort((a, b) => num(b.age_millis) - num(a.age_millis))) {
+    clients.get(clientOf(row))?.push(row) ?? clients.set(clientOf(row), [row]);
+  }
+  return [...clients.values()].map((group) => {
+    if (group.length === 1) return group[0];
+    /** @type {(figure: (row: Row) => string | undefined) => string} */
+    const total = (figure) => String(sum(group, (row) => num(figure(row))));
+    return {
+      ...group[0],
+      count: group.length,
+      address: hostOf(group[0]),
+      member: [...new Set(group.map((row) => row.member))].sort().join(", "),
+      load: {
+        reads: total((row) => row.load.reads),
+        writes: total((row) => row.load.writes),
+        sent_bytes: total((row) => row.load.sent_bytes),
+      },
+      watch_count: total((row) => row.watch_count),
+      watches: group.flatMap((row) => row.watches ?? []),
+      leases: [...new Set(group.flatMap((row) => row.leases ?? []))],
+    };
+  });
 }
 
 /**
@@ -131,7 +183,11 @@ function columns(params) {
       title: "Client",
       cell: (row) => html`
         <div class="client">
-          <a href=${href("clients", { ...params, connection: formatId(row.id) })}>${row.address}</a>
+          ${
+            row.count
+              ? html`<a href=${href("clients", { ...params, client: clientOf(row) })}>${row.address} <${Badge}>${plural(row.count, "connection")}<//></a>`
+              : html`<a href=${href("clients", { ...params, connection: formatId(row.id) })}>${row.address}</a>`
+          }
           <span class="muted truncate" title=${row.user_agent}>${row.user_agent}</span>
         </div>
       `,

@@ -1,7 +1,7 @@
 import { Form, Input } from "../../components/controls.js";
 import { Key } from "../../components/key.js";
 import { Async, Empty } from "../../components/states.js";
-import { parseKey } from "../../lib/bytes.js";
+import { directoriesOf, parseKey } from "../../lib/bytes.js";
 import { formatBytes, plural } from "../../lib/format.js";
 import { html, useState } from "../../vendor/preact.js";
 import { Tree } from "./tree/tree.js";
@@ -50,7 +50,8 @@ function TreeCard({ revision, ...props }) {
 /** @param {{ onSelect: (entry: Entry) => void }} props */
 function GoTo({ onSelect }) {
   const [text, setText] = useState("");
-  const go = () => onSelect({ key: parseKey(text), directory: !text || text.endsWith("/") });
+  const key = parseKey(text);
+  const go = () => onSelect({ key, directory: directoriesOf(key).at(-1) === key });
   return html`
     <${Form} class="tree-go-to" onSubmit=${go}>
       <${Input} mono aria-label="Go to key" placeholder="Go to a key or a directory" value=${text} onValue=${setText} />

@@ -6,6 +6,7 @@ import { toast } from "../../components/toast.js";
 import { ApiError, call } from "../../lib/api.js";
 import { prefixRange, toBase64 } from "../../lib/bytes.js";
 import { num, plural } from "../../lib/format.js";
+import { useWritable } from "../../lib/permissions.js";
 import { useLoad } from "../../lib/poll.js";
 import { html, useState } from "../../vendor/preact.js";
 
@@ -14,11 +15,14 @@ import { html, useState } from "../../vendor/preact.js";
 /** Deleting a million keys takes longer than an ordinary call. */
 const DELETE_TIMEOUT_MILLIS = 60_000;
 
-/** @param {{ entry: Entry, disabled?: boolean, onDeleted: () => void }} props */
-export function DeleteButton({ disabled, ...props }) {
+/** @param {{ entry: Entry, small?: boolean, disabled?: boolean, onDeleted: () => void }} props */
+export function DeleteButton({ small, disabled, ...props }) {
   const [asking, setAsking] = useState(false);
+  const writable = useWritable();
+  const { key, directory } = props.entry;
+  const allowed = directory ? writable.all(key) : writable.key(key);
   return html`
-    <${Button} icon="trash" disabled=${disabled} onClick=${() => setAsking(true)}>Delete<//>
+    <${Button} icon="trash" small=${small} denied=${!allowed} disabled=${disabled} onClick=${() => setAsking(true)}>Delete<//>
     ${asking && html`<${DeleteDialog} onClose=${() => setAsking(false)} ...${props} />`}
   `;
 }
@@ -66,7 +70,7 @@ function DeleteDialog({ entry, onDeleted, onClose }) {
       This deletes ${directory ? html`<strong>${plural(count, "key")}</strong> under ` : "the key "}
       <${Key} value=${key} />.
     </p>
-    <p class="muted">Until the history is compacted, a rollback can undo this.</p>
+    <p class="muted">You can undo this in Activity for as long as the history is retained.</p>
   `;
   return html`
     <${ConfirmDialog}

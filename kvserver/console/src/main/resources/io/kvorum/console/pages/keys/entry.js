@@ -33,12 +33,3 @@ export function entryParams({ key, directory }) {
 export function entryId({ key, directory }) {
   return `${directory ? "directory" : "key"}:${key}`;
 }
-
-/**
- * Returns the directories that contain a key, outermost first: "", "/", and "/a/" for "/a/b".
- *
- * @param {Bytes} key
- */
-export function directoriesOf(key) {
-  return ["", ...Array.from(key.matchAll(/\//g), ({ index }) => key.slice(0, index + 1))];
-}

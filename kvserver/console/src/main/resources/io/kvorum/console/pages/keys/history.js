@@ -6,6 +6,7 @@ import { Async, Empty, Notice } from "../../components/states.js";
 import { collect } from "../../lib/api.js";
 import { toBase64 } from "../../lib/bytes.js";
 import { formatBytes, formatCount, num } from "../../lib/format.js";
+import { useWritable } from "../../lib/permissions.js";
 import { usePoll } from "../../lib/poll.js";
 import { href, updateParams } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
@@ -36,11 +37,11 @@ export function History({ name, params, ...secrecy }) {
   `;
 
   /** @param {Awaited<ReturnType<typeof loadChanges>>} page */
-  function list({ changes, more, compactRevision }) {
+  function list({ changes, more, retainedRevision }) {
     if (changes.length === 0) {
       return html`
         <${Empty} icon="history" title="No recorded changes">
-          ${compactRevision > 0 && `The history before revision ${formatCount(compactRevision)} has been compacted.`}
+          ${retainedRevision > 0 && `The history before revision ${formatCount(retainedRevision)} is no longer retained.`}
         <//>
       `;
     }
@@ -56,7 +57,7 @@ export function History({ name, params, ...secrecy }) {
           return html`
             <li key=${revisions[i]}>
               <${ChangeSummary} change=${change} open=${open} onToggle=${toggle} />
-              ${open && html`<${ChangeDetails} name=${name} change=${change} compactRevision=${compactRevision} ...${secrecy} />`}
+              ${open && html`<${ChangeDetails} name=${name} change=${change} retainedRevision=${retainedRevision} ...${secrecy} />`}
             </li>
           `;
         })}
@@ -90,21 +91,22 @@ function ChangeSummary({ change: { revision, version }, open, onToggle }) {
   `;
 }
 
-/** @param {{ name: Bytes, change: KeyChange, compactRevision: number } & Secrecy} props */
-function ChangeDetails({ name, change, compactRevision, ...secrecy }) {
+/** @param {{ name: Bytes, change: KeyChange, retainedRevision: number } & Secrecy} props */
+function ChangeDetails({ name, change, retainedRevision, ...secrecy }) {
   const revision = num(change.revision.revision);
+  const writable = useWritable();
   const isCreation = num(change.version?.version) === 1;
-  const previous = revision > compactRevision ? revision - 1 : undefined;
+  const previous = revision > retainedRevision ? revision - 1 : undefined;
   return html`
     <div class="stack">
-      ${!previous && !isCreation && html`<${Notice}>The previous version has been compacted.<//>`}
+      ${!previous && !isCreation && html`<${Notice}>The previous version is no longer retained.<//>`}
       <${VersionDiff} name=${name} from=${previous} to=${revision} ...${secrecy} />
       <div class="row">
         <${Button} small icon="history" href=${href("time-travel", { key: name, revision })}>Open in time travel<//>
         ${
           change.version &&
           html`
-          <${Button} small icon="undo" href=${href("keys", { key: name, edit: true, from: revision })}>Restore this value<//>
+          <${Button} small icon="undo" denied=${!writable.key(name)} href=${href("keys", { key: name, edit: true, from: revision })}>Restore this value<//>
         `
         }
       </div>
@@ -118,11 +120,15 @@ function ChangeDetails({ name, change, compactRevision, ...secrecy }) {
  * @param {AbortSignal} signal
  */
 async function loadChanges(key, until, signal) {
-  const request = { key: toBase64(key), until: { revision: until }, limit: PAGE_SIZE };
+  const request = {
+    selector: { keys: [toBase64(key)] },
+    until: { revision: until },
+    limit: PAGE_SIZE,
+  };
   const responses = await collect("History", request, { signal });
   return {
     changes: responses.flatMap((response) => response.changes ?? []),
     more: responses.some((response) => response.more),
-    compactRevision: num(responses.at(-1)?.compact_revision),
+    retainedRevision: num(responses.at(-1)?.retained_revision),
   };
 }

@@ -1,7 +1,10 @@
 import { Button, Segmented } from "../../components/controls.js";
 import { Async, Empty } from "../../components/states.js";
+import { useWritable } from "../../lib/permissions.js";
 import { href, navigate, updateParams } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
+import { RollbackButton } from "../time-travel/rollback/dialog.js";
+import { isDeleted, namespaceOf } from "../time-travel/rollback/namespace.js";
 import { DeleteButton } from "./delete.js";
 import { Editor } from "./edit/editor.js";
 import { EntryCard } from "./entry-card.js";
@@ -26,6 +29,7 @@ export function KeyPanel({ entry, params }) {
   // This is not in the URL, so that no link can reveal a Secret.
   const [revealed, setRevealed] = useState(false);
   const query = useKey(key, { revealed });
+  const writable = useWritable();
   const secrecy = { revealed, onReveal: setRevealed };
 
   if (params.edit) {
@@ -40,12 +44,14 @@ export function KeyPanel({ entry, params }) {
     `;
   }
 
+  const namespace = query.data && isDeleted(query.data.version) && namespaceOf(key);
   const actions = html`
     <${Segmented} label="View" options=${TABS} value=${tab} onValue=${(/** @type {string} */ tab) => navigate("keys", { key, tab })} />
+    ${namespace && html`<${RollbackButton} plan=${{ scope: { namespace } }}>Undo its deletion<//>`}
     ${
       query.data?.version &&
       html`
-      <${Button} icon="edit" href=${href("keys", { key, edit: true })}>Edit<//>
+      <${Button} icon="edit" denied=${!writable.key(key)} href=${href("keys", { key, edit: true })}>Edit<//>
       <${DeleteButton} entry=${entry} onDeleted=${query.refresh} />
     `
     }
@@ -68,7 +74,8 @@ export function KeyPanel({ entry, params }) {
 
 /** @param {{ name: Bytes }} props */
 function Absent({ name }) {
-  const create = html`<${Button} icon="plus" href=${href("keys", { key: name, edit: true })}>Create it<//>`;
+  const denied = !useWritable().key(name);
+  const create = html`<${Button} icon="plus" denied=${denied} href=${href("keys", { key: name, edit: true })}>Create it<//>`;
   return html`
     <${Empty} icon="file" title="This key does not exist" action=${create}>
       If it was deleted, its history shows when and by whom.

@@ -6,7 +6,7 @@ import { usePoll } from "../../lib/poll.js";
 /** @import { ShowResponse } from "../../lib/messages.js" */
 
 /** The most that a member sends. */
-const MAX_VALUE_BYTES = 2 << 20;
+export const MAX_VALUE_BYTES = 2 << 20;
 
 /**
  * Reads a key for display. The content may be cut off, masked, or decoded, so it must not be edited.

@@ -6,7 +6,7 @@ import { usePoll } from "../../lib/poll.js";
 import { html } from "../../vendor/preact.js";
 import { Countdown } from "./countdown.js";
 import { loadLeases, parseLeaseId } from "./leases.js";
-import { keyLink, leaseLink, Pager } from "./links.js";
+import { holderName, keyLink, leaseLink, Pager } from "./links.js";
 import { RevokeButton } from "./revoke.js";
 
 /** @import { Lease } from "./leases.js" */
@@ -29,6 +29,11 @@ export function LeaseList({ prefix, start = "" }) {
     { title: "Lease", cell: ({ id }) => leaseLink(id) },
     { title: "First key", fill: true, secondary: true, cell: ({ keys }) => keys.map(keyLink) },
     {
+      title: "Holder",
+      secondary: true,
+      cell: ({ holder }) => html`<div class="author truncate">${holderName(holder)}</div>`,
+    },
+    {
       title: "Keys",
       numeric: true,
       cell: ({ keyCount, hasOtherKeys }) => `${formatCount(keyCount)}${hasOtherKeys ? "+" : ""}`,
@@ -45,7 +50,8 @@ export function LeaseList({ prefix, start = "" }) {
       untitled: true,
       numeric: true,
       secondary: true,
-      cell: ({ id }) => html`<${RevokeButton} small id=${id} onRevoked=${query.refresh} />`,
+      cell: ({ id, keys }) =>
+        html`<${RevokeButton} small id=${id} keys=${keys} onRevoked=${query.refresh} />`,
     },
   ];
   const tableOf = (/** @type {{ leases: Lease[] }} */ { leases }) =>

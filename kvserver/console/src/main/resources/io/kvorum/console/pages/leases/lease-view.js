@@ -9,7 +9,7 @@ import { href, updateParams } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
 import { Countdown } from "./countdown.js";
 import { loadLeases } from "./leases.js";
-import { BackLink, keyLink } from "./links.js";
+import { BackLink, holderName, keyLink } from "./links.js";
 import { RevokeButton } from "./revoke.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
@@ -34,14 +34,14 @@ export function LeaseView({ id, prefix }) {
   return html`
     <${PageHeader} title="Lease ${formatId(id)}">
       <${BackLink} />
-      ${query.data?.[0] && html`<${RevokeButton} id=${id} onRevoked=${query.refresh} />`}
+      ${query.data?.[0] && html`<${RevokeButton} id=${id} keys=${query.data[0].keys} onRevoked=${query.refresh} />`}
     <//>
     <${Async} query=${query}>${contentOf}<//>
   `;
 }
 
 /** @param {{ lease: Lease, prefix: Bytes }} props */
-function Details({ lease: { id, ttl, keys, keyCount, hasOtherKeys }, prefix }) {
+function Details({ lease: { id, ttl, holder, keys, keyCount, hasOtherKeys }, prefix }) {
   const others = prefix
     ? "Not counting keys outside the prefix"
     : "Not counting keys that you may not read";
@@ -49,6 +49,9 @@ function Details({ lease: { id, ttl, keys, keyCount, hasOtherKeys }, prefix }) {
     { label: "Remaining TTL", value: html`<${Countdown} plain ttl=${ttl} />` },
     { label: "Granted TTL", value: formatDuration(ttl.granted) },
     { label: "Keys", value: formatCount(keyCount), note: hasOtherKeys && others },
+    ...(holder
+      ? [{ label: "Holder", value: holderName(holder), note: "Wrote its first key" }]
+      : []),
   ];
   const queueLink = (/** @type {Bytes} */ key) =>
     key.endsWith(`/${formatId(id)}`) &&

@@ -15,6 +15,7 @@ import { num } from "../../lib/format.js";
  * @typedef {object} Lease
  * @property {Int64} id a string, because a number cannot hold every ID
  * @property {Ttl} ttl
+ * @property {string} [holder] who wrote the first of its keys
  * @property {number} keyCount
  * @property {Bytes[]} keys the first of its keys
  * @property {boolean} hasOtherKeys whether it has keys outside the prefix, or unreadable ones
@@ -52,11 +53,11 @@ export async function loadLeases(request, previous, signal) {
   );
   const leases = responses
     .flatMap((response) => response.leases ?? [])
-    .map(async ({ id, key_count, keys = [], has_other_keys = false }) => {
+    .map(async ({ id, key_count, keys = [], has_other_keys = false, holder }) => {
       const ttl = await readTtl(id, previous.find((lease) => lease.id === id)?.ttl, signal);
       const keyCount = num(key_count);
       return ttl
-        ? [{ id, ttl, keyCount, keys: keys.map(fromBase64), hasOtherKeys: has_other_keys }]
+        ? [{ id, ttl, holder, keyCount, keys: keys.map(fromBase64), hasOtherKeys: has_other_keys }]
         : [];
     });
   return { leases: (await Promise.all(leases)).flat(), nextId: responses.at(-1)?.next_id };

@@ -1,5 +1,6 @@
 import { Button } from "../../components/controls.js";
 import { Key } from "../../components/key.js";
+import { escapeText } from "../../lib/bytes.js";
 import { formatId } from "../../lib/format.js";
 import { href, route } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
@@ -13,6 +14,9 @@ export const leaseLink = (id) =>
 
 /** @type {(key: Bytes) => ComponentChildren} */
 export const keyLink = (key) => html`<a href=${href("keys", { key })}><${Key} value=${key} /></a>`;
+
+/** @type {(name?: string) => ComponentChildren} */
+export const holderName = (name) => name && html`<bdi>${escapeText(name)}</bdi>`;
 
 export const BackLink = () =>
   html`<${Button} icon="chevron-left" href=${href("leases")}>All leases and locks<//>`;

@@ -1,3 +1,4 @@
+import { Button } from "../../components/controls.js";
 import { Key } from "../../components/key.js";
 import { Badge, Card } from "../../components/layout.js";
 import { Async, Empty } from "../../components/states.js";
@@ -7,10 +8,11 @@ import { fromBase64, toBase64 } from "../../lib/bytes.js";
 import { formatCount, plural } from "../../lib/format.js";
 import { usePoll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
-import { html } from "../../vendor/preact.js";
+import { html, useState } from "../../vendor/preact.js";
 import { SCAN_TIMEOUT_MILLIS } from "./leases.js";
-import { keyLink, leaseLink, Pager } from "./links.js";
-import { holderCount, previewQueue, queueName } from "./queues.js";
+import { holderName, keyLink, leaseLink, Pager } from "./links.js";
+import { Orphans } from "./orphans.js";
+import { holderCount, isOrphan, previewQueue, queueName } from "./queues.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { Queue } from "./queues.js" */
@@ -56,9 +58,14 @@ export function QueueList({ prefix, start = "" }) {
       costly: true,
     },
   );
-  const pager = html`<${Pager} param="queues" next=${query.data?.next} />`;
+  const [searches, setSearches] = useState(0);
+  const actions = html`
+    <${Button} small onClick=${() => setSearches(searches + 1)}>Find orphaned keys<//>
+    <${Pager} param="queues" next=${query.data?.next} />
+  `;
   return html`
-    <${Card} flush title="Locks, elections, and semaphores" actions=${pager}>
+    <${Card} flush title="Locks, elections, and semaphores" actions=${actions}>
+      ${searches > 0 && html`<div class="card-body"><${Orphans} key=${searches} prefix=${prefix} /></div>`}
       <${Async} query=${query}>${tableOf}<//>
     <//>
   `;
@@ -99,8 +106,10 @@ function holderOf(queue) {
   if (queue.kind === "Semaphore") {
     return `${formatCount(holderCount(queue))} of ${plural(queue.permits, "permit")} taken`;
   }
-  if (queue.kind === "Election") {
-    return html`<${Key} value=${first.value} />`;
+  if (!first || isOrphan(queue, first)) {
+    return first && html`<${Badge} tone="danger">Orphaned key<//>`;
   }
-  return first && (first.lease ? leaseLink(first.lease) : keyLink(first.key));
+  const name = holderName(first.modified?.principal);
+  const session = first.lease ? leaseLink(first.lease) : keyLink(first.key);
+  return html`${name}${name && " · "}${queue.kind === "Election" ? html`<${Key} value=${first.value} />` : session}`;
 }

@@ -7,10 +7,11 @@ import { formatCount, plural } from "../../lib/format.js";
 import { usePoll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
+import { DeleteButton } from "../keys/delete.js";
 import { Countdown } from "./countdown.js";
 import { readTtl } from "./leases.js";
 import { BackLink, leaseLink } from "./links.js";
-import { enclosingSemaphore, holderCount, loadQueue, queueName } from "./queues.js";
+import { enclosingSemaphore, holderCount, isOrphan, loadQueue, queueName } from "./queues.js";
 import { RevokeButton } from "./revoke.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
@@ -124,7 +125,12 @@ function columnsOf({ prefix, kind, permits }, onRevoked) {
     {
       title: "Lease",
       secondary: true,
-      cell: ({ lease }) => (lease ? leaseLink(lease) : html`<span class="muted">none</span>`),
+      cell: (row) =>
+        row.lease
+          ? leaseLink(row.lease)
+          : isOrphan({ kind }, row)
+            ? html`<${Badge} tone="danger">Orphaned<//>`
+            : html`<span class="muted">none</span>`,
     },
     {
       title: "TTL",
@@ -135,8 +141,11 @@ function columnsOf({ prefix, kind, permits }, onRevoked) {
       title: "Actions",
       untitled: true,
       numeric: true,
-      cell: ({ lease }) =>
-        lease && html`<${RevokeButton} key=${lease} small id=${lease} onRevoked=${onRevoked} />`,
+      cell: (row) =>
+        row.lease
+          ? html`<${RevokeButton} key=${row.lease} small id=${row.lease} keys=${[row.key]} onRevoked=${onRevoked} />`
+          : isOrphan({ kind }, row) &&
+            html`<${DeleteButton} small entry=${{ key: row.key, directory: false }} onDeleted=${onRevoked} />`,
     },
   ];
 }

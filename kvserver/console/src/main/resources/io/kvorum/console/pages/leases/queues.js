@@ -75,7 +75,7 @@ export async function previewQueue(prefix, known, signal) {
  */
 export async function enclosingSemaphore(queue, known, signal) {
   const parent = parentPrefix(queue.prefix);
-  if (queue.kind !== "Semaphore" || queue.length > 1 || !parent) {
+  if (queue.kind !== "Semaphore" || queue.length > 1 || !parent.endsWith("/")) {
     return undefined;
   }
   const outer = await tryPreview(parent, known, signal);
@@ -147,3 +147,11 @@ export const holderCount = ({ permits, length }) => Math.min(permits, length);
 
 /** @type {(prefix: Bytes) => Bytes} */
 export const queueName = (prefix) => prefix.slice(0, -1) || prefix;
+
+/**
+ * The key of a lock without a lease never expires. In a semaphore, it is a durable permit.
+ *
+ * @type {(queue: Pick<Queue, "kind">, contender: Contender) => boolean}
+ */
+export const isOrphan = ({ kind }, { key, lease }) =>
+  kind === "Lock" && !lease && /\/-?[0-9a-f]{12,16}$/.test(key);

@@ -5,6 +5,7 @@ import { Async, Notice } from "../../components/states.js";
 import { toast } from "../../components/toast.js";
 import { call } from "../../lib/api.js";
 import { formatCount, formatId, plural } from "../../lib/format.js";
+import { useWritable } from "../../lib/permissions.js";
 import { usePoll } from "../../lib/poll.js";
 import { html, useState } from "../../vendor/preact.js";
 import { loadLeases } from "./leases.js";
@@ -14,11 +15,16 @@ import { loadLeases } from "./leases.js";
 
 const LISTED_KEYS = 5;
 
-/** @param {{ id: Int64, small?: boolean, onRevoked: () => void }} props */
-export function RevokeButton({ id, small, onRevoked }) {
+/**
+ * Revoking a lease deletes its keys, so the user must be allowed to write the known `keys`.
+ *
+ * @param {{ id: Int64, keys: Lease["keys"], small?: boolean, onRevoked: () => void }} props
+ */
+export function RevokeButton({ id, keys, small, onRevoked }) {
+  const denied = !keys.every(useWritable().key);
   const [asking, setAsking] = useState(false);
   return html`
-    <${Button} small=${small} aria-label="Revoke lease ${formatId(id)}" onClick=${() => setAsking(true)}>Revoke<//>
+    <${Button} small=${small} denied=${denied} aria-label="Revoke lease ${formatId(id)}" onClick=${() => setAsking(true)}>Revoke<//>
     ${asking && html`<${RevokeDialog} id=${id} onRevoked=${onRevoked} onClose=${() => setAsking(false)} />`}
   `;
 }

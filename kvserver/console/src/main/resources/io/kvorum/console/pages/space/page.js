@@ -6,6 +6,7 @@ import { formatBytes, formatCount, plural } from "../../lib/format.js";
 import { useLoad } from "../../lib/poll.js";
 import { href, updateParams } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
+import { HistoryUsage } from "./history-usage.js";
 import { PartTable } from "./part-table.js";
 import { spaceHref } from "./part.js";
 import { StoreUsage } from "./store-usage.js";
@@ -37,7 +38,7 @@ export function SpacePage({ params: { prefix = "", by, all } }) {
     <${Button} small onClick=${() => setRefreshes(refreshes + 1)}>Refresh<//>
   `;
   return html`
-    <${PageHeader} title="Space" description="What fills the store. Sizes count keys and their current values.">
+    <${PageHeader} title="Space" description="What fills the store. The map counts keys and their current values, but not their history.">
       <${Segmented}
         label="Measure"
         options=${METRICS}
@@ -46,6 +47,7 @@ export function SpacePage({ params: { prefix = "", by, all } }) {
       />
     <//>
     <${StoreUsage} />
+    <${HistoryUsage} prefix=${prefix} metric=${metric} refreshes=${refreshes} />
     <${Card} flush title=${path} note=${query.loading ? "Measuring…" : summary} actions=${actions}>
       <${Async} query=${query} denied="Your roles do not allow you to read any key with this prefix.">
         ${contentOf}

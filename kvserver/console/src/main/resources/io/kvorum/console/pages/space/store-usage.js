@@ -33,6 +33,11 @@ export function StoreUsage() {
           note: "At the recent rate of growth",
         }
       : { label: "Time until full", value: "–", note: "No estimate available" },
+    {
+      label: "Undo window",
+      value: formatBytes(data.store.undo_window_bytes),
+      note: "Compacted, outside the quota",
+    },
   ];
   return html`<${Stats} items=${items} />`;
 }

@@ -1,10 +1,10 @@
 import { stream } from "../../lib/api.js";
-import { fromBase64, toBase64 } from "../../lib/bytes.js";
+import { directoriesOf, fromBase64, toBase64 } from "../../lib/bytes.js";
 import { num } from "../../lib/format.js";
 import { KeyBudget } from "../../lib/key-budget.js";
 import { useLoad } from "../../lib/poll.js";
 import { useMemo } from "../../vendor/preact.js";
-import { directoriesOf, entryId } from "../keys/entry.js";
+import { entryId } from "../keys/entry.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { Entry } from "../keys/entry.js" */
@@ -33,7 +33,7 @@ export async function loadDifferences(prefix, revision, { limit, keep, signal })
     comparedWith: 0,
     more: false,
   };
-  const request = { prefix: toBase64(prefix), from: { revision }, limit };
+  const request = { selector: { prefixes: [toBase64(prefix)] }, from: { revision }, limit };
   const budget = new KeyBudget();
   for await (const response of stream("Diff", request, { signal })) {
     result.comparedWith = num(response.to.revision);

@@ -32,7 +32,7 @@ const KINDS = {
  */
 export function DirectoryThen({ entry, revision, params, hrefFor }) {
   // The key closes an open dialog, which must not come to ask about another revision.
-  const actions = html`<${RollbackButton} key=${revision} prefix=${entry.key} revision=${revision} />`;
+  const actions = html`<${RollbackButton} key=${revision} plan=${{ scope: { prefix: entry.key }, revision }} disabled=${!revision} />`;
   return html`
     <${EntryCard} entry=${entry} hrefFor=${hrefFor} actions=${actions}>
       ${

@@ -1,12 +1,15 @@
 import { Button, Segmented } from "../../components/controls.js";
 import { Async, Empty, Notice } from "../../components/states.js";
 import { num } from "../../lib/format.js";
+import { useWritable } from "../../lib/permissions.js";
 import { href, updateParams } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
 import { EntryCard } from "../keys/entry-card.js";
 import { useKey } from "../keys/show.js";
 import { VersionDiff } from "../keys/version-diff.js";
 import { VersionView } from "../keys/version-view.js";
+import { RollbackButton } from "./rollback/dialog.js";
+import { namespaceOf } from "./rollback/namespace.js";
 
 /** @import { ShowResponse } from "../../lib/messages.js" */
 /** @import { Entry } from "../keys/entry.js" */
@@ -29,6 +32,8 @@ export function KeyThen({ entry, revision, params, hrefFor }) {
   const secrecy = { revealed, onReveal: setRevealed };
   const then = useKey(key, { revision, revealed });
   const now = useKey(key, { maxBytes: 0 }).data;
+  const writable = useWritable();
+  const namespace = namespaceOf(key);
   const hasChanged =
     revision && now && then.data?.version?.mod_revision !== now.version?.mod_revision;
 
@@ -40,8 +45,14 @@ export function KeyThen({ entry, revision, params, hrefFor }) {
       hasChanged &&
       then.data?.version &&
       html`
-      <${Button} icon="undo" href=${href("keys", { key, edit: true, from: revision })}>Restore<//>
+      <${Button} icon="edit" denied=${!writable.key(key)} href=${href("keys", { key, edit: true, from: revision })}>Edit this value<//>
     `
+    }
+    ${
+      hasChanged &&
+      (namespace && !now.version
+        ? html`<${RollbackButton} plan=${{ scope: { namespace } }}>Undo its deletion<//>`
+        : html`<${RollbackButton} key=${revision} plan=${{ scope: { key }, revision }} />`)
     }
   `;
   /** @param {ShowResponse} shown */

@@ -31,7 +31,7 @@ export function TimeTravelPage({ params }) {
 
   /** @param {NonNullable<typeof bounds.data>} history */
   const content = (history) => html`
-    <${Timeline} history=${history} revision=${revision} />
+    <${Timeline} history=${history} revision=${revision} entry=${selectedEntry(params)} />
     <${RollbackProgress} />
     ${
       revision && revision < num(history.oldest.revision)
@@ -80,7 +80,7 @@ function Compacted({ params, revision, oldest }) {
   `;
   return html`
     <${Card}>
-      <${Empty} icon="history" title="Revision ${formatCount(revision)} has been compacted" action=${action}>
+      <${Empty} icon="history" title="Revision ${formatCount(revision)} is no longer retained" action=${action}>
         The history now starts at revision ${formatCount(oldest)}.
       <//>
     <//>

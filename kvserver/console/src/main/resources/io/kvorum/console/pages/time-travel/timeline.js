@@ -5,6 +5,7 @@ import { formatCount, formatTime, num } from "../../lib/format.js";
 import { useLoad, usePoll } from "../../lib/poll.js";
 import { updateParams } from "../../lib/router.js";
 import { html, useLayoutEffect, useState } from "../../vendor/preact.js";
+import { ChangeMarks } from "./change-marks.js";
 import { GoToTime } from "./go-to-time.js";
 
 /** @import { RevisionsResponse, RevisionTime } from "../../lib/messages.js" */
@@ -27,7 +28,7 @@ export function useHistoryBounds() {
         revisions: (await call("Revisions", { selectors }, { signal })).revisions,
       };
     } catch (error) {
-      // A compaction came between the two calls.
+      // The history was trimmed between the two calls.
       if (asApiError(error).kind === "out-of-range") return bounds;
       throw error;
     }
@@ -37,9 +38,9 @@ export function useHistoryBounds() {
 /**
  * A slider over the retained revisions. Its right end is the present, which keeps moving.
  *
- * @param {{ history: RevisionsResponse, revision?: number }} props
+ * @param {{ history: RevisionsResponse, revision?: number, entry: import("../keys/entry.js").Entry }} props
  */
-export function Timeline({ history, revision }) {
+export function Timeline({ history, revision, entry }) {
   const oldest = num(history.oldest.revision);
   const current = num(history.current.revision);
   const [position, setPosition] = useSettledPosition(revision);
@@ -63,6 +64,7 @@ export function Timeline({ history, revision }) {
           <${Button} disabled=${!position} onClick=${() => moveTo(current)}>Now<//>
         </div>
       </div>
+      <${ChangeMarks} entry=${entry} oldest=${oldest} current=${current} onMove=${moveTo} />
       <input
         type="range"
         aria-label="Revision"
@@ -77,8 +79,17 @@ export function Timeline({ history, revision }) {
         ${[history.oldest, ...(history.revisions ?? [])].map(tick)}
         <li>Now</li>
       </ol>
+      <p class="hint">
+        Undo reaches back to ${reach(history.oldest)}. The marks are changes to the selected ${entry.directory ? "directory" : "key"}; red ones include deletes.
+      </p>
     </section>
   `;
+}
+
+/** @param {RevisionTime} oldest */
+function reach({ revision, time_millis }) {
+  const time = time_millis ? ` (${formatTime(time_millis)})` : "";
+  return num(revision) === 1 ? "the start" : `revision ${formatCount(revision)}${time}`;
 }
 
 /** @param {RevisionTime} tick */

@@ -1,14 +1,15 @@
 import { Button, Field, Input } from "../../../components/controls.js";
 import { Async, Notice } from "../../../components/states.js";
 import { escapeKey, parseKey } from "../../../lib/bytes.js";
+import { useWritable } from "../../../lib/permissions.js";
 import { useLoad } from "../../../lib/poll.js";
-import { navigate } from "../../../lib/router.js";
+import { href, navigate } from "../../../lib/router.js";
 import { html, useLayoutEffect, useRef, useState } from "../../../vendor/preact.js";
 import { MaskNotice } from "../value/mask-notice.js";
 import { DraftField } from "./draft-field.js";
 import { draftBytes, toDraft } from "./draft.js";
 import { ReviewDialog } from "./review.js";
-import { ABSENT, readStored } from "./stored.js";
+import { ABSENT, readEarlier, readStored } from "./stored.js";
 import { useEdit } from "./use-edit.js";
 
 /** @import { Bytes } from "../../../lib/bytes.js" */
@@ -24,15 +25,22 @@ export function Editor({ name, from, revealed, onReveal, onClose }) {
   const query = useLoad(
     async (signal) => {
       const base = await readStored(name, { signal });
-      return { base, source: from ? await readStored(name, { revision: from, signal }) : base };
+      return { base, source: from ? await readEarlier(name, { revision: from, signal }) : base };
     },
     [name, from],
   );
-  /** @param {{ base: Stored, source: Stored }} versions */
+  /** @param {{ base: Stored, source?: Stored }} versions */
   const form = ({ base, source }) =>
-    source.secret && !revealed
-      ? html`<${MaskNotice} onReveal=${onReveal}>This is a Secret. Editing it shows its data.<//>`
-      : html`
+    !source
+      ? html`
+          <${Notice}>
+            This value cannot be edited, because it has been compacted.${" "}
+            <a href=${href("time-travel", { key: name, revision: from })}>Roll the key back</a> instead.
+          <//>
+        `
+      : source.secret && !revealed
+        ? html`<${MaskNotice} onReveal=${onReveal}>This is a Secret. Editing it shows its data.<//>`
+        : html`
           <${EditForm}
             subject="${from ?? "current"}:${name}"
             name=${name}
@@ -65,6 +73,7 @@ function EditForm({ subject, naming, name, base, value, revealed, onClose }) {
   useLayoutEffect(() => element.current?.querySelector(naming ? "input" : "textarea")?.focus(), []);
 
   const key = parseKey(edit.name);
+  const denied = !useWritable().key(key) && key !== "";
   // A conflict concerns one key, so it does not carry over to another name.
   const rename = (/** @type {string} */ name) => update({ name, base: ABSENT, conflict: false });
 
@@ -94,8 +103,9 @@ function EditForm({ subject, naming, name, base, value, revealed, onClose }) {
       <${DraftField} draft=${edit.draft} onChange=${(/** @type {typeof edit.draft} */ draft) => update({ draft })} />
       ${malformed && html`<${Notice} tone="danger">The value must consist of pairs of hexadecimal digits.<//>`}
       <div class="row">
-        <${Button} variant="primary" disabled=${!key} onClick=${review}>Review and save<//>
+        <${Button} variant="primary" disabled=${!key} denied=${denied} onClick=${review}>Review and save<//>
         <${Button} onClick=${() => close()}>Discard<//>
+        ${denied && html`<span class="hint">Your roles do not allow you to write this key.</span>`}
       </div>
       ${
         reviewed !== undefined &&

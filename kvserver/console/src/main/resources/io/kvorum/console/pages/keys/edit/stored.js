@@ -1,4 +1,4 @@
-import { call } from "../../../lib/api.js";
+import { asApiError, call } from "../../../lib/api.js";
 import { fromBase64, toBase64 } from "../../../lib/bytes.js";
 import { num } from "../../../lib/format.js";
 import { show } from "../show.js";
@@ -35,6 +35,28 @@ export async function readStored(key, { revision, signal } = {}) {
     leased: Boolean(kvs[0].lease),
     secret: version?.value.masked,
   };
+}
+
+/**
+ * Reads an earlier value. Show reaches past a compaction, but does not return every value exactly.
+ *
+ * @param {Bytes} key
+ * @param {{ revision: number, signal: AbortSignal }} options
+ * @returns {Promise<Stored | undefined>} undefined if only a rollback can restore the value
+ */
+export async function readEarlier(key, options) {
+  const { version } = await show(key, options);
+  if (!version) return ABSENT;
+  const { format, content, truncated, masked } = version.value;
+  if (format !== "KUBERNETES" && !truncated && !masked) {
+    return { bytes: fromBase64(content), modRevision: num(version.mod_revision) };
+  }
+  try {
+    return await readStored(key, options);
+  } catch (error) {
+    if (asApiError(error).kind === "out-of-range") return undefined;
+    throw error;
+  }
 }
 
 /**

@@ -1,5 +1,5 @@
-import { parentPrefix } from "../../../lib/bytes.js";
-import { directoriesOf, entryId } from "../entry.js";
+import { directoriesOf, parentPrefix } from "../../../lib/bytes.js";
+import { entryId } from "../entry.js";
 
 /** @import { Bytes } from "../../../lib/bytes.js" */
 /** @import { Entry } from "../entry.js" */

@@ -1,10 +1,10 @@
 import { stream } from "../../../lib/api.js";
-import { fromBase64, toBase64 } from "../../../lib/bytes.js";
+import { directoriesOf, fromBase64, toBase64 } from "../../../lib/bytes.js";
 import { num } from "../../../lib/format.js";
 import { KeyBudget } from "../../../lib/key-budget.js";
 import { usePoll } from "../../../lib/poll.js";
 import { useLayoutEffect, useMemo, useState } from "../../../vendor/preact.js";
-import { directoriesOf, entryId } from "../entry.js";
+import { entryId } from "../entry.js";
 import { TreeModel } from "./tree-model.js";
 
 /** @import { Bytes } from "../../../lib/bytes.js" */

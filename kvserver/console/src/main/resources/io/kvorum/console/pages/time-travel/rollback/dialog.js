@@ -2,84 +2,108 @@ import { Button, Checkbox } from "../../../components/controls.js";
 import { ConfirmDialog } from "../../../components/dialog.js";
 import { Async, Notice } from "../../../components/states.js";
 import { formatCount, formatTime, plural } from "../../../lib/format.js";
+import { useWritable } from "../../../lib/permissions.js";
 import { useLoad } from "../../../lib/poll.js";
 import { useStore } from "../../../lib/store.js";
 import { html, useState } from "../../../vendor/preact.js";
-import { Actions, Scope, Totals } from "./report.js";
+import { findDeletion, namespaceKey } from "./namespace.js";
+import { Actions, Scope, Totals, undoneRevisions } from "./report.js";
 import { previewRollback, rollback, startRollback, writtenKeys } from "./run.js";
 
-/** @import { Bytes } from "../../../lib/bytes.js" */
-/** @import { Report } from "./run.js" */
+/** @import { Report, Target } from "./run.js" */
 
-/** @param {{ prefix: Bytes, revision?: number }} props */
-export function RollbackButton(props) {
+/**
+ * What to ask about. For a namespace, the dialog finds the revisions of its deletion.
+ *
+ * @typedef {Pick<Target, "scope" | "until"> & { revision?: number }} Plan
+ */
+
+/** @param {{ plan: Plan, disabled?: boolean, children?: string }} props */
+export function RollbackButton({ plan, disabled, children = "Roll back" }) {
   const [asking, setAsking] = useState(false);
+  const writable = useWritable();
+  const { scope } = plan;
+  const allowed =
+    "prefix" in scope
+      ? writable.any(scope.prefix)
+      : writable.key("key" in scope ? scope.key : namespaceKey(scope.namespace));
   return html`
-    <${Button} icon="undo" disabled=${!props.revision} onClick=${() => setAsking(true)}>Roll back<//>
-    ${asking && html`<${RollbackDialog} onClose=${() => setAsking(false)} ...${props} />`}
+    <${Button} icon="undo" disabled=${disabled} denied=${!allowed} onClick=${() => setAsking(true)}>${children}<//>
+    ${asking && html`<${RollbackDialog} plan=${plan} onClose=${() => setAsking(false)} />`}
   `;
 }
 
 /**
- * Previews a rollback with a dry run, and starts it.
+ * Previews a rollback or an undo with a dry run, and starts it. It keeps its first plan.
  *
- * @param {{ prefix: Bytes, revision: number, onClose: () => void }} props
+ * @param {{ plan: Plan, onClose: () => void }} props
  */
-function RollbackDialog({ prefix, revision, onClose }) {
+export function RollbackDialog({ plan, onClose }) {
+  const [{ scope, revision = 0, until }] = useState(plan);
   const [includeLeased, setIncludeLeased] = useState(false);
-  const target = { prefix, revision, includeLeased };
   const query = useLoad(
-    (signal) => previewRollback(target, signal),
-    [prefix, revision, includeLeased],
+    async (signal) => {
+      const span =
+        "namespace" in scope
+          ? await findDeletion(scope.namespace, until, signal)
+          : { revision, until };
+      const target = { scope, ...span, includeLeased };
+      return { target, preview: await previewRollback(target, signal) };
+    },
+    [includeLeased],
   );
-  const preview = query.data;
+  const { target, preview } = query.data ?? {};
   const count = preview?.summary.state === "COMPLETE" ? writtenKeys(preview.summary) : 0;
   const isBusy = Boolean(useStore(rollback)?.stop);
+  const [verb, subject] =
+    "namespace" in scope
+      ? ["Undo", `the deletion of ${scope.namespace}`]
+      : until
+        ? ["Undo", undoneRevisions({ revision, until })]
+        : ["Roll back", `to revision ${formatCount(revision)}`];
 
   async function start() {
-    if (preview) startRollback(target, preview);
+    if (target && preview) startRollback(target, preview);
   }
 
   return html`
     <${ConfirmDialog}
       wide
-      title="Roll back to revision ${formatCount(revision)}?"
-      confirmLabel=${count ? `Roll back ${plural(count, "key")}` : "Roll back"}
+      title="${verb} ${subject}?"
+      confirmLabel=${count ? `${verb} ${plural(count, verb === "Undo" ? "change" : "key")}` : verb}
       disabled=${count === 0 || isBusy}
       onConfirm=${start}
       onClose=${onClose}
     >
-      <p>
-        This returns <${Scope} prefix=${prefix} /> to their state at that revision
-        ${preview?.millis && ` (${formatTime(preview.millis)})`}. It makes new writes, so it can itself be rolled back.
-      </p>
-      <${Checkbox} checked=${includeLeased} onValue=${setIncludeLeased}>Include keys with a lease, such as locks and sessions<//>
       ${isBusy && html`<${Notice} tone="warning">Another rollback is still running.<//>`}
       <${Async} query=${query}>${describe}<//>
+      <${Checkbox} checked=${includeLeased} onValue=${setIncludeLeased}>Include keys with a lease, such as sessions. A lock is never restored.<//>
     <//>
   `;
 }
 
-/** @param {Report} preview */
-function describe({ summary, actions }) {
+/** @param {{ target: Target, preview: Report }} result */
+function describe({ target, preview: { summary, actions, millis } }) {
   if (summary.state !== "COMPLETE") {
     const reason =
       summary.state === "COMPACTED"
-        ? "This revision has been compacted."
+        ? "This revision is no longer retained."
         : "These keys changed during the preview. Close this dialog and try again.";
     return html`<${Notice} tone="warning">${reason}<//>`;
   }
-  const listed = actions.filter((action) => !action.result).length;
-  const unlisted = writtenKeys(summary) - listed;
+  const { scope, until } = target;
+  const intent = until
+    ? html`This reverts ${undoneRevisions(target)}${"namespace" in scope && html` in <${Scope} scope=${scope} />`}, and skips the keys that have changed since.`
+    : html`This returns <${Scope} scope=${scope} /> to that revision${millis && ` (${formatTime(millis)})`}.`;
   return html`
+    <p>${intent} It makes new writes, so it can itself be undone.</p>
     <${Totals} summary=${summary} />
-    <${Actions} label="Affected keys" actions=${actions} />
-    ${unlisted > 0 && html`<p class="hint">And ${plural(unlisted, "more key")}.</p>`}
+    <${Actions} label="Affected keys" actions=${actions} summary=${summary} />
     ${
-      listed === 0
-        ? html`<${Notice}>There is nothing to roll back.<//>`
+      writtenKeys(summary) === 0
+        ? html`<${Notice}>There is nothing to ${until ? "undo" : "roll back"}.<//>`
         : summary.atomic
-          ? html`<${Notice}>Atomic: this is one transaction. If any of these keys changes after this preview, nothing is written.<//>`
+          ? html`<${Notice}>Atomic: this is one transaction. ${until ? "Keys that change after this preview are left alone." : "If any of these keys changes after this preview, nothing is written."}<//>`
           : html`<${Notice} tone="warning">Not atomic: this takes several transactions, and clients can see the states in between. Keys that change after this preview are left alone.<//>`
     }
   `;

@@ -4,7 +4,7 @@ import { Notice } from "../../../components/states.js";
 import { formatCount, num, plural } from "../../../lib/format.js";
 import { useStore } from "../../../lib/store.js";
 import { html, useEffect, useRef } from "../../../vendor/preact.js";
-import { Actions, Scope, Totals } from "./report.js";
+import { Actions, Scope, Totals, undoneRevisions } from "./report.js";
 import { rollback, startRollback, writtenKeys } from "./run.js";
 
 /** The progress of the latest rollback, and then its result. */
@@ -23,11 +23,16 @@ export function RollbackProgress() {
         ${!report.summary.state && html`<${Button} small onClick=${() => startRollback(target, preview, { resumed: true })}>Resume<//>`}
         <${Button} small variant="quiet" onClick=${() => rollback.set(undefined)}>Dismiss<//>
       `;
-  const note = html`of <${Scope} prefix=${target.prefix} /> to revision ${formatCount(target.revision)}`;
+  const note = target.until
+    ? `of ${undoneRevisions(target)}`
+    : html`of <${Scope} scope=${target.scope} /> to revision ${formatCount(target.revision)}`;
+  const conflicts = report.actions.filter(
+    ({ result }) => result === "CONFLICT" || result === "SKIPPED_CHANGED",
+  );
   const { tone, text } = outcomeOf(run);
   return html`
     <div ref=${element} class="rollback" tabindex="-1">
-      <${Card} title="Rollback" note=${note} actions=${actions}>
+      <${Card} title=${target.until ? "Undo" : "Rollback"} note=${note} actions=${actions}>
         <div class="stack">
           ${
             stop
@@ -36,7 +41,7 @@ export function RollbackProgress() {
           }
           <${Totals} summary=${report.summary} />
           ${resumed && html`<p class="hint">The figures leave out the keys that were rolled back before the interruption.</p>`}
-          <${Actions} label="Conflicts" actions=${report.actions.filter((action) => action.result === "CONFLICT")} />
+          <${Actions} label="Conflicts" actions=${conflicts} summary=${report.summary} />
         </div>
       <//>
     </div>
@@ -47,12 +52,13 @@ export function RollbackProgress() {
 function outcomeOf({ report: { summary }, resumed, error }) {
   const keys = plural(writtenKeys(summary), "key");
   const conflicts = plural(summary.conflicts, "key");
+  const skipped = num(summary.conflicts) + num(summary.skipped_changed);
   switch (summary.state) {
     case "COMPLETE":
-      return num(summary.conflicts) > 0
+      return skipped > 0
         ? {
             tone: "warning",
-            text: `Rolled back ${keys}. It skipped ${conflicts} that changed after the preview.`,
+            text: `Rolled back ${keys}. It skipped ${plural(skipped, "key")} that had changed.`,
           }
         : { tone: "ok", text: `Rolled back ${keys}.` };
     case "ABORTED":
@@ -63,7 +69,7 @@ function outcomeOf({ report: { summary }, resumed, error }) {
     case "COMPACTED":
       return {
         tone: "danger",
-        text: `The revision was compacted after ${keys}, so the rest cannot be rolled back.`,
+        text: `The revision left the history after ${keys}, so the rest cannot be rolled back.`,
       };
     default:
       return !error || error.outcomeUnknown

@@ -3,12 +3,20 @@ import { toBase64 } from "../../../lib/bytes.js";
 import { num } from "../../../lib/format.js";
 import { session } from "../../../lib/session.js";
 import { Store } from "../../../lib/store.js";
+import { namespaceKey } from "./namespace.js";
 
 /** @import { ApiError } from "../../../lib/api.js" */
 /** @import { Bytes } from "../../../lib/bytes.js" */
 /** @import { RollbackAction, RollbackSummary } from "../../../lib/messages.js" */
 
-/** @typedef {{ prefix: Bytes, revision: number, includeLeased: boolean }} Target */
+/** @typedef {{ prefix: Bytes } | { key: Bytes } | { namespace: string }} Scope */
+
+/**
+ * Returns some keys to `revision`. With `until`, it is an undo: it reverts only the changes up to that
+ * revision, and skips the keys that have changed since.
+ *
+ * @typedef {{ scope: Scope, revision: number, until?: number, includeLeased: boolean }} Target
+ */
 
 /**
  * What a rollback has done, or what a dry run would do.
@@ -26,7 +34,7 @@ import { Store } from "../../../lib/store.js";
  * @property {ApiError} [error]
  */
 
-/** For each result, such as applied or skipped. */
+/** For each kind and result, such as an applied delete. */
 const MAX_REPORTED_KEYS = 50;
 
 /** A step waits for a transaction, which the member gives up on well before this. */
@@ -49,7 +57,7 @@ session.subscribe(() => {
  * @param {AbortSignal} signal
  */
 export function previewRollback(target, signal) {
-  return callRollback(target, { dry_run: true }, signal, () => {});
+  return callRollback(target, { dry_run: true, base_revision: target.until }, signal, () => {});
 }
 
 /**
@@ -93,16 +101,26 @@ export function writtenKeys({ reverted, restored, deleted }) {
   return num(reverted) + num(restored) + num(deleted);
 }
 
+/** @param {Scope} scope */
+export function selectorOf(scope) {
+  if ("namespace" in scope) {
+    const objects = `/registry/*/${scope.namespace}/*`;
+    return { keys: [toBase64(namespaceKey(scope.namespace))], globs: [toBase64(objects)] };
+  }
+  return "key" in scope ? { keys: [toBase64(scope.key)] } : { prefixes: [toBase64(scope.prefix)] };
+}
+
 /**
  * @param {Target} target
  * @param {object} fields
  * @param {AbortSignal} signal
  * @param {(report: Report) => void} onProgress
  */
-async function callRollback({ prefix, revision, includeLeased }, fields, signal, onProgress) {
+async function callRollback({ scope, revision, until, includeLeased }, fields, signal, onProgress) {
   const request = {
-    prefix: toBase64(prefix),
+    selector: selectorOf(scope),
     to: { revision },
+    skip_changed: until !== undefined,
     include_leased: includeLeased,
     report_limit: MAX_REPORTED_KEYS,
     ...fields,
