@@ -100,6 +100,8 @@
     <jackson.version>2.23.0</jackson.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
+    <aws-sdk.version>2.61.5</aws-sdk.version>
+    <jagged.version>1.0.0</jagged.version>
     <jetcd.version>0.8.6</jetcd.version>
     <jimfs.version>1.3.1</jimfs.version>
     <jjwt.version>0.13.0</jjwt.version>

@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import io.kvorum.backup.archive.ArchiveProvider;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
@@ -115,6 +116,7 @@ public final class KvorumServer implements AutoCloseable {
                 .error("the server has failed and must be closed", cause);
     private Runnable removalListener = () -> {};
     private ServerHooks hooks = ServerHooks.NONE;
+    private ArchiveProvider archives = ArchiveProvider.BUILT_IN;
     private Optional<WarmUpGate> warmUp = Optional.empty();
 
     private Builder(SettingValues settings) {
@@ -192,6 +194,14 @@ public final class KvorumServer implements AutoCloseable {
       return this;
     }
 
+    /// Adds kinds of `--archive`. Intended for the `kvorum` program. Default: only unencrypted
+    /// directories.
+    @CanIgnoreReturnValue
+    public Builder archives(ArchiveProvider provider) {
+      archives = requireNonNull(provider);
+      return this;
+    }
+
     /// Sets a task that warms up the JVM. A restarted member runs it before it accepts clients,
     /// provided that a quorum of other members serves them. Intended for the `kvorum` program.
     /// Default: none.
@@ -217,7 +227,7 @@ public final class KvorumServer implements AutoCloseable {
     public KvorumServer start() throws StartupException {
       PortReservations ports = new PortReservations();
       try {
-        MemberConfig config = MemberConfig.of(settings, url -> assignPort(url, ports));
+        MemberConfig config = MemberConfig.of(settings, url -> assignPort(url, ports), archives);
         return new KvorumServer(
             config,
             Supervisor.start(config, ports, hooks, warmUp, failureListener, removalListener));

@@ -1,5 +1,6 @@
 package io.kvorum.server;
 
+import io.kvorum.backup.archive.Archiver;
 import static io.kvorum.server.MemberHost.CLOCK;
 import static io.kvorum.server.config.Settings.AUDIT_LOG;
 import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
@@ -19,17 +20,10 @@ import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
 import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
 import static io.kvorum.server.config.Settings.RESERVE_DISK_SPACE;
 import static io.kvorum.server.config.Settings.SCRUB_INTERVAL;
-import static io.kvorum.server.config.Settings.SNAPSHOT_DIR;
-import static io.kvorum.server.config.Settings.SNAPSHOT_INTERVAL;
-import static io.kvorum.server.config.Settings.SNAPSHOT_KEEP;
 import static io.kvorum.server.config.Settings.STRICT_RECONFIG_CHECK;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
-import io.kvorum.backup.BackupDirectory;
-import io.kvorum.backup.BackupScheduler;
-import io.kvorum.backup.BackupVerifier;
-import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.common.DirectoryChangedException;
 import io.kvorum.mvcc.MvccStore;
@@ -763,11 +757,11 @@ final class Member implements AutoCloseable {
         replica.peers().highestAppliedIndex());
   }
 
-  /// Starts auto-compaction, scheduled backups and the recovery from a full store, if they are
+  /// Starts auto-compaction, the archive and the recovery from a full store, if they are
   /// configured.
   private void scheduleMaintenance() {
     scheduleQuotaRecovery();
-    config.get(SNAPSHOT_DIR).ifPresent(this::scheduleBackups);
+    config.archive().ifPresent(this::startArchiver);
     compactionPolicy()
         .ifPresent(
             schedule -> {
@@ -809,21 +803,21 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private void scheduleBackups(Path directory) {
-    BackupScheduler schedule =
-        new BackupScheduler(
-            config.get(SNAPSHOT_INTERVAL),
-            new BackupDirectory(
-                directory,
-                config.identity().name(),
+  private void startArchiver(Archiver.Config archive) {
+    Archiver archiver =
+        new Archiver(
+            archive.forMember(config.identity().name()),
+            new Archiver.Sources(
+                store,
+                backups,
                 replica.clusterState().incarnation(),
-                config.get(SNAPSHOT_KEEP)),
-            backups,
-            file -> BackupVerifier.verify(file, DigestPolicy.REQUIRED),
-            threads.pools().backups(),
-            InstantSource.system());
-    metrics.register(schedule);
-    every(TICK_MILLIS, schedule::tick);
+                () -> (replica.isLeader() || !archive.isShared()) && !replica.clusterState().isCopying(),
+                replica.reads()::whenReady,
+                storage.tempDirectory(),
+                threads.pools().backups(),
+                InstantSource.system()));
+    metrics.register(archiver);
+    every(TICK_MILLIS, archiver::tick);
   }
 
   private Optional<CompactionPolicy> compactionPolicy() {

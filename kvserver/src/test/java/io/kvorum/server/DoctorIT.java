@@ -262,15 +262,9 @@ class DoctorIT {
   @Test
   void neglectedMember_examined_reportsCertificatesBackupsTlsAndAuth() throws Exception {
     TestCa ca = new TestCa(directory.resolve("certificates"));
-    Path backups = Files.createDirectory(directory.resolve("backups"));
-    Files.createDirectories(backups.resolve("n1.db.part/in-the-way"));
+    Path backups = directory.resolve("backups");
+    Files.createDirectories(backups.resolve("n1/base.part/in-the-way"));
     EmbeddedMember member = EmbeddedMember.in(directory, "n1");
-    try (KvorumServer earlier = member.start(List.of(member))) {
-      Files.createFile(
-          backups.resolve(
-              "n1-20200101T000000Z-1-%s.db"
-                  .formatted(earlier.admin().clusterState().incarnation())));
-    }
     URI exposed = URI.create("http://0.0.0.0:" + member.clientPort());
     servers.add(
         start(
@@ -282,15 +276,15 @@ class DoctorIT {
                 .setAll(expiringIn(ca, "peer", Duration.ofHours(-60)).forPeers())
                 .set("auto-compaction-retention", "1h")
                 .set("unsafe-no-fsync", "false")
-                .set("snapshot-dir", backups.toString())));
+                .set("archive", backups.toString())));
 
     DoctorResponse response =
         awaitDiagnosis(
             connect(member),
             ANONYMOUS,
-            it -> messages(it, "backup", WARNING).toString().contains("failing"));
+            it -> messages(it, "backup", WARNING).toString().contains("cannot write"));
 
-    assertThat(message(response, "backup", WARNING)).endsWith(" days ago.");
+    assertThat(message(response, "backup", WARNING)).contains("base.part").endsWith("No backup is known yet.");
     assertThat(message(response, "certificates", WARNING))
         .isEqualTo("The client certificate of n1 expires in 3 days.");
     assertThat(message(response, "certificates", CRITICAL))

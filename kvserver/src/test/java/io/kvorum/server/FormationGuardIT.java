@@ -1,10 +1,11 @@
 package io.kvorum.server;
 
+import io.kvorum.backup.archive.DirectoryStore;
 import static io.kvorum.server.RunningMember.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.backup.BackupDirectory;
+import io.kvorum.backup.archive.Timeline;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;
 import java.nio.file.Path;
@@ -38,11 +39,11 @@ class FormationGuardIT {
   }
 
   @Test
-  void scheduledBackups_volumeLost_formsAClusterOnlyIfForced() throws Exception {
+  void archive_volumeLost_formsAClusterOnlyIfForced() throws Exception {
     Path backups = directory.resolve("backups");
     try (var member =
-        new RunningMember(directory, builder -> builder.set("snapshot-dir", backups.toString()))) {
-      eventually(() -> assertThat(BackupDirectory.hasBackups(backups)).isTrue());
+        new RunningMember(directory, builder -> builder.set("archive", backups.toString()))) {
+      eventually(() -> assertThat(Timeline.anyExists(new DirectoryStore(backups))).isTrue());
       member.stop();
       FileOperations.deleteTree(member.embedded().data());
 

@@ -259,9 +259,9 @@ public final class MvccStore implements AutoCloseable {
 
   /// Returns all leases in the published state.
   public List<LeaseRecord> leases() {
-    return withPinnedState(
-        pinnedState ->
-            LeaseTable.all(pinnedState.view()).stream().map(MvccStore::toLeaseRecord).toList());
+    try (ReadTxn txn = read()) {
+      return txn.leases();
+    }
   }
 
   /// Returns the keys attached to a lease in the published state, in ascending order.

@@ -1,5 +1,8 @@
 package io.kvorum.mvcc;
 
+import java.util.function.BiPredicate;
+import java.util.List;
+import io.kvorum.mvcc.rocks.HistoryIterator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.common.Invariant;
@@ -251,6 +254,54 @@ public final class ReadTxn implements AutoCloseable {
                     .readSlice(fromRevision, maxRows, maxBytes));
     checkNotCompacted(fromRevision);
     return slice;
+  }
+
+  /// Visits the changes in the revisions after `after`, oldest first and without previous values,
+  /// until the visitor returns false. It can read the undo window, and throws
+  /// [RevisionOutOfRangeException] unless `after` is retained.
+  ///
+  /// @param visitor also receives the metadata of a revision with its first change, if there is any
+  public void forEachChange(long after, BiPredicate<Change, Optional<RevisionMetadata>> visitor) {
+    checkRetained(after);
+    StateView view = pinnedState.view().withoutCacheFill();
+    var unused =
+        readRetained(
+            after,
+            () -> {
+              try (HistoryIterator entries = new HistoryTable(view).scan(after + 1, currentRevision())) {
+                HistoryEntry entry = entries.next();
+                while (entry != null
+                    && visitor.test(Change.load(view, entry.key(), entry.newRecord()), Optional.ofNullable(entry.metadata()))) {
+                  entry = entries.next();
+                }
+                return entry == null;
+              }
+            });
+  }
+
+  /// Returns the index of the last log entry that the pinned state includes.
+  public long appliedIndex() {
+    return pinnedState.state().appliedIndex();
+  }
+
+  /// Returns a hash of the live keys, in constant time (mvcc-H3).
+  public long liveHash() {
+    return pinnedState.state().liveHashSum();
+  }
+
+  /// Returns a hash that changes with the leases, the auth records and the metadata, in constant time.
+  public long metadataHash() {
+    return pinnedState.metadataHash();
+  }
+
+  /// Returns all leases.
+  public List<LeaseRecord> leases() {
+    return runReportingFailures(() -> LeaseTable.all(view()).stream().map(MvccStore::toLeaseRecord).toList());
+  }
+
+  /// Returns all auth records, without decoding them.
+  public NavigableMap<ByteString, ByteString> authRecords() {
+    return runReportingFailures(() -> DecodedAuth.readRecords(view()));
   }
 
   /// Returns a reader of individual versions, for one step of a long scan.

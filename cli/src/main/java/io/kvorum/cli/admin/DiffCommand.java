@@ -57,7 +57,7 @@ final class DiffCommand implements Runnable {
 
   @Override
   public void run() {
-    if (from.equals(RevisionArgument.none()) && backup.file().isEmpty()) {
+    if (from.equals(RevisionArgument.none()) && backup.location().isEmpty()) {
       throw CommandException.badArguments("give a revision to compare from, or --backup");
     }
     DiffRequest request =
@@ -70,7 +70,7 @@ final class DiffCommand implements Runnable {
             .build();
     AdminSession session = new AdminSession(context);
     DiffResponse last;
-    try (HistorySource source = backup.open(session)) {
+    try (HistorySource source = backup.open(session, context)) {
       last = source.diff(request, response -> session.printer().print(response, this::print));
     }
     if (!session.printer().isJson()) {
@@ -78,7 +78,7 @@ final class DiffCommand implements Runnable {
           "From %s to %s: %s added, %s removed, %s changed."
               .formatted(
                   Humanize.revision(last.getFrom())
-                      + backup.file().map(file -> " of " + file).orElse(""),
+                      + backup.location().map(file -> " of " + file).orElse(""),
                   Humanize.revision(last.getTo()),
                   Humanize.number(added),
                   Humanize.number(removed),

@@ -10,7 +10,7 @@ import io.kvorum.proto.admin.RollbackResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Where the past comes from: the cluster's own history, or a backup file. The methods block, pass
+/// Where the past comes from: the cluster's own history, a backup, or an archive. The methods block, pass
 /// each response to a consumer, and return the last one.
 interface HistorySource extends AutoCloseable {
   @CanIgnoreReturnValue

@@ -74,7 +74,7 @@ final class PurgeCommand implements Runnable {
         """
 
         The purge cannot reach these copies:
-          * Backups, scheduled or not, and snapshots of the members' volumes.
+          * Backups, the archive, and snapshots of the members' volumes.
           * Each member's Raft log, until later writes have replaced its segments.
           * The directories stale-N and etcd-original in the members' data and log directories.
           * Standbys, mirrors, and the caches of clients.

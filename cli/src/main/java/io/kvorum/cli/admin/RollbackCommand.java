@@ -42,7 +42,7 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
   @Override
   public void run() {
     options.selector().addKeys(keys);
-    if (target.equals(RevisionArgument.none()) && backup.file().isEmpty()) {
+    if (target.equals(RevisionArgument.none()) && backup.location().isEmpty()) {
       throw CommandException.badArguments("give the revision to return to with --to, or --backup");
     }
     if (!options.selector().isRestricted()) {
@@ -50,8 +50,8 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
           "name a key, or use --prefix, --glob, --namespace, or --author; --prefix '' selects all");
     }
     AdminSession session = new AdminSession(context);
-    RevisionArgument revision = backup.file().isPresent() ? target : withinHistory(session);
-    try (HistorySource source = backup.open(session)) {
+    RevisionArgument revision = backup.location().isPresent() ? target : withinHistory(session);
+    try (HistorySource source = backup.open(session, context)) {
       options.run(session, source, RollbackRequest.newBuilder().setTo(revision.selector()), this);
     }
   }
@@ -80,7 +80,7 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
             options.selector().describe(),
             Humanize.revision(preview.getTo()),
             backup
-                .file()
+                .location()
                 .map(file -> " of " + file)
                 .orElse(isBeginning ? ", when the store was empty," : ""));
   }
@@ -88,7 +88,7 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
   @Override
   public List<String> command(RollbackResponse preview) {
     List<String> words = new ArrayList<>(List.of("rollback"));
-    backup.file().ifPresent(file -> words.addAll(List.of("--backup", file.toString())));
+    words.addAll(backup.toArguments());
     words.addAll(List.of("--to", Long.toString(preview.getTo().getRevision())));
     return words;
   }

@@ -1,5 +1,6 @@
 package io.kvorum.cli.server;
 
+import io.kvorum.cli.archive.Archives;
 import io.kvorum.cli.command.DnsCache;
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.Notice;
@@ -83,6 +84,7 @@ public final class ServerCommand {
           KvorumServer.builder(settings)
               .onFailure(FatalErrorHandler.forProcess()::stop)
               .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
+              .archives(new Archives())
               .warmUp(WarmUp::run, settings.get(Settings.WARM_UP_TIMEOUT))
               .start());
       SystemdNotifier.notifyReady(System.getenv());

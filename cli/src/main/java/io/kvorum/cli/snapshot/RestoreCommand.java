@@ -1,89 +1,59 @@
 package io.kvorum.cli.snapshot;
 
-import static java.util.function.Predicate.not;
+import static java.util.Objects.requireNonNull;
 
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
+import io.kvorum.backup.OfflineBackup;
+import io.kvorum.cli.archive.Archives;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.raft.log.LogOptions;
-import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.membership.InitialCluster;
-import io.kvorum.replica.membership.ListenUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "restore", description = "Create a new member's data directory from a backup.")
+@Command(name = "restore", description = "Create a new member's data directory from a backup or an archive.")
 final class RestoreCommand implements Callable<Integer> {
+  private static final long DEFAULT_ARCHIVE_BUMP = 1_000_000_000;
+
   private final CommandContext context;
 
-  @Parameters private Path file = Path.of("");
+  @Parameters(paramLabel = "<file|archive>")
+  private String source = "";
 
-  @Option(names = "--name", description = "Name of the new member (default: default).")
-  private String name = "default";
-
-  @Option(
-      names = "--data-dir",
-      paramLabel = "<dir>",
-      description = "Data directory (default: <name>.etcd).")
-  private String dataDirectory = "";
-
-  @Option(
-      names = "--wal-dir",
-      paramLabel = "<dir>",
-      description = "Separate directory for the Raft log.")
-  private String walDirectory = "";
-
-  @Option(
-      names = "--initial-cluster",
-      paramLabel = "<name=url,...>",
-      description = "Members of the new cluster (default: default=http://localhost:2380).")
-  private String initialCluster = "default=http://localhost:2380";
-
-  @Option(
-      names = "--initial-cluster-token",
-      paramLabel = "<token>",
-      description = "Token of the new cluster (default: etcd-cluster).")
-  private String clusterToken = "etcd-cluster";
-
-  @Option(
-      names = "--initial-advertise-peer-urls",
-      paramLabel = "<urls>",
-      description = "Peer URLs of the new member (default: http://localhost:2380).")
-  private String peerUrls = "http://localhost:2380";
+  @Mixin private NewMemberOptions member = new NewMemberOptions();
 
   @Option(
       names = "--skip-hash-check",
       description = "Skip the checksum. Required for a file copied from an etcd data directory.")
   private boolean skipHashCheck;
 
-  @Option(
-      names = "--to-revision",
-      paramLabel = "<revision>",
-      description = "Restore the keys as of this revision (default: the latest in the backup).")
-  private @Nullable String toRevision; // not a number, so that a time gets a helpful error
+  @Mixin private RestorePoint point = new RestorePoint();
 
   @Option(
       names = "--bump-revision",
       paramLabel = "<amount>",
       description =
-          "Increase the backup's latest revision by this amount. Requires --mark-compacted.")
-  private long revisionBump;
+          "Increase the latest revision by this amount. For a file, requires --mark-compacted. For an archive, the default is 1000000000.")
+  private @Nullable Long revisionBump;
 
   @Option(
       names = "--mark-compacted",
       description = "Compact the history up to the bumped revision.")
   private boolean markCompacted;
+
+  @Option(names = "--output", paramLabel = "<file>", description = "Turn an archive into this unencrypted backup file, instead of a data directory.")
+  private @Nullable Path output;
 
   /// Accepted so that etcdutl scripts keep working. These tune etcd's storage engine.
   @Option(
@@ -97,72 +67,80 @@ final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    try {
+      if (!Archives.isArchive(source)) {
+        restoreFile(Path.of(source));
+      } else if (output == null) {
+        restoreArchive();
+      } else {
+        export(output);
+      }
+      return 0;
+    } catch (DataDirectoryException e) {
+      throw new CommandException(e);
+    }
+  }
+
+  private long bumpOr(long defaultBump) {
+    long bump = revisionBump == null ? defaultBump : revisionBump;
+    if (bump < 0 || bump > BackupRestore.MAX_REVISION_BUMP) {
+      throw CommandException.badArguments("--bump-revision is out of range: " + bump);
+    }
+    return bump;
+  }
+
+  private void restoreFile(Path file) throws IOException, DataDirectoryException {
     SnapshotCommand.requireRegularFile(file);
-    if (revisionBump < 0 || revisionBump > BackupRestore.MAX_REVISION_BUMP) {
-      throw CommandException.badArguments("--bump-revision is out of range: " + revisionBump);
+    point.checkForFile();
+    long bump = bumpOr(0);
+    if (markCompacted != (bump > 0)) {
+      throw CommandException.badArguments("--bump-revision and --mark-compacted must be used together");
     }
-    if (markCompacted != (revisionBump > 0)) {
+    if (output != null) {
+      throw CommandException.badArguments("--output applies only to an archive");
+    }
+    BackupRestore.Target target = member.target();
+    DigestPolicy digest = skipHashCheck ? DigestPolicy.IGNORED : DigestPolicy.REQUIRED;
+    long revision =
+        new BackupRestore(file, digest, point.revision(), bump, target)
+            .run(
+                LogOptions.defaults(System::nanoTime),
+                new RestoreProgress(Files.size(file), System::nanoTime, context.host().err()),
+                warning -> context.warn("Warning: " + warning));
+    report(target, revision, bump);
+  }
+
+  private void restoreArchive() throws IOException, DataDirectoryException {
+    long bump = bumpOr(DEFAULT_ARCHIVE_BUMP);
+    BackupRestore.Target target = member.target();
+    ArchiveRestorer archive = point.open(source, context);
+    if (point.revision().isEmpty() && target.bootstrap().members().size() > 1) {
       throw CommandException.badArguments(
-          "--bump-revision and --mark-compacted must be used together");
+          "all members must restore the same point; run this on each of them with --to-revision %d instead".formatted(archive.plan().revision()));
     }
-    BackupRestore.Target target = target();
-    long revision = restore(target);
-    if (revisionBump == 0) {
+    report(target, archive.restore(target, bump), bump);
+  }
+
+  private void export(Path file) throws IOException, DataDirectoryException {
+    if (Files.exists(file)) {
+      throw new CommandException(file + " exists already");
+    }
+    ArchiveRestorer archive = point.open(source, context);
+    try (var scratch = ScratchDirectory.createIn(requireNonNull(file.toAbsolutePath().getParent()))) {
+      new OfflineBackup(archive.restoreInto(scratch, bumpOr(0)), Optional.empty())
+          .saveTo(file, LogOptions.defaults(System::nanoTime));
+    }
+    context.warn("saved revision %d of %s as %s".formatted(archive.plan().revision(), source, file));
+  }
+
+  private void report(BackupRestore.Target target, long revision, long bump) {
+    if (bump == 0) {
       context.warn(
           "Warning: existing watchers and caches that have seen a revision later than "
               + revision
               + " will silently miss changes. Restart those clients, or restore every member with"
               + " --bump-revision 1000000000 --mark-compacted.");
     }
-    context.warn(
-        "restored " + file + " to " + target.dataDirectory() + ", at revision " + revision);
-    return 0;
-  }
-
-  private long restore(BackupRestore.Target target) throws IOException {
-    DigestPolicy digest = skipHashCheck ? DigestPolicy.IGNORED : DigestPolicy.REQUIRED;
-    RestoreProgress progress =
-        new RestoreProgress(Files.size(file), System::nanoTime, context.host().err());
-    try {
-      return new BackupRestore(file, digest, parseToRevision(), revisionBump, target)
-          .run(
-              LogOptions.defaults(System::nanoTime),
-              progress,
-              warning -> context.warn("Warning: " + warning));
-    } catch (DataDirectoryException e) {
-      throw new CommandException(e);
-    }
-  }
-
-  private OptionalLong parseToRevision() {
-    try {
-      return toRevision == null
-          ? OptionalLong.empty()
-          : OptionalLong.of(Long.parseLong(toRevision));
-    } catch (NumberFormatException e) {
-      throw CommandException.badArguments(
-          "--to-revision must be a revision number, not \"%s\": a backup does not record times"
-              .formatted(toRevision));
-    }
-  }
-
-  private BackupRestore.Target target() {
-    InitialCluster cluster =
-        new InitialCluster(new TreeMap<>(), InitialCluster.State.NEW, clusterToken)
-            .withMembers(initialCluster)
-            .orElseThrow(
-                () -> new CommandException("invalid --initial-cluster: " + initialCluster));
-    try {
-      Optional<String> error = cluster.verifyBootstrap(name, ListenUrl.parseList(peerUrls));
-      if (error.isPresent()) {
-        throw new CommandException(error.get());
-      }
-    } catch (ListenUrl.InvalidUrlException e) {
-      throw new CommandException(e);
-    }
-    return new BackupRestore.Target(
-        BootstrapInfo.forNewCluster(name, cluster.members(), cluster.token()),
-        Path.of(dataDirectory.isEmpty() ? name + ".etcd" : dataDirectory),
-        Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of));
+    context.warn("restored " + source + " to " + target.dataDirectory() + ", at revision " + revision);
   }
 }

@@ -42,6 +42,8 @@ public record SnapshotCommand(CommandContext context) {
     return new CommandLine(new SnapshotCommand(context))
         .addSubcommand(new SaveCommand(context))
         .addSubcommand(new RestoreCommand(context))
+        .addSubcommand(new ListCommand(context))
+        .addSubcommand(new VerifyCommand(context))
         .addSubcommand(new RevertCommand(context));
   }
 

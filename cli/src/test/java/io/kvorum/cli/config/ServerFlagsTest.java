@@ -197,7 +197,7 @@ class ServerFlagsTest {
     "ETCD_ENABLE_V2, yes",
     "ETCD_DISCOVERY, https://discovery.example/1",
     "ETCD_EXPERIMENTAL_MAX_LEARNERS, many",
-    "ETCD_SNAPSHOT_INTERVAL, daily",
+    "ETCD_ARCHIVE_INTERVAL, daily",
     "ETCD_CONSOLE, /dev/tty",
     "ETCD_DESCRIPTION, \uFFFD",
     "KVORUM_NAME, n7"
@@ -277,8 +277,8 @@ class ServerFlagsTest {
         "--max-key-bytes=0|--max-key-bytes must be >0 (set to 0)",
         "--max-request-bytes=0|--max-request-bytes must be >0 (set to 0)",
         "--compact-hash-check-time=0s|--compact-hash-check-time must be >0 (set to 0s)",
-        "--snapshot-interval=0|--snapshot-interval must be >0 (set to 0)",
-        "--snapshot-keep=0|--snapshot-keep must be >0 (set to 0)",
+        "--archive-base-interval=0|--archive-base-interval must be >0 (set to 0)",
+        "--archive-keep=0|--archive-keep must be >0 (set to 0)",
         "--feature-gates=NoSuch=true|unrecognized feature gate: NoSuch",
         "--feature-gates=LeaseCheckpointPersist=true"
             + "|setting LeaseCheckpointPersist requires LeaseCheckpoint to be on",

@@ -106,22 +106,23 @@ class WrongVolumeIT {
     try (Cluster cluster =
         Cluster.builder(directory)
             .size(1)
-            .flags("--snapshot-dir=" + backups, "--snapshot-keep=1")
+            .flags("--archive=" + backups, "--archive-keep=1")
             .start()) {
       ClusterMember member = cluster.member(0);
       await("a backup").until(() -> member.countLogLines("saved backup") == 1);
       writeAndDetach(cluster);
-      Path real = FileOperations.list(backups).getFirst();
+      Path incarnation = FileOperations.list(backups.resolve(member.name())).getFirst();
+      Path real = FileOperations.list(incarnation.resolve("bases")).getFirst();
       member.start();
       assertThat(member.process().awaitExit(TIMEOUT)).isEqualTo(1);
 
-      member.start("--force-bootstrap", "--snapshot-interval=1s");
+      member.start("--force-bootstrap", "--archive-base-interval=1s");
       await("a rotation").until(() -> member.countLogLines("saved backup") >= 3);
 
       List<String> status = ServerKind.restoreCommand();
       status.set(status.indexOf("restore"), "status");
       status.addAll(List.of(real.toString(), "--incarnation"));
-      assertThat(real.toString()).endsWith("-" + Processes.run(status).strip() + ".db");
+      assertThat(incarnation).hasFileName(Processes.run(status).strip());
     }
   }
 

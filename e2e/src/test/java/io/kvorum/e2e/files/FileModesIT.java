@@ -59,7 +59,7 @@ class FileModesIT {
             List.of(
                 "--data-dir=" + created.resolve("data/new"),
                 "--wal-dir=" + created.resolve("wal/new"),
-                "--snapshot-dir=" + backups,
+                "--archive=" + backups,
                 "--log-outputs=stderr," + created.resolve("logs/member.log"),
                 "--auto-tls",
                 "--listen-peer-urls=http://127.0.0.1:" + loopbackPort(),
@@ -74,8 +74,8 @@ class FileModesIT {
       assertThat(mode(socket)).as("socket is group-writable").matches("rwx.wx...");
       var _ = server.terminate();
     }
-    try (Stream<Path> files = Files.list(backups)) {
-      return files.findAny().orElseThrow();
+    try (Stream<Path> files = Files.walk(backups)) {
+      return files.filter(file -> file.toString().endsWith(".db")).findAny().orElseThrow();
     }
   }
 

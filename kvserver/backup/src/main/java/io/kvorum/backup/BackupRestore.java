@@ -50,7 +50,54 @@ public record BackupRestore(
   ///
   /// @param bootstrap the IDs and initial members of the new cluster
   /// @param logDirectory the Raft log directory, if it is outside the data directory
-  public record Target(BootstrapInfo bootstrap, Path dataDirectory, Optional<Path> logDirectory) {}
+  public record Target(BootstrapInfo bootstrap, Path dataDirectory, Optional<Path> logDirectory) {
+    /// Durably creates the member, or else nothing, and returns what `store` returns.
+    public long create(long requiredBytes, LogOptions logOptions, StoreBuilder store) throws IOException, DataDirectoryException {
+      Optional<Path> internalLogDir = relativeLogDirectory();
+      Optional<Path> externalLogDir = internalLogDir.isPresent() ? Optional.empty() : logDirectory;
+      try (RestoreStagingArea staging = RestoreStagingArea.open(dataDirectory, externalLogDir)) {
+        Optional<Path> log = internalLogDir.map(staging.stagedDataDirectory()::resolve).or(() -> externalLogDir);
+        long revision;
+        checkFreeSpace(requiredBytes);
+        try (DataDirectory directory = DataDirectory.open(staging.stagedDataDirectory(), log, () -> bootstrap)) {
+          staging.markLogDirectory();
+          revision = store.createIn(directory);
+          createLog(directory, bootstrap, RESTORED_ENTRY_ID, logOptions);
+        }
+        staging.commit();
+        return revision;
+      } catch (StoreOpenException | StorageException e) {
+        throw new DataDirectoryException(e);
+      }
+    }
+
+  /// Returns the log directory relative to the data directory, if it is under `member`. Such a log
+  /// is staged and moved into place along with the other files.
+  private Optional<Path> relativeLogDirectory() {
+    Path data = dataDirectory.toAbsolutePath().normalize();
+    return logDirectory
+        .map(log -> log.toAbsolutePath().normalize())
+        .filter(log -> log.startsWith(data.resolve(DataDirectory.MEMBER_DIRECTORY)))
+        .map(data::relativize);
+  }
+
+  /// Fails early if the disk is too small.
+  private void checkFreeSpace(long requiredBytes) throws IOException, DataDirectoryException {
+    long usableBytes = FileOperations.usableBytes(dataDirectory);
+    if (usableBytes < requiredBytes) {
+      throw new DataDirectoryException(
+          "no space left in %s: the backup requires %d bytes, but only %d are available"
+              .formatted(dataDirectory, requiredBytes, usableBytes));
+    }
+  }
+
+  }
+
+  /// Creates and closes a member's store at [#RESTORED_ENTRY_ID], and returns its revision.
+  @FunctionalInterface
+  public interface StoreBuilder {
+    long createIn(DataDirectory directory) throws IOException;
+  }
 
   /// Creates the member, which is durable on return. If this fails or the process is killed, no
   /// member is created.
@@ -72,34 +119,18 @@ public record BackupRestore(
     if (toRevision.isPresent()) {
       checkContains(toRevision.getAsLong());
     }
-    BootstrapInfo bootstrapInfo = target.bootstrap();
-    Optional<Path> internalLogDir = relativeLogDirectory();
-    Optional<Path> externalLogDir =
-        internalLogDir.isPresent() ? Optional.empty() : target.logDirectory();
-    try (RestoreStagingArea staging =
-        RestoreStagingArea.open(target.dataDirectory(), externalLogDir)) {
-      Optional<Path> log =
-          internalLogDir.map(staging.stagedDataDirectory()::resolve).or(() -> externalLogDir);
-      long revision;
-      checkFreeSpace();
-      try (BackupFile backup = BackupFile.open(file, digest);
-          DataDirectory directory =
-              DataDirectory.open(staging.stagedDataDirectory(), log, () -> bootstrapInfo)) {
-        staging.markLogDirectory();
-        try {
-          revision =
-              restoreStore(
-                  directory, bootstrapInfo, backup, toRevision, revisionBump, progress, warnings);
-        } finally {
-          backup.awaitDigestCheck();
-        }
-        createLog(directory, bootstrapInfo, RESTORED_ENTRY_ID, logOptions);
-      }
-      staging.commit();
-      return revision;
-    } catch (StoreOpenException | StorageException e) {
-      throw new DataDirectoryException(e);
-    }
+    return target.create(
+        Files.size(file),
+        logOptions,
+        directory -> {
+          try (BackupFile backup = BackupFile.open(file, digest)) {
+            try {
+              return restoreStore(directory, target.bootstrap(), backup, toRevision, revisionBump, progress, warnings);
+            } finally {
+              backup.awaitDigestCheck();
+            }
+          }
+        });
   }
 
   /// Fails before anything is written. The digest is checked later, along with the restore.
@@ -110,28 +141,6 @@ public record BackupRestore(
       if (revision < oldest || revision > latest) {
         throw new RevisionNotInBackupException(revision, oldest, latest);
       }
-    }
-  }
-
-  /// Returns the log directory relative to the data directory, if it is under `member`. Such a log
-  /// is staged and moved into place along with the other files.
-  private Optional<Path> relativeLogDirectory() {
-    Path data = target.dataDirectory().toAbsolutePath().normalize();
-    return target
-        .logDirectory()
-        .map(log -> log.toAbsolutePath().normalize())
-        .filter(log -> log.startsWith(data.resolve(DataDirectory.MEMBER_DIRECTORY)))
-        .map(data::relativize);
-  }
-
-  /// Fails early if the disk has less free space than the size of the backup.
-  private void checkFreeSpace() throws IOException, DataDirectoryException {
-    long requiredBytes = Files.size(file);
-    long usableBytes = FileOperations.usableBytes(target.dataDirectory());
-    if (usableBytes < requiredBytes) {
-      throw new DataDirectoryException(
-          "no space left in %s: the backup requires %d bytes, but only %d are available"
-              .formatted(target.dataDirectory(), requiredBytes, usableBytes));
     }
   }
 
@@ -148,6 +157,15 @@ public record BackupRestore(
     directory.markBootstrapped();
   }
 
+  /// Returns the options for loading a store.
+  public static StoreOptions storeOptions(DataDirectory directory) {
+    return
+        StoreOptions.defaults()
+            .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
+            .withNativeLibraryDirectory(directory.tempDirectory())
+            .withFlushBytes(Long.MAX_VALUE); // flushed on close
+  }
+
   /// Creates the store from a backup and returns its current revision.
   public static long restoreStore(
       DataDirectory directory,
@@ -158,11 +176,6 @@ public record BackupRestore(
       LongConsumer progress,
       Consumer<String> warnings)
       throws IOException {
-    StoreOptions options =
-        StoreOptions.defaults()
-            .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
-            .withNativeLibraryDirectory(directory.tempDirectory())
-            .withFlushBytes(Long.MAX_VALUE); // flushed on close
     long lastRevision = toRevision.orElse(backup.latestRevision());
     long compacted =
         revisionBump == 0 ? backup.compactedRevision() : backup.latestRevision() + revisionBump;
@@ -170,7 +183,7 @@ public record BackupRestore(
     try (MvccStore store =
         StoreRestorer.create(
             directory.database(),
-            options,
+            storeOptions(directory),
             backup,
             new StoreRestorer.Revisions(compacted, lastRevision),
             RESTORED_ENTRY_ID.index(),

@@ -1,5 +1,6 @@
 package io.kvorum.backup;
 
+import io.kvorum.mvcc.CheckpointMetadata;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
@@ -31,9 +32,9 @@ import java.util.concurrent.Semaphore;
 ///
 /// Backups are taken from a checkpoint, so the store keeps serving and compacting. Files left
 /// behind when the process exits are deleted on the next startup.
-public final class OnlineBackupSource implements BackupSource {
+public final class OnlineBackupSource {
   /// Free space reserved for the Raft log, since a member stops if its log cannot grow.
-  private static final long RESERVED_BYTES = 256L << 20;
+  public static final long RESERVED_BYTES = 256L << 20;
 
   private static final int CHUNK_BYTES = 256 << 10;
 
@@ -52,6 +53,9 @@ public final class OnlineBackupSource implements BackupSource {
     /// Called periodically, including before [#begin], so that the target can abort.
     void checkAborted() throws IOException;
 
+    /// Called once it is known which state the backup has.
+    default void onCheckpoint(CheckpointMetadata checkpoint) {}
+
     /// Called before the first chunk.
     ///
     /// @param sizeBytes the total size of all chunks
@@ -62,7 +66,8 @@ public final class OnlineBackupSource implements BackupSource {
     void writeChunk(ByteString chunk) throws IOException;
   }
 
-  @Override
+  /// Durably writes a backup of the latest applied state to `file`, which must not exist. The digest
+  /// is appended to the content, as `etcdctl snapshot save` does. Nothing is left behind on failure.
   public void writeTo(Path file) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     TargetDisk disk = new TargetDisk(directory);
@@ -87,10 +92,9 @@ public final class OnlineBackupSource implements BackupSource {
     void checkUsableSpace(long requiredBytes) throws IOException {
       long usable = FileOperations.usableBytes(directory);
       if (usable < requiredBytes) {
-        throw new BackupDiskFullException(
+        throw new IOException(
             "%s has %d bytes available, but a backup requires %d"
-                .formatted(directory, usable, requiredBytes),
-            requiredBytes - usable);
+                .formatted(directory, usable, requiredBytes));
       }
     }
   }
@@ -117,6 +121,7 @@ public final class OnlineBackupSource implements BackupSource {
         if (ClusterState.load(checkpoint.metadata()::find).isCopying()) {
           throw new IOException("the standby has no complete copy of its source yet");
         }
+        target.onCheckpoint(checkpoint.metadata());
         BoltWriter sizingWriter = new BoltWriter(chunkedStream(target, bytes -> {}));
         BoltWriter.Header header = new BackupWriter(checkpoint, sizingWriter).write(Values.BLANK);
         permit.release(); // the second pass runs at the target's pace
@@ -221,8 +226,7 @@ public final class OnlineBackupSource implements BackupSource {
     return store.sizeBytes() + RESERVED_BYTES;
   }
 
-  /// Checks the disk that holds the store. A failure here cannot be resolved by deleting old
-  /// backups.
+  /// Checks the disk that holds the store.
   private void requireFreeSpace(long requiredBytes) throws IOException {
     long usable = FileOperations.usableBytes(tempDirectory);
     if (usable < requiredBytes) {

@@ -149,6 +149,13 @@ public final class StoreRestorer {
     commitIfLarge();
   }
 
+  /// Gives every key whose lease is missing a short one. No batch must be open.
+  public static void recreateMissingLeases(MvccStore store, long grantIndex) {
+    StoreRestorer restorer = new StoreRestorer(store);
+    restorer.recreateMissingLeases(grantIndex);
+    restorer.commit();
+  }
+
   /// Recreates the leases that ended after the restored revision. Leases have no history, so their
   /// keys would otherwise never expire.
   private void recreateMissingLeases(long grantIndex) {

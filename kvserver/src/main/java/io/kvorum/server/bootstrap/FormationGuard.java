@@ -1,13 +1,14 @@
 package io.kvorum.server.bootstrap;
 
+import io.kvorum.backup.archive.Timeline;
+import io.kvorum.backup.archive.Archiver;
+import io.kvorum.common.ErrorMessages;
 import static io.kvorum.server.config.Settings.FORCE_BOOTSTRAP;
 import static io.kvorum.server.config.Settings.FORMATION_RECORD;
-import static io.kvorum.server.config.Settings.SNAPSHOT_DIR;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.backup.BackupDirectory;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.log.DirectoryFiles;
@@ -21,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Tells a first start from a lost volume, by what the cluster has left outside its data
-/// directories: the formation record and the scheduled backups (decision 62).
+/// directories: the formation record and the archive (decision 62).
 public final class FormationGuard {
   private FormationGuard() {}
 
@@ -35,15 +36,19 @@ public final class FormationGuard {
         evidence.add("the formation record " + record.get());
         overrides.add("delete the record");
       }
-      Optional<Path> backups = config.get(SNAPSHOT_DIR);
-      if (backups.isPresent()
-          && !config.get(FORCE_BOOTSTRAP)
-          && BackupDirectory.hasBackups(backups.get())) {
-        evidence.add("the backups in " + backups.get());
-        overrides.add("start once with --force-bootstrap");
-      }
     } catch (IOException e) {
       throw new DataDirectoryException("cannot tell whether the cluster has been formed before", e);
+    }
+    Optional<Archiver.Config> archive = config.archive().filter(it -> !config.get(FORCE_BOOTSTRAP));
+    try {
+      if (archive.isPresent() && Timeline.anyExists(archive.get().store())) {
+        evidence.add("the backups in " + archive.get().store());
+        overrides.add("start once with --force-bootstrap");
+      }
+    } catch (IOException e) { // which must not keep the member from joining a running cluster
+      return Optional.of(
+          "the data directory is empty, and the archive cannot tell whether the cluster has been formed before: %s; to form an empty cluster regardless, start once with --force-bootstrap"
+              .formatted(ErrorMessages.of(e)));
     }
     if (evidence.isEmpty()) {
       return Optional.empty();

@@ -1,5 +1,7 @@
 package io.kvorum.server.config;
 
+import io.kvorum.backup.archive.Archiver;
+import io.kvorum.backup.archive.ArchiveProvider;
 import static io.kvorum.server.config.ConfigException.check;
 import static io.kvorum.server.config.Settings.AUTH_TOKEN;
 import static io.kvorum.server.config.Settings.AUTH_TOKEN_TTL;
@@ -61,7 +63,7 @@ record ConfigResolver(SettingValues settings) {
       Set.of("sign-method", "pub-key", "priv-key", "ttl");
   private static final String INVALID_AUTH_OPTIONS = "auth: invalid auth options";
 
-  MemberConfig resolve(UnaryOperator<ListenUrl> assignPort) {
+  MemberConfig resolve(UnaryOperator<ListenUrl> assignPort, ArchiveProvider archives) {
     settings.checkPolicies();
     Map<String, Object> values = new TreeMap<>();
     for (Setting<?> setting : Settings.all()) {
@@ -88,9 +90,27 @@ record ConfigResolver(SettingValues settings) {
             tls,
             tokens(),
             compaction(),
-            new IdentityResolver(settings).standbySource());
+            new IdentityResolver(settings).standbySource(),
+ archive(archives));
     warnAboutSizes(config);
     return config;
+  }
+
+  private Optional<Archiver.Config> archive(ArchiveProvider provider) {
+    if (settings.get(Settings.ARCHIVE).isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          new Archiver.Config(
+              provider.open(settings.get(Settings.ARCHIVE)),
+              Optional.of(settings.get(Settings.ARCHIVE_RECIPIENTS)).filter(keys -> !keys.isEmpty()).map(provider::encryptTo),
+              settings.get(Settings.ARCHIVE_INTERVAL),
+              settings.get(Settings.ARCHIVE_BASE_INTERVAL),
+              settings.get(Settings.ARCHIVE_KEEP)));
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException("invalid --archive or --archive-recipients: " + e.getMessage());
+    }
   }
 
   private Listeners listeners(UnaryOperator<ListenUrl> assignPort) {

@@ -1,5 +1,7 @@
 package io.kvorum.server.config;
 
+import io.kvorum.backup.archive.Archiver;
+import io.kvorum.backup.archive.ArchiveProvider;
 import static io.kvorum.server.config.ConfigException.check;
 import static io.kvorum.server.config.Settings.AUTO_REPAIR;
 import static io.kvorum.server.config.Settings.COMPACT_NEAR_QUOTA;
@@ -41,7 +43,8 @@ public record MemberConfig(
     TlsSettings tls,
     TokenKind tokens,
     AutoCompaction compaction,
-    Optional<Discovery.ClientConfig> standbySource) {
+    Optional<Discovery.ClientConfig> standbySource,
+    Optional<Archiver.Config> archive) {
   /// Well above what peer connection buffers need.
   private static final long PEER_RESERVE_BYTES = 32L << 20;
 
@@ -50,7 +53,12 @@ public record MemberConfig(
   /// @param assignPort replaces port 0 in a listen URL
   /// @throws ConfigException if a setting is out of range, or settings conflict
   public static MemberConfig of(SettingValues settings, UnaryOperator<ListenUrl> assignPort) {
-    return new ConfigResolver(settings).resolve(assignPort);
+    return of(settings, assignPort, ArchiveProvider.BUILT_IN);
+  }
+
+  /// Like [#of(SettingValues, UnaryOperator)], with support for other kinds of archive.
+  public static MemberConfig of(SettingValues settings, UnaryOperator<ListenUrl> assignPort, ArchiveProvider archives) {
+    return new ConfigResolver(settings).resolve(assignPort, archives);
   }
 
   /// Returns the value of a setting.

@@ -151,8 +151,9 @@ public record Setting<T>(
     return reason.map(detail -> flag + name + ": " + detail);
   }
 
-  /// Returns whether the value must be redacted in logs. A user name can contain a password.
+  /// Returns whether the value must be redacted in logs. A user name can contain a password, an
+  /// archive's URL credentials, and its recipients a private key by mistake.
   public boolean isSecret() {
-    return name.matches(".*-(user|password|auth-jwt-token)");
+    return name.matches(".*-(user|password|auth-jwt-token)|archive(-recipients)?");
   }
 }

@@ -526,7 +526,7 @@ public final class Settings {
           "force-bootstrap",
           BOOL,
           "false",
-          "Let an empty data directory form a cluster although `--snapshot-dir` has backups.");
+          "Let an empty data directory form a cluster although `--archive` has backups.");
   public static final Setting<Boolean> AUTO_DISARM_NOSPACE =
       KVORUM.add(
           "auto-disarm-nospace",
@@ -598,20 +598,16 @@ public final class Settings {
           "User with the `root` role on `--standby-of`, as `name` or `name:password`.");
   public static final Setting<String> STANDBY_PASSWORD =
       KVORUM.add("standby-password", TEXT, "", "Password for `--standby-user`.");
-  public static final Setting<Optional<Path>> SNAPSHOT_DIR =
-      KVORUM.add(
-          "snapshot-dir",
-          PATH,
-          "",
-          "Directory for automatic backups. If unset, they are disabled.");
-  public static final Setting<Duration> SNAPSHOT_INTERVAL =
-      KVORUM.add(
-          "snapshot-interval",
-          DURATION.positive(),
-          "1h0m0s",
-          "Interval between automatic backups.");
-  public static final Setting<Integer> SNAPSHOT_KEEP =
-      KVORUM.add("snapshot-keep", COUNT.positive(), "24", "Number of automatic backups to retain.");
+  public static final Setting<String> ARCHIVE =
+      KVORUM.add("archive", TEXT, "", "Directory or `s3://bucket/prefix` to back up to continuously.");
+  public static final Setting<List<String>> ARCHIVE_RECIPIENTS =
+      KVORUM.add("archive-recipients", LIST, "", "Public age keys to encrypt the archive to.");
+  public static final Setting<Duration> ARCHIVE_INTERVAL =
+      KVORUM.add("archive-interval", DURATION.nonNegative(), "1s", "Interval between uploads of changes. 0 archives only base backups.");
+  public static final Setting<Duration> ARCHIVE_BASE_INTERVAL =
+      KVORUM.add("archive-base-interval", DURATION.positive(), "1h0m0s", "Interval between base backups.");
+  public static final Setting<Integer> ARCHIVE_KEEP =
+      KVORUM.add("archive-keep", COUNT.positive(), "24", "Number of base backups to retain, with the changes since the oldest.");
   public static final Setting<Optional<Path>> AUDIT_LOG =
       KVORUM.add(
           "audit-log",

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /// Applies the events of one revision of another store, in full or not at all. It reads them twice,
 /// and keeps only the keys of puts in memory, which the size of a request bounds.
-final class RevisionReplayer {
+public final class RevisionReplayer {
   private final WriteTxn txn;
   private final Map<ByteString, Generation> written = new TreeMap<>(KeyOrder.KEY_ORDER);
   private boolean hasDeleted;
@@ -28,7 +28,7 @@ final class RevisionReplayer {
 
   /// Applies the events and ends `txn`. Returns false, and changes nothing, if they cannot have
   /// followed from this store's keys.
-  static boolean replay(Supplier<Stream<Event>> events, WriteTxn txn) {
+  public static boolean replay(Supplier<Stream<Event>> events, WriteTxn txn) {
     RevisionReplayer replayer = new RevisionReplayer(txn);
     boolean isConsistent = events.get().allMatch(replayer::check);
     if (isConsistent) {

@@ -1,6 +1,6 @@
 package io.kvorum.server.admin.doctor;
 
-import io.kvorum.backup.BackupScheduler;
+import io.kvorum.backup.archive.Archiver;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.server.rpc.DiskSpaceGuard;
@@ -30,7 +30,7 @@ public final class HealthRecorder {
   private final LongAdder requestNanos = new LongAdder();
   private final List<Tls> certificates = new CopyOnWriteArrayList<>();
   private volatile List<Leadership> leaderships = List.of(); // newest first
-  private volatile Optional<BackupScheduler> backups = Optional.empty();
+  private volatile Optional<Archiver> archiver = Optional.empty();
   private volatile OptionalLong downloadNanos = OptionalLong.empty();
   private volatile BooleanSupplier rejectsGrowth = () -> false;
   private volatile Supplier<Latencies> latencies = () -> new Latencies(Map.of(), Map.of());
@@ -101,8 +101,8 @@ public final class HealthRecorder {
     certificates.add(tls);
   }
 
-  public void register(BackupScheduler scheduler) {
-    backups = Optional.of(scheduler);
+  public void register(Archiver archiver) {
+    this.archiver = Optional.of(archiver);
   }
 
   /// Returns the time that has passed since a reading of the monotonic clock.
@@ -151,8 +151,8 @@ public final class HealthRecorder {
     return certificates;
   }
 
-  Optional<BackupScheduler> backups() {
-    return backups;
+  Optional<Archiver> archiver() {
+    return archiver;
   }
 
   OptionalLong downloadNanos() {

@@ -4,7 +4,7 @@ import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kvorum.backup.BackupScheduler;
+import io.kvorum.backup.archive.Archiver;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.admin.LeaderChange;
 import io.kvorum.proto.admin.LoadSample;
@@ -240,17 +240,23 @@ public final class HealthReporter {
 
   private HealthReport.Backups.Builder backups() {
     HealthReport.Backups.Builder backups = HealthReport.Backups.newBuilder();
-    Optional<BackupScheduler> scheduler = recorder.backups();
-    scheduler.ifPresent(
-        it -> backups.setIntervalMillis(it.interval().toMillis()).setFailing(it.isFailing()));
-    scheduler
-        .flatMap(BackupScheduler::latest)
-        .map(latest -> Math.max(0, sources.clock().millis() - latest.writtenAt().toEpochMilli()))
-        .ifPresent(backups::setScheduledAgeMillis);
+    recorder.archiver().ifPresent(archiver -> describe(archiver, backups));
     recorder
         .downloadNanos()
         .ifPresent(nanos -> backups.setDownloadAgeMillis(recorder.millisSince(nanos)));
     return backups;
+  }
+
+  private void describe(Archiver archiver, HealthReport.Backups.Builder backups) {
+    backups
+        .setBaseIntervalMillis(archiver.config().baseInterval().toMillis())
+        .setIntervalMillis(archiver.config().interval().toMillis())
+        .setError(archiver.error())
+        .setGaps(archiver.gaps());
+    Optional<Archiver.Status> status = archiver.status();
+    status.ifPresent(it -> backups.setArchiveAgeMillis(it.ageMillis()).setRestorable(it.isRestorable()));
+    status.flatMap(Archiver.Status::latestBase)
+        .ifPresent(base -> backups.setBaseAgeMillis(Math.max(0, sources.clock().millis() - base.timeMillis())));
   }
 
   private Optional<HealthReport.Certificates> certificates(Tls tls) {

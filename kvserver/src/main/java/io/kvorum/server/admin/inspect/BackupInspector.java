@@ -1,5 +1,7 @@
 package io.kvorum.server.admin.inspect;
 
+import io.kvorum.backup.archive.ArchiveReader;
+import io.kvorum.backup.archive.Timeline.Plan;
 import io.kvorum.backup.BackupFile;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.StoreRestorer;
@@ -24,8 +26,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Runs History, Diff, and Rollback on a backup file (spec/admin.md §4.5). It restores the file
-/// into a scratch store, which the ordinary scans then read. A backup has no times or authors.
+/// Runs History, Diff, and Rollback on a backup file or an archive (spec/admin.md §4.5). It restores that
+/// into a scratch store, which the ordinary scans then read. Only the segments of an archive have times and authors.
 ///
 /// The methods block, pass each response to a consumer, and return the last one. They throw
 /// [io.grpc.StatusRuntimeException] like the admin API, and the client's exceptions. Not
@@ -35,41 +37,56 @@ public final class BackupInspector implements AutoCloseable {
 
   private final Path directory;
   private final MvccStore store;
+  private final boolean hasAuthors;
 
-  private BackupInspector(Path directory, MvccStore store) {
+  private BackupInspector(Path directory, MvccStore store, boolean hasAuthors) {
     this.directory = directory;
     this.store = store;
+    this.hasAuthors = hasAuthors;
   }
 
   /// Verifies and restores a backup.
   ///
   /// @param directory an empty, private directory, which [#close] deletes
   public static BackupInspector open(Path file, Path directory) throws IOException {
-    StoreOptions options =
-        StoreOptions.defaults()
-            .withNativeBudgetBytes(NATIVE_BUDGET_BYTES)
-            .withNativeLibraryDirectory(directory);
     try (BackupFile backup = BackupFile.open(file, DigestPolicy.CHECKED_IF_PRESENT)) {
       backup.awaitDigestCheck();
       var all = new StoreRestorer.Revisions(backup.compactedRevision(), backup.latestRevision());
       return new BackupInspector(
           directory,
           StoreRestorer.create(
-              directory.resolve("db"), options, backup, all, 0, bytes -> {}, size -> {}));
+              directory.resolve("db"), options(directory), backup, all, 0, bytes -> {}, size -> {}), false);
     } catch (Throwable failure) {
       FileOperations.deleteTree(directory);
       throw failure;
     }
   }
 
+  /// Restores part of an archive, with all history since its base.
+  ///
+  /// @param directory as for a file
+  public static BackupInspector open(ArchiveReader reader, Plan plan, Path directory, ArchiveReader.Listener listener) throws IOException {
+    var target = new ArchiveReader.Target(directory.resolve("db"), options(directory), directory, true);
+    try {
+      return new BackupInspector(directory, reader.restore(plan, target, listener).store(), !plan.segments().isEmpty());
+    } catch (Throwable failure) {
+      FileOperations.deleteTree(directory);
+      throw failure;
+    }
+  }
+
+  private static StoreOptions options(Path directory) {
+    return StoreOptions.defaults().withNativeBudgetBytes(NATIVE_BUDGET_BYTES).withNativeLibraryDirectory(directory);
+  }
+
   public HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer) {
-    checkNoAuthor(request.getSelector());
+    checkAuthor(request.getSelector());
     return run(new HistoryScan(request), consumer);
   }
 
   /// Compares two revisions of the backup.
   public DiffResponse diff(DiffRequest request, Consumer<DiffResponse> consumer) {
-    checkNoAuthor(request.getSelector());
+    checkAuthor(request.getSelector());
     return run(new DiffScan(request), consumer);
   }
 
@@ -110,15 +127,18 @@ public final class BackupInspector implements AutoCloseable {
   }
 
   private BackupComparison compare(KeySelector selector, RevisionSelector at, RpcClient cluster) {
-    checkNoAuthor(selector);
+    checkAuthor(selector);
+    if (!selector.getAuthor().isEmpty()) {
+      throw Scan.invalid("an archive cannot be compared with the cluster by author");
+    }
     try (ReadTxn txn = store.read()) {
       return new BackupComparison(
           store, timeline(txn).resolve(at), new Selection(selector), cluster.kv());
     }
   }
 
-  private static void checkNoAuthor(KeySelector selector) {
-    if (!selector.getAuthor().isEmpty()) {
+  private void checkAuthor(KeySelector selector) {
+    if (!hasAuthors && !selector.getAuthor().isEmpty()) {
       throw Scan.invalid("a backup does not record authors");
     }
   }

@@ -485,7 +485,7 @@ class DiagnosisTest {
   void noBackupKnown_diagnosed_admitsWhatItCannotSee() {
     reports.values().forEach(HealthReport.Builder::clearBackups);
 
-    assertOnlyProblem(INFO, "backup", "cannot be seen from here", "--snapshot-dir");
+    assertOnlyProblem(INFO, "backup", "cannot be seen from here", "--archive");
   }
 
   @Test
@@ -497,31 +497,52 @@ class DiagnosisTest {
   }
 
   @Test
-  void scheduledBackupsFailing_diagnosed_isAWarningDespiteADownload() {
-    change(3, "backups { interval_millis: 3600000 scheduled_age_millis: 7200000 failing: true }");
+  void archiveFailing_diagnosed_isAWarningDespiteADownload() {
+    change(3, archive(7_200_000, 7_300_000, "error: 'the bucket is gone'"));
 
-    assertOnlyProblem(
-        WARNING,
-        "backup",
-        "n3 are failing. Its latest backup was written 2 hours ago",
-        "--snapshot-dir");
+    assertOnlyProblem(WARNING, "backup", "n3 cannot write to the archive: the bucket is gone. Every write older than 2 hours", "--archive");
   }
 
   @Test
-  void scheduledBackupsMissed_diagnosed_areOverdueAfterThreeIntervals() {
-    change(2, "backups { interval_millis: 7200000 scheduled_age_millis: 21600000 }");
-    change(3, "backups { interval_millis: 7200000 scheduled_age_millis: 25200000 }");
+  void followerCannotReachTheBucket_diagnosed_isAWarningBeforeItLeads() {
+    change(1, archive(500, 1000, "interval_millis: 1000"));
+    change(2, "backups { base_interval_millis: 3600000 error: 'no credentials' }");
 
-    assertOnlyProblem(
-        WARNING, "backup", "n3, at intervals of 2 hours, are overdue", "snapshot save");
+    assertOnlyProblem(WARNING, "backup", "n2 cannot write to the archive: no credentials.", "--archive");
   }
 
   @Test
-  void firstScheduledBackupInProgress_diagnosed_isANote() {
-    reports.values().forEach(HealthReport.Builder::clearBackups);
-    change(3, "backups { interval_millis: 3600000 }");
+  void basesMissed_diagnosed_areOverdueAfterThreeIntervals() {
+    change(2, archive(10_800_000, 10_800_000, ""));
+    change(3, archive(14_400_000, 14_400_000, ""));
 
-    assertOnlyProblem(INFO, "backup", "n3 has not completed its first", "again");
+    assertOnlyProblem(WARNING, "backup", "archive of n3 is behind", "snapshot save");
+  }
+
+  @Test
+  void changesLate_diagnosed_areBehindAfterAMinute() {
+    change(2, archive(63_000, 100_000, "interval_millis: 1000"));
+    change(3, archive(70_000, 100_000, "interval_millis: 1000"));
+
+    assertOnlyProblem(WARNING, "backup", "archive of n3 is behind", "snapshot save");
+  }
+
+  @Test
+  void archiveHasAGap_diagnosed_isAWarning() {
+    change(1, archive(500, 1000, "interval_millis: 1000 gaps: 1"));
+
+    assertOnlyProblem(WARNING, "backup", "has a gap, because n1", "snapshot list");
+  }
+
+  @Test
+  void firstBaseInProgress_diagnosed_isANote() {
+    change(3, "backups { base_interval_millis: 3600000 archive_age_millis: 5000 }");
+
+    assertOnlyProblem(INFO, "backup", "completed a backup to the archive yet", "again");
+  }
+
+  private static String archive(long ageMillis, long baseAgeMillis, String fields) {
+    return "backups { base_interval_millis: 3600000 restorable: true archive_age_millis: %d base_age_millis: %d %s }".formatted(ageMillis, baseAgeMillis, fields);
   }
 
   @Test

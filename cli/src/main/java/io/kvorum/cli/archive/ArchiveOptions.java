@@ -1,0 +1,72 @@
+package io.kvorum.cli.archive;
+
+import io.kvorum.backup.archive.ArchiveReader;
+import io.kvorum.backup.archive.Decryption;
+import io.kvorum.backup.archive.ObjectStore;
+import io.kvorum.backup.archive.Timeline;
+import io.kvorum.cli.command.CommandException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options for reading an archive.
+public final class ArchiveOptions {
+  @Option(names = "--identity", paramLabel = "<file>", description = "File with the private age key of an encrypted archive.")
+  private @Nullable Path identity;
+
+  @Option(names = "--incarnation", paramLabel = "<id>", description = "Incarnation to read, if the archive has several.")
+  private String incarnation = "";
+
+  /// Returns the options as a user would type them.
+  public List<String> toArguments() {
+    List<String> words = new ArrayList<>();
+    if (identity != null) {
+      words.addAll(List.of("--identity", identity.toString()));
+    }
+    if (!incarnation.isEmpty()) {
+      words.addAll(List.of("--incarnation", incarnation));
+    }
+    return words;
+  }
+
+  /// Returns the timelines of an archive, of which there is at least one.
+  public static List<Timeline> list(ObjectStore store) throws IOException {
+    List<Timeline> timelines = Timeline.listAll(store);
+    if (timelines.isEmpty()) {
+      throw new CommandException(store + " has no backups; give the location that the members have as --archive");
+    }
+    return timelines;
+  }
+
+  public static ObjectStore openStore(String location) {
+    try {
+      return new Archives().open(location);
+    } catch (IllegalArgumentException e) {
+      throw CommandException.badArguments("invalid archive: " + e.getMessage());
+    }
+  }
+
+  /// Lists an archive, and selects a timeline. Of several members' copies, that is the longest.
+  public OpenArchive open(String location) throws IOException {
+    Optional<Decryption> keys = identity == null ? Optional.empty() : Optional.of(AgeKeys.decryptWith(identity));
+    ObjectStore store = openStore(location);
+    List<Timeline> all = list(store);
+    List<Timeline> selected =
+        all.stream()
+            .filter(it -> incarnation.isEmpty() || incarnation.equals(it.name()) || incarnation.equals(it.directory()))
+            .toList();
+    if (selected.stream().map(Timeline::name).distinct().count() != 1) {
+      throw CommandException.badArguments(
+          "choose an incarnation with --incarnation: %s; `kvorum snapshot list` describes them"
+              .formatted(String.join(", ", all.stream().map(Timeline::name).distinct().toList())));
+    }
+    Timeline longest = Collections.max(selected, Comparator.comparing((Timeline it) -> !it.bases().isEmpty()).thenComparingLong(Timeline::lastRevision));
+    return new OpenArchive(new ArchiveReader(store, keys), longest);
+  }
+}

@@ -1,0 +1,25 @@
+package io.kvorum.backup.archive;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/// Supplies the parts of an archive that need large libraries. The methods make no requests.
+public interface ArchiveProvider {
+  /// Supports only unencrypted directories.
+  ArchiveProvider BUILT_IN = new ArchiveProvider() {};
+
+  /// Opens a directory or a URL.
+  ///
+  /// @throws IllegalArgumentException if it is invalid, with a message that does not repeat it
+  default ObjectStore open(String location) {
+    if (location.contains("://")) {
+      throw new IllegalArgumentException("only the kvorum program supports URLs");
+    }
+    return new DirectoryStore(Path.of(location));
+  }
+
+  /// @throws IllegalArgumentException if a key is invalid, with a message that does not repeat it
+  default Encryption encryptTo(List<String> publicKeys) {
+    throw new IllegalArgumentException("only the kvorum program supports encryption");
+  }
+}

@@ -1,0 +1,270 @@
+package io.kvorum.backup.archive;
+
+import com.google.protobuf.ByteString;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.backup.archive.ArchiveObject.Base;
+import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.backup.BackupContents;
+import io.kvorum.backup.BackupFile;
+import io.kvorum.backup.BackupRestore;
+import io.kvorum.backup.DigestPolicy;
+import io.kvorum.backup.StoreRestorer;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.Threads;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.StoreOptions;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/// Reads an archive: finds the revision for a time, and builds a store at a revision. It changes
+/// nothing in the archive. Not thread-safe.
+public final class ArchiveReader {
+  /// The number of segments that are downloaded ahead of the one that is being applied.
+  private static final int PREFETCHED_SEGMENTS = 8;
+
+  private final ObjectStore store;
+  private final Optional<Decryption> decryption;
+
+  /// Receives the progress of a restore.
+  public interface Listener {
+    /// @param bytes how much of the [plan][Timeline.Plan#bytes] has been restored
+    void onProgress(long bytes);
+
+    void onWarning(String message);
+  }
+
+  /// An object that is missing, or is not what its name says.
+  static final class DamageException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    DamageException(Timeline timeline, ArchiveObject object, String problem) {
+      super(timeline.pathOf(object) + " " + problem);
+    }
+  }
+
+  public ArchiveReader(ObjectStore store, Optional<Decryption> decryption) {
+    this.store = store;
+    this.decryption = decryption;
+  }
+
+  /// Returns the last archived revision that is not later than a time.
+  ///
+  /// @throws ArchiveException if the archive does not cover that time
+  public long revisionAt(Timeline timeline, Instant time) throws IOException {
+    long millis = time.toEpochMilli();
+    long revision = 0;
+    for (Base base : timeline.bases()) {
+      revision = base.timeMillis() <= millis ? base.revision() : revision;
+    }
+    Optional<Segment> straddling = Optional.empty();
+    for (Segment segment : timeline.segments()) {
+      if (segment.timeMillis() > millis) {
+        straddling = straddling.or(() -> Optional.of(segment));
+      } else if (straddling.isPresent()) {
+        throw new ArchiveException("the archive's times are out of order at %s; use a revision".formatted(time));
+      } else if (segment.timeMillis() > 0) {
+        revision = Math.max(revision, segment.revision());
+      }
+    }
+    if (revision == 0) {
+      throw new ArchiveException("%s starts after %s".formatted(timeline.directory(), time));
+    }
+    if (straddling.isEmpty() || straddling.get().revision() <= revision) {
+      return revision;
+    }
+    if (straddling.get().after() > revision) {
+      throw timeline.unreachable(revision + 1);
+    }
+    ByteString.Output segment = ByteString.newOutput();
+    copy(timeline, straddling.get(), segment);
+    return Math.max(revision, SegmentReplayer.revisionAt(segment.toByteString().newInput(), millis));
+  }
+
+  /// Creates a store from the first usable base, and returns it open. The calling thread becomes its
+  /// `apply` thread. Its applied index is 0.
+  ///
+  /// @throws ArchiveException if an object is unusable, or if there is no key for it
+  public Restored restore(Timeline.Plan plan, Target target, Listener listener) throws IOException {
+    Path scratch = Files.createTempDirectory(target.scratch(), "archive-");
+    try {
+      return restoreWithFallback(plan, target, scratch, listener);
+    } finally {
+      FileOperations.deleteTree(scratch);
+    }
+  }
+
+  /// Where and how to restore.
+  ///
+  /// @param scratch a private directory with room for the base
+  /// @param keepsHistory whether to ignore the compactions since the base
+  public record Target(Path directory, StoreOptions options, Path scratch, boolean keepsHistory) {}
+
+  /// A store, and the plan that it was built with.
+  public record Restored(MvccStore store, Timeline.Plan plan) {}
+
+  private Restored restoreWithFallback(Timeline.Plan first, Target target, Path scratch, Listener listener) throws IOException {
+    Timeline.Plan plan = first;
+    while (true) {
+      Path base;
+      try {
+        base = fetch(plan.timeline(), plan.base(), scratch);
+      } catch (DamageException damage) {
+        Timeline rest = plan.timeline().without(plan.base());
+        try {
+          plan = rest.plan(Math.min(plan.base().revision(), plan.revision()), plan.revision());
+        } catch (ArchiveException e) {
+          throw new ArchiveException(damage.getMessage() + ", and without it, " + e.getMessage());
+        }
+        listener.onWarning(damage.getMessage() + "; using the base at revision " + plan.base().revision());
+        continue;
+      }
+      return new Restored(build(plan, base, target, listener), plan);
+    }
+  }
+
+  private MvccStore build(Timeline.Plan plan, Path baseFile, Target target, Listener listener) throws IOException {
+    Base base = plan.base();
+    MvccStore restored;
+    long baseIndex;
+    try (BackupFile backup = BackupFile.open(baseFile, DigestPolicy.IGNORED)) {
+      if (backup.latestRevision() != base.revision() || !backup.incarnation().equals(plan.timeline().incarnation())) {
+        throw misplacedBase(plan);
+      }
+      if (plan.revision() < backup.compactedRevision()) {
+        throw plan.timeline().unreachable(plan.revision());
+      }
+      baseIndex = new BackupContents(backup).appliedIndex();
+      restored =
+          StoreRestorer.create(
+              target.directory(),
+              target.options(),
+              backup,
+              new StoreRestorer.Revisions(backup.compactedRevision(), Math.min(base.revision(), plan.revision())),
+              BackupRestore.RESTORED_ENTRY_ID.index(),
+              listener::onProgress,
+              size -> {});
+    }
+    try {
+      Files.delete(baseFile);
+      SegmentReplayer replayer = new SegmentReplayer(restored, plan, baseIndex, target.keepsHistory());
+      replay(plan, replayer, requireNonNull(baseFile.getParent()), listener);
+      replayer.finish();
+      StoreRestorer.recreateMissingLeases(restored, BackupRestore.RESTORED_ENTRY_ID.index());
+      return restored;
+    } catch (Throwable failure) {
+      restored.closeWithoutFlush();
+      throw failure;
+    }
+  }
+
+  private static ArchiveException misplacedBase(Timeline.Plan plan) {
+    String problem = plan.timeline().pathOf(plan.base()) + " is a backup of another revision or incarnation";
+    return plan.timeline().without(plan.base()).spans().reversed().stream()
+        .filter(span -> span.first().revision() < plan.base().revision())
+        .findFirst()
+        .map(span -> new ArchiveException(problem, Math.min(span.last().revision(), plan.base().revision() - 1)))
+        .orElseGet(() -> new ArchiveException(problem));
+  }
+
+  private void replay(Timeline.Plan plan, SegmentReplayer replayer, Path scratch, Listener listener) throws IOException {
+    long bytes = plan.base().content().bytes();
+    Iterator<Segment> remaining = plan.segments().iterator();
+    Deque<Future<Path>> downloads = new ArrayDeque<>();
+    try (ExecutorService threads = Executors.newThreadPerTaskExecutor(Threads.factory("download"))) {
+      for (Segment segment : plan.segments()) {
+        while (remaining.hasNext() && downloads.size() < PREFETCHED_SEGMENTS) {
+          Segment next = remaining.next();
+          downloads.add(threads.submit(() -> fetch(plan.timeline(), next, scratch)));
+        }
+        try {
+          Path file = await(downloads.remove());
+          replayer.apply(segment, file);
+          Files.delete(file);
+        } catch (DamageException e) {
+          long lastGood = segment.after() < segment.revision() ? segment.after() : segment.after() - 1;
+          throw lastGood < plan.base().revision() && segment.after() == segment.revision()
+              ? new ArchiveException(String.valueOf(e.getMessage()))
+              : new ArchiveException(String.valueOf(e.getMessage()), Math.max(plan.base().revision(), lastGood));
+        }
+        bytes += segment.content().bytes();
+        listener.onProgress(bytes);
+      }
+    }
+  }
+
+  private static Path await(Future<Path> download) throws IOException {
+    try {
+      return download.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    }
+  }
+
+  /// Returns a new file with an object's plaintext.
+  private Path fetch(Timeline timeline, ArchiveObject object, Path scratch) throws IOException {
+    Path file = Files.createTempFile(scratch, "object-", "");
+    try (OutputStream out = Files.newOutputStream(file)) {
+      copy(timeline, object, out);
+    } catch (DamageException e) {
+      Files.delete(file);
+      throw e;
+    }
+    return file;
+  }
+
+  /// Downloads and decrypts an object. The output can be trusted only once this returns.
+  private void copy(Timeline timeline, ArchiveObject object, OutputStream out) throws IOException {
+    if (object.content().isEncrypted() && decryption.isEmpty()) {
+      throw new ArchiveException("the archive is encrypted; give the file with its private key as --identity");
+    }
+    MessageDigest sha256 = ObjectOutput.sha256();
+    Optional<IOException> failure = Optional.empty();
+    try (InputStream stored = new DigestInputStream(new BufferedInputStream(store.open(timeline.pathOf(object))), sha256)) {
+      if (object.content().isEncrypted()) {
+        failure = decrypt(stored, out);
+      }
+      stored.transferTo(object.content().isEncrypted() ? OutputStream.nullOutputStream() : out);
+    } catch (NoSuchFileException e) {
+      throw new DamageException(timeline, object, "is missing");
+    }
+    if (!HexFormat.of().formatHex(sha256.digest()).equals(object.content().checksum())) {
+      throw new DamageException(timeline, object, "is damaged, truncated, or misnamed: its checksum differs");
+    }
+    if (failure.isPresent()) {
+      throw new ArchiveException("cannot decrypt %s: %s".formatted(timeline.pathOf(object), ErrorMessages.of(failure.get())));
+    }
+  }
+
+  /// Only the checksum can tell a wrong key from damage, so a failure has to wait for it.
+  private Optional<IOException> decrypt(InputStream stored, OutputStream out) {
+    try {
+      decryption.orElseThrow().decrypt(stored).transferTo(out);
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(e);
+    }
+  }
+}

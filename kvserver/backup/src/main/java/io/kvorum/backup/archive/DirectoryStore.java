@@ -1,0 +1,107 @@
+package io.kvorum.backup.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.replica.data.DataDirectory;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// An archive in a directory, which is created on demand. Only its owner can read the files.
+public record DirectoryStore(Path root) implements ObjectStore {
+  @Override
+  public List<Item> list(String directory, String startAfter) throws IOException {
+    List<Item> items = new ArrayList<>();
+    Path path = root.resolve(directory);
+    for (Path entry : FileOperations.isDirectory(path) ? FileOperations.list(path) : List.<Path>of()) {
+      String name = directory + entry.getFileName();
+      if (Files.isDirectory(entry)) {
+        items.addAll(isIgnored(entry) ? List.of() : list(name + "/", startAfter));
+      } else if (name.compareTo(startAfter) > 0) {
+        try {
+          items.add(new Item(name, Files.size(entry)));
+        } catch (NoSuchFileException ignored) {
+          // It has just expired.
+        }
+      }
+    }
+    return items;
+  }
+
+  private static boolean isIgnored(Path directory) {
+    return directory.endsWith(DataDirectory.LOST_AND_FOUND);
+  }
+
+  @Override
+  public List<String> listDirectories() throws IOException {
+    return FileOperations.isDirectory(root)
+        ? FileOperations.list(root).stream()
+            .filter(entry -> Files.isDirectory(entry) && !isIgnored(entry))
+            .map(entry -> String.valueOf(entry.getFileName()))
+            .toList()
+        : List.of();
+  }
+
+  @Override
+  public void put(String name, Path file) throws IOException {
+    Path target = root.resolve(name).toAbsolutePath();
+    Path directory = requireNonNull(target.getParent());
+    createDirectory(directory);
+    Path part = directory.resolve("upload.part");
+    // The directory can share its disk with the Raft log.
+    if (FileOperations.usableBytes(directory) < OnlineBackupSource.RESERVED_BYTES / 2) {
+      throw new IOException("no space left in " + root);
+    }
+    try {
+      Files.move(file, part, StandardCopyOption.ATOMIC_MOVE);
+    } catch (AtomicMoveNotSupportedException e) {
+      Files.copy(file, part, StandardCopyOption.REPLACE_EXISTING);
+    }
+    try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+    Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
+    FileOperations.syncDirectory(directory);
+  }
+
+  private static void createDirectory(Path directory) throws IOException {
+    if (!FileOperations.isDirectory(directory)) {
+      Path parent = requireNonNull(directory.getParent());
+      createDirectory(parent);
+      PrivateFiles.createDirectories(directory);
+      FileOperations.syncDirectory(parent);
+    }
+  }
+
+  @Override
+  public InputStream open(String name) throws IOException {
+    return Files.newInputStream(root.resolve(name));
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    Files.deleteIfExists(root.resolve(name));
+  }
+
+  @Override
+  public Optional<Path> directory() {
+    return Optional.of(root);
+  }
+
+  @Override
+  public String toString() {
+    return root.toString();
+  }
+}

@@ -1,0 +1,71 @@
+package io.kvorum.backup.archive;
+
+import io.kvorum.backup.archive.ArchiveObject.Content;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.mvcc.checkpoint.IncrementalSync;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/// Writes an object to a private temporary file, encrypting it if there are keys. Not thread-safe.
+final class ObjectOutput implements AutoCloseable {
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  private final Path file;
+  private final boolean isEncrypted;
+  private final MessageDigest sha256 = sha256();
+  private final FileChannel channel;
+  private final OutputStream out;
+
+  /// Replaces `file`, which [#close] deletes.
+  ObjectOutput(Path file, Optional<Encryption> encryption) throws IOException {
+    this.file = file;
+    this.isEncrypted = encryption.isPresent();
+    Files.deleteIfExists(file);
+    this.channel = PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    try {
+      OutputStream stored = new DigestOutputStream(IncrementalSync.newOutputStream(channel), sha256);
+      this.out = new BufferedOutputStream(isEncrypted ? encryption.get().encrypt(stored) : stored, BUFFER_BYTES);
+    } catch (IOException | RuntimeException e) {
+      channel.close();
+      throw e;
+    }
+  }
+
+  static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("SHA-256 is not available", e);
+    }
+  }
+
+  Path file() {
+    return file;
+  }
+
+  OutputStream stream() {
+    return out;
+  }
+
+  Content finish() throws IOException {
+    out.close();
+    channel.close();
+    return new Content(HexFormat.of().formatHex(sha256.digest()), isEncrypted, Files.size(file));
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+    Files.deleteIfExists(file);
+  }
+}

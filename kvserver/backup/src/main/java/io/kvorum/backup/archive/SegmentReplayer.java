@@ -1,0 +1,167 @@
+package io.kvorum.backup.archive;
+
+import io.kvorum.backup.archive.ArchiveObject.Segment;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.backup.BackupRestore;
+import io.kvorum.lease.Lease;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.replica.proto.storage.SegmentRecord;
+import io.kvorum.replica.standby.RevisionReplayer;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Applies the segments of a plan to a store that holds its base. Confined to the `apply` thread.
+final class SegmentReplayer {
+  private final MvccStore store;
+  private final Timeline.Plan plan;
+  private final long baseIndex;
+  private final boolean keepsHistory;
+  private ApplyBatch batch;
+  private long stagedChunks;
+
+  /// @param baseIndex the last log entry in the base, up to which states are out of date
+  SegmentReplayer(MvccStore store, Timeline.Plan plan, long baseIndex, boolean keepsHistory) {
+    this.store = store;
+    this.plan = plan;
+    this.baseIndex = baseIndex;
+    this.keepsHistory = keepsHistory;
+    this.batch = store.newBatch();
+  }
+
+  /// Returns the last revision in a segment that is not later than a time, or else 0.
+  static long revisionAt(InputStream in, long timeMillis) throws IOException {
+    long revision = 0;
+    for (var record = SegmentRecord.parseDelimitedFrom(in); record != null; record = SegmentRecord.parseDelimitedFrom(in)) {
+      if (record.getRevision().getEventsCount() > 0 && record.getRevision().getTimeMillis() <= timeMillis) {
+        revision = record.getRevision().getEvents(0).getKv().getModRevision();
+      }
+    }
+    return revision;
+  }
+
+  /// Applies what lies between the base and the plan's revision.
+  ///
+  /// @throws ArchiveReader.DamageException if the file is not that segment, or contradicts the store
+  void apply(Segment segment, Path file) throws IOException {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+      checkHeader(segment, SegmentRecord.parseDelimitedFrom(in));
+      for (var record = SegmentRecord.parseDelimitedFrom(in); record != null; record = SegmentRecord.parseDelimitedFrom(in)) {
+        if (record.hasRevision()) {
+          apply(segment, record.getRevision());
+        } else if (record.getState().getAppliedIndex() > baseIndex) {
+          apply(segment, record.getState());
+        }
+      }
+    } catch (InvalidProtocolBufferException e) {
+      throw damage(segment, "is not a segment");
+    }
+    commit();
+    if (store.currentRevision() < Math.min(segment.revision(), plan.revision())) {
+      throw damage(segment, "is misplaced: it ends at revision " + store.currentRevision());
+    }
+  }
+
+  /// Closes the batch, so that the store can be written again.
+  void finish() {
+    batch.commit(0, 0);
+  }
+
+  private void checkHeader(Segment segment, @Nullable SegmentRecord first) throws IOException {
+    SegmentRecord.Header header = first == null ? SegmentRecord.Header.getDefaultInstance() : first.getHeader();
+    if (header.getVersion() != SegmentEncoder.VERSION) {
+      throw damage(segment, "has format %d, but this build reads format %d".formatted(header.getVersion(), SegmentEncoder.VERSION));
+    }
+    if (!header.getIncarnation().equals(plan.timeline().incarnation()) || header.getAfterRevision() != segment.after()) {
+      throw damage(segment, "is misplaced: it follows revision %d of incarnation %s".formatted(header.getAfterRevision(), header.getIncarnation()));
+    }
+  }
+
+  private void apply(Segment segment, SegmentRecord.Revision changes) throws IOException {
+    long revision = changes.getEventsCount() == 0 ? 0 : changes.getEvents(0).getKv().getModRevision();
+    if (revision <= plan.base().revision() || revision > plan.revision()) {
+      return;
+    }
+    if (changes.getMore()) {
+      batch.staging().put(stagedChunks++, changes.toByteString());
+      commit();
+      return;
+    }
+    Supplier<Stream<Event>> events =
+        () -> Stream.concat(LongStream.range(0, stagedChunks).boxed().flatMap(this::staged), changes.getEventsList().stream());
+    if (!RevisionReplayer.replay(events, begin(changes))) {
+      throw damage(segment, "contradicts the keys before revision " + revision);
+    }
+    batch.staging().clear(stagedChunks);
+    stagedChunks = 0;
+    if (batch.isFull()) {
+      commit();
+    }
+  }
+
+  private Stream<Event> staged(long number) {
+    try {
+      return SegmentRecord.Revision.parseFrom(batch.staging().get(number)).getEventsList().stream();
+    } catch (InvalidProtocolBufferException e) {
+      throw StorageException.corruption("staged chunk %d is corrupt", number);
+    }
+  }
+
+  private WriteTxn begin(SegmentRecord.Revision changes) {
+    return switch (changes.getCause()) {
+      case UNKNOWN, UNRECOGNIZED -> batch.beginWrite();
+      case REQUEST, INTERNAL, LEASE_EXPIRY ->
+          batch.beginWrite(
+              new RevisionMetadata(Math.max(0, changes.getTimeMillis()), changes.getUser(), RevisionMetadata.Cause.valueOf(changes.getCause().name())));
+    };
+  }
+
+  /// A state beyond the plan's revision supplies only its grants, which keys can already refer to.
+  private void apply(Segment segment, SegmentRecord.State state) throws IOException {
+    commit();
+    boolean isReached = segment.revision() <= plan.revision();
+    if (isReached) {
+      try (ReadTxn txn = store.read()) {
+        if (txn.liveHash() != state.getLiveHash()) {
+          throw damage(segment, "does not match the keys that precede it");
+        }
+        (state.getHasAllLeases() ? txn.leases().stream().map(LeaseRecord::id) : state.getRevokedList().stream()).forEach(batch::removeLease);
+        if (state.getHasAuth()) {
+          txn.authRecords().keySet().forEach(batch::removeAuth);
+          state.getAuthRowsList().forEach(row -> batch.putAuth(row.getKey(), row.getValue()));
+        }
+      }
+      if (!keepsHistory && state.getCompactRevision() > batch.compactedRevision()) {
+        var unused = batch.compact(state.getCompactRevision());
+      }
+    }
+    for (SegmentRecord.State.Lease lease : state.getGrantedList()) {
+      if (lease.getId() == 0 || lease.getTtlSeconds() < 1 || lease.getTtlSeconds() > Lease.MAX_TTL_SECONDS) {
+        throw damage(segment, "has an invalid lease");
+      }
+      batch.putLease(new LeaseRecord(lease.getId(), lease.getTtlSeconds(), 0, BackupRestore.RESTORED_ENTRY_ID.index()));
+    }
+  }
+
+  private void commit() {
+    batch.commit(0, 0);
+    batch = store.newBatch();
+  }
+
+  private IOException damage(Segment segment, String problem) {
+    return new ArchiveReader.DamageException(plan.timeline(), segment, problem);
+  }
+}

@@ -1,0 +1,119 @@
+package io.kvorum.backup.archive;
+
+import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Optional;
+
+/// Extends a timeline's chain of segments. Calls must not overlap, but can come from any thread.
+final class SegmentWriter implements AutoCloseable {
+  private final TimelineWriter timeline;
+  private final MvccStore store;
+  private Optional<Segment> last;
+  private Optional<SegmentEncoder.Metadata> metadata = Optional.empty();
+
+  /// A segment whose upload has failed, but may have arrived. It is sent again as it is, so that the
+  /// chain does not fork.
+  private Optional<Upload> pending = Optional.empty();
+
+  private record Upload(ObjectOutput file, Segment segment, Optional<SegmentEncoder.Metadata> metadata) {}
+
+  /// @param last the segment to continue from, which must be part of the store's history
+  SegmentWriter(TimelineWriter timeline, MvccStore store, Optional<Segment> last) {
+    this.timeline = timeline;
+    this.store = store;
+    this.last = last;
+  }
+
+  Optional<Segment> last() {
+    return last;
+  }
+
+  /// Uploads one segment, unless nothing has changed. If the history since the last one is gone, the
+  /// new segment has no parent.
+  ///
+  /// @return whether the archive now has everything that the store had at the start of this call
+  boolean write() throws IOException {
+    boolean isRetry = pending.isPresent();
+    if (!isRetry) {
+      try (ReadTxn txn = store.read()) {
+        if (txn.isRebasing() || !hasChanged(txn)) {
+          return !txn.isRebasing();
+        }
+        pending = Optional.of(encode(txn));
+      } catch (RevisionOutOfRangeException e) {
+        return false; // the next call starts a new chain
+      }
+    }
+    Upload upload = pending.orElseThrow();
+    try {
+      timeline.put(upload.segment(), upload.file());
+    } catch (IOException e) {
+      if (!Files.exists(upload.file().file())) {
+        close();
+      }
+      throw e;
+    }
+    close();
+    last = Optional.of(upload.segment());
+    metadata = upload.metadata().or(() -> metadata);
+    return !isRetry && upload.metadata().isPresent();
+  }
+
+  private boolean hasChanged(ReadTxn txn) {
+    if (last.isEmpty() || metadata.isEmpty() || last.get().revision() < txn.currentRevision()) {
+      return true;
+    }
+    if (SegmentEncoder.hasChanged(txn, metadata.get())) {
+      return true;
+    }
+    metadata = metadata.map(it -> new SegmentEncoder.Metadata(txn.metadataHash(), it.leases(), it.auth()));
+    return false;
+  }
+
+  private Upload encode(ReadTxn txn) throws IOException {
+    Optional<Segment> parent = last.filter(segment -> segment.revision() >= txn.retainedRevision());
+    long after = parent.map(Segment::revision).orElse(txn.currentRevision());
+    ObjectOutput file = timeline.newSegmentFile();
+    try {
+      SegmentEncoder encoder = new SegmentEncoder(file.stream(), txn);
+      long revision = encoder.writeRevisions(timeline.incarnation(), after);
+      Optional<SegmentEncoder.Metadata> written =
+          revision == txn.currentRevision()
+              ? Optional.of(encoder.writeState(parent.flatMap(segment -> metadata)))
+              : Optional.empty();
+      Segment segment =
+          new Segment(
+              revision,
+              last.map(Segment::sequence).orElse(0L) + 1,
+              after,
+              timeOf(txn, revision),
+              store.appliedTerm(),
+              parent.map(Segment::id).orElse(Segment.NO_PARENT),
+              file.finish());
+      return new Upload(file, segment, written);
+    } catch (Throwable failure) {
+      try (file) {
+        throw failure;
+      }
+    }
+  }
+
+  static long timeOf(ReadTxn txn, long revision) {
+    return txn.metadata(revision).map(RevisionMetadata::timeMillis).orElse(0L);
+  }
+
+  /// Discards the pending upload.
+  @Override
+  public void close() throws IOException {
+    Optional<Upload> upload = pending;
+    pending = Optional.empty();
+    if (upload.isPresent()) {
+      upload.get().file().close();
+    }
+  }
+}

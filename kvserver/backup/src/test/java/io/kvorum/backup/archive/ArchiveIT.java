@@ -1,0 +1,361 @@
+package io.kvorum.backup.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.backup.archive.ArchiveObject.Base;
+import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.backup.archive.ArchivedStore.Bucket;
+import io.kvorum.backup.archive.ArchivedStore.Fault;
+import io.kvorum.common.FileOperations;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.WriteTxn;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Archives a real store through outages and changes of leader, and restores it.
+class ArchiveIT implements ArchiveReader.Listener {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  @TempDir private Path directory;
+  private Bucket bucket;
+  private final List<ArchivedStore> opened = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  @BeforeEach
+  void createBucket() {
+    bucket = new Bucket(directory.resolve("bucket"));
+  }
+
+  @AfterEach
+  void close() {
+    opened.forEach(ArchivedStore::close);
+  }
+
+  @Override
+  public void onProgress(long bytes) {}
+
+  @Override
+  public void onWarning(String message) {
+    warnings.add(message);
+  }
+
+  private ArchivedStore open(long incarnation, Duration interval, int keep) throws IOException {
+    opened.add(new ArchivedStore(directory.resolve("member" + opened.size()), bucket, incarnation, interval, keep));
+    opened.getLast().run(3);
+    return opened.getLast();
+  }
+
+  private Timeline timeline() throws IOException {
+    return Timeline.listAll(bucket.files).getFirst();
+  }
+
+  private ArchiveReader reader() {
+    return new ArchiveReader(bucket.files, Optional.empty());
+  }
+
+  private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
+    Path scratch = Files.createTempDirectory(directory, "restored");
+    var target = new ArchiveReader.Target(scratch.resolve("db"), StoreOptions.defaults().withNativeBudgetBytes(64L << 20), scratch, false);
+    MvccStore store = reader().restore(timeline().plan(revision, revision), target, this).store();
+    try (ReadTxn txn = store.read()) {
+      assertThat(txn.currentRevision()).isEqualTo(revision);
+      return read.apply(txn);
+    } finally {
+      store.closeWithoutFlush();
+      FileOperations.deleteTree(scratch);
+    }
+  }
+
+  private List<KeyValue> keysAt(long revision) throws IOException {
+    return restore(revision, ArchiveIT::keys);
+  }
+
+  private static List<KeyValue> keys(ReadTxn txn) {
+    return txn.range(RangeQuery.all(KeyRange.all()), 0).kvs();
+  }
+
+  private static List<KeyValue> keys(ArchivedStore member) {
+    try (ReadTxn txn = member.store.read()) {
+      return keys(txn);
+    }
+  }
+
+  private static ByteString bytes(Object text) {
+    return ByteString.copyFromUtf8(text.toString());
+  }
+
+  /// Writes one revision per segment, and returns the member.
+  private ArchivedStore archiveRevisionsUpTo(long last) throws IOException {
+    ArchivedStore member = open(1, SECOND, 24);
+    while (member.put("k", "v") < last) {
+      member.run(1);
+    }
+    member.run(1);
+    return member;
+  }
+
+  private Path fileOf(ArchiveObject object) throws IOException {
+    return bucket.files.root().resolve(timeline().pathOf(object));
+  }
+
+  private Segment segmentTo(long revision) throws IOException {
+    return timeline().segments().stream().filter(it -> it.revision() == revision).findFirst().orElseThrow();
+  }
+
+  @Test
+  void randomHistory_withCompactionsElectionsAndOutages_restoresEveryRevision() throws IOException {
+    SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 1));
+    ArchivedStore member = open(1, SECOND, 24);
+    Map<Long, List<KeyValue>> model = new HashMap<>();
+    for (int step = 0; step < 1500; step++) {
+      change(member, random);
+      model.put(member.store.currentRevision(), keys(member));
+      switch (random.nextInt(60)) {
+        case 0 -> bucket.fault = Fault.values()[random.nextInt(3)];
+        case 1, 2 -> bucket.fault = Fault.NONE;
+        case 3 -> member.isLeader = false;
+        case 4, 5, 6 -> member.isLeader = true;
+        case 7 -> member.apply(batch -> { var unused = batch.compact(batch.currentRevision()); });
+        default -> member.run(random.nextInt(5) / 4);
+      }
+    }
+    bucket.fault = Fault.NONE;
+    member.isLeader = true;
+    member.run(10);
+
+    assertThat(member.archiver.failures()).isPositive();
+    assertThat(timeline().bases()).hasSizeGreaterThan(2);
+    assertThat(timeline().spans()).hasSize(1);
+    long last = member.store.currentRevision();
+    for (int i = 0; i < 100; i++) {
+      long revision = random.nextLong(2, last);
+      assertThat(keysAt(revision)).as("revision %d", revision).isEqualTo(model.get(revision));
+    }
+    try (ReadTxn original = member.store.read()) {
+      Function<ReadTxn, List<Object>> state =
+          txn -> List.of(keys(txn), txn.authRecords(), txn.leases().stream().map(it -> it.id() + "/" + it.ttlSeconds()).toList(), txn.compactedRevision());
+      assertThat(restore(last, state)).isEqualTo(state.apply(original));
+    }
+  }
+
+  private static void change(ArchivedStore member, SplittableRandom random) {
+    long lease = random.nextInt(1, 6);
+    boolean hasLease = member.store.leases().stream().anyMatch(it -> it.id() == lease);
+    ByteString key = bytes("key" + random.nextInt(40));
+    switch (random.nextInt(12)) {
+      case 0 -> member.write("", txn -> txn.deleteRange(KeyRange.prefix(key)));
+      case 1 ->
+          member.apply(
+              batch -> {
+                if (hasLease) {
+                  WriteTxn txn = batch.beginWrite();
+                  txn.deleteAttachedKeys(lease);
+                  txn.end();
+                  batch.removeLease(lease);
+                } else {
+                  batch.putLease(new LeaseRecord(lease, random.nextInt(100, 200), 0, member.store.appliedIndex() + 1));
+                }
+              });
+      case 2 ->
+          member.write(
+              "",
+              txn -> {
+                txn.put(key, bytes(random.nextLong()), 0);
+                txn.put(bytes("other" + random.nextInt(5)), ByteString.EMPTY, 0);
+              });
+      default -> member.write("", txn -> txn.put(key, bytes(random.nextLong()), hasLease ? lease : 0));
+    }
+  }
+
+  @Test
+  void revision_restored_keepsItsTimeAndAuthor_andIsFoundByTime() throws IOException {
+    ArchivedStore member = open(1, SECOND, 24);
+    Instant time = member.now();
+    long revision = member.write("alice", txn -> txn.put(bytes("k"), bytes("1"), 0));
+    member.elapsed = member.elapsed.plusMillis(10);
+    member.put("k", "2");
+    member.run(2);
+
+    assertThat(timeline().segments().getLast().after()).as("both are in one segment").isLessThan(revision);
+    assertThat(reader().revisionAt(timeline(), time.plusMillis(9))).isEqualTo(revision);
+    assertThat(reader().revisionAt(timeline(), time.plusMillis(10))).isEqualTo(revision + 1);
+    Optional<RevisionMetadata> metadata = restore(revision, txn -> txn.metadata(revision));
+    assertThat(metadata)
+        .contains(new RevisionMetadata(time.toEpochMilli(), "alice", RevisionMetadata.Cause.REQUEST));
+    assertThatThrownBy(() -> reader().revisionAt(timeline(), ArchivedStore.START)).hasMessageContaining("starts after");
+  }
+
+  @Test
+  void revisionsLargerThanASegment_restored_areWhole() throws IOException {
+    ArchivedStore member = open(1, SECOND, 24);
+    ByteString value = ByteString.copyFrom(new byte[400 << 10]);
+    long first = member.write("", txn -> IntStream.range(0, 90).forEach(i -> txn.put(bytes("k" + i), value, 0)));
+    long last = member.put("k", "v");
+    member.run(2);
+
+    assertThat(timeline().segments()).extracting(Segment::revision).endsWith(first, last);
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void idleStore_betweenBases_makesNoRequestsAndStaysFresh() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.requests = 0;
+
+    member.run(40);
+    assertThat(bucket.requests).isZero();
+    assertThat(member.archiver.status().orElseThrow().ageMillis()).isLessThanOrEqualTo(1000);
+
+    member.run(60);
+    assertThat(bucket.requests).as("a base, and a listing").isEqualTo(2);
+  }
+
+  @Test
+  void outage_outlastsTheHistory_isReportedAsAGapAndEndsWithABase() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.fault = Fault.UNREACHABLE;
+    for (int i = 0; i < 5; i++) {
+      member.put("k", "lost");
+      member.run(2);
+    }
+    assertThat(member.archiver.error()).isEqualTo("unreachable");
+    assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
+    member.apply(batch -> { var unused = batch.compact(8); batch.purge(8); });
+    member.apply(batch -> {});
+    bucket.fault = Fault.NONE;
+    member.run(6);
+    long last = member.put("k", "kept");
+    member.run(2);
+
+    assertThat(member.archiver.gaps()).isOne();
+    assertThat(member.archiver.error()).isEmpty();
+    assertThat(timeline().spans()).hasSize(2);
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+    assertThatThrownBy(() -> keysAt(6)).hasMessageContainingAll("never archived", "--to-revision 4");
+  }
+
+  @Test
+  void retention_exceeded_deletesOnlyWhatItsOwnNewerBasesReplace() throws IOException {
+    open(2, SECOND, 1).put("other", "incarnation");
+    opened.getLast().run(1);
+    List<ObjectStore.Item> others = bucket.list("", "");
+    ArchivedStore member = open(1, SECOND, 2);
+    for (int i = 0; i < 40; i++) {
+      member.put("k", "v");
+      member.run(5);
+    }
+
+    assertThat(bucket.list("", "")).containsAll(others);
+    assertThat(timeline().bases()).hasSize(2);
+    long oldest = timeline().bases().getFirst().revision();
+    assertThat(timeline().segments()).allMatch(it -> it.revision() >= oldest);
+    assertThat(keysAt(oldest + 1)).hasSize(1);
+  }
+
+  @Test
+  void basesCannotBeStored_retention_deletesNothing() throws IOException {
+    ArchivedStore member = open(1, Duration.ZERO, 1);
+    Base only = timeline().bases().getFirst();
+    member.put("k", "v");
+    bucket.fault = Fault.RESPONSES_LOST;
+
+    member.run(70);
+
+    assertThat(timeline().bases()).contains(only);
+    assertThat(timeline().segments()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 20})
+  void volumesRolledBack_archiving_startsAnotherTimeline(int writesBeforeItNotices) throws IOException {
+    archiveRevisionsUpTo(10);
+    List<ObjectStore.Item> real = bucket.list("", "");
+    bucket.fault = Fault.UNREACHABLE;
+    ArchivedStore rolledBack = open(1, SECOND, 1);
+    IntStream.range(0, writesBeforeItNotices).forEach(i -> rolledBack.put("k", "diverged"));
+    bucket.fault = Fault.NONE;
+
+    rolledBack.run(130);
+
+    assertThat(bucket.list(timeline().directory() + "/", "")).isEqualTo(real);
+    assertThat(Timeline.listAll(bucket)).extracting(Timeline::name).containsExactly("0000000000000001", "0000000000000001.2");
+  }
+
+  enum Damage {
+    FLIPPED_BIT,
+    TRUNCATED,
+    MISSING,
+    REPLACED_BY_ITS_NEIGHBOR
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void damagedSegment_restore_namesItAndOffersTheLastGoodPoint(Damage damage) throws IOException {
+    archiveRevisionsUpTo(8);
+    Segment victim = segmentTo(6);
+    Path file = fileOf(victim);
+    byte[] content = Files.readAllBytes(file);
+    switch (damage) {
+      case FLIPPED_BIT -> {
+        content[content.length / 2] ^= 1;
+        Files.write(file, content);
+      }
+      case TRUNCATED -> Files.write(file, Arrays.copyOf(content, content.length - 1));
+      case MISSING -> Files.delete(file);
+      case REPLACED_BY_ITS_NEIGHBOR -> Files.copy(fileOf(segmentTo(7)), file, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    assertThatThrownBy(() -> keysAt(8))
+        .isInstanceOf(ArchiveException.class)
+        .hasMessageContainingAll(Segment.namePrefix(6), victim.id(), "--to-revision 5");
+    assertThat(keysAt(5)).hasSize(1);
+  }
+
+  @Test
+  void objectsOfAnotherIncarnation_movedIntoTheTimeline_areRejected() throws IOException {
+    archiveRevisionsUpTo(3);
+    Path root = bucket.files.root();
+    Files.move(root.resolve(timeline().directory()), root.resolve("0000000000000002"));
+
+    assertThatThrownBy(() -> keysAt(3)).hasMessageContainingAll("bases/", "another revision or incarnation");
+  }
+
+  @Test
+  void damagedBase_restore_warnsAndUsesThePreviousOne() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(70);
+    Base newest = timeline().bases().getLast();
+    Files.write(fileOf(newest), new byte[100]);
+
+    assertThat(keysAt(70)).isEqualTo(keys(member));
+    assertThat(warnings).singleElement().asString().contains(newest.name());
+  }
+}

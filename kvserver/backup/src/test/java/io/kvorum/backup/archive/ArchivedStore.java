@@ -1,0 +1,158 @@
+package io.kvorum.backup.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
+import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.mvcc.ApplyBatch;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.state.ClusterMetaKey;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// A store with an archiver that runs on the test's thread and clock, and a bucket that can fail.
+final class ArchivedStore implements AutoCloseable {
+  static final Duration BASE_INTERVAL = Duration.ofMinutes(1);
+  static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+
+  final MvccStore store;
+  final Bucket bucket;
+  Archiver archiver;
+  boolean isLeader = true;
+  Duration elapsed = Duration.ZERO;
+  private final Path temp;
+
+  enum Fault {
+    NONE,
+    UNREACHABLE,
+    RESPONSES_LOST
+  }
+
+  /// Keeps its objects in a directory, but is not one.
+  static final class Bucket implements ObjectStore {
+    final DirectoryStore files;
+    Fault fault = Fault.NONE;
+    int requests;
+
+    Bucket(Path root) {
+      files = new DirectoryStore(root);
+    }
+
+    private DirectoryStore request() throws IOException {
+      requests++;
+      if (fault == Fault.UNREACHABLE) {
+        throw new IOException("unreachable");
+      }
+      return files;
+    }
+
+    @Override
+    public List<Item> list(String directory, String startAfter) throws IOException {
+      return request().list(directory, startAfter);
+    }
+
+    @Override
+    public List<String> listDirectories() throws IOException {
+      return request().listDirectories();
+    }
+
+    @Override
+    public void put(String name, Path file) throws IOException {
+      Path target = request().root().resolve(name);
+      Files.createDirectories(requireNonNull(target.getParent()));
+      Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+      if (fault == Fault.RESPONSES_LOST) {
+        throw new IOException("no response");
+      }
+    }
+
+    @Override
+    public InputStream open(String name) throws IOException {
+      return request().open(name);
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+      request().delete(name);
+    }
+  }
+
+  ArchivedStore(Path directory, Bucket bucket, long incarnation, Duration interval, int keep) throws IOException {
+    this.bucket = bucket;
+    temp = Files.createDirectories(directory.resolve("tmp"));
+    store = MvccStore.open(directory.resolve("db"), StoreOptions.defaults().withNativeBudgetBytes(64L << 20).withUndoWindow());
+    Membership membership = Membership.newBuilder().setVersion(1).setIncarnationId(incarnation)
+        .addMembers(Member.newBuilder().setId(1).setName("a").addPeerUrls("http://a:1")).build();
+    apply(batch -> batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), membership.toByteString()));
+    archiver = newArchiver(new Archiver.Config(bucket, Optional.empty(), interval, BASE_INTERVAL, keep), new Incarnation(0, incarnation));
+  }
+
+  private Archiver newArchiver(Archiver.Config config, Incarnation incarnation) {
+    return new Archiver(
+        config,
+        new Archiver.Sources(
+            store,
+            new OnlineBackupSource(store, temp),
+            incarnation,
+            () -> isLeader,
+            (loop, requirement, callback) -> callback.onReadReady(),
+            temp,
+            Runnable::run,
+            this::now));
+  }
+
+  Instant now() {
+    return START.plus(elapsed);
+  }
+
+  /// Lets time pass, with two ticks per second.
+  void run(int seconds) {
+    for (int i = 0; i < 2 * seconds; i++) {
+      elapsed = elapsed.plusMillis(500);
+      archiver.tick(elapsed.toNanos());
+    }
+  }
+
+  void apply(Consumer<ApplyBatch> entry) {
+    ApplyBatch batch = store.newBatch();
+    entry.accept(batch);
+    batch.commit(store.appliedIndex() + 1, 5);
+  }
+
+  /// Returns the new revision.
+  @CanIgnoreReturnValue
+  long write(String user, Consumer<WriteTxn> command) {
+    apply(
+        batch -> {
+          WriteTxn txn = batch.beginWrite(new RevisionMetadata(now().toEpochMilli(), user, RevisionMetadata.Cause.REQUEST));
+          command.accept(txn);
+          txn.end();
+        });
+    return store.currentRevision();
+  }
+
+  @CanIgnoreReturnValue
+  long put(String key, String value) {
+    return write("", txn -> txn.put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), 0));
+  }
+
+  @Override
+  public void close() {
+    store.closeWithoutFlush();
+  }
+}
