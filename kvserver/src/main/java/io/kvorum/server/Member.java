@@ -76,6 +76,7 @@ import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.bootstrap.FormationGuard;
 import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.cluster.ClusterService;
+import io.kvorum.server.cluster.LeaderPriorityGuard;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.http.DebugVars;
@@ -171,6 +172,7 @@ final class Member implements AutoCloseable {
       HealthReporter health,
       ClusterMonitor monitor,
       DiskSpaceGuard diskGuard,
+      LeaderPriorityGuard priorityGuard,
       Standby standby,
       List<LongConsumer> ticks) {}
 
@@ -292,6 +294,7 @@ final class Member implements AutoCloseable {
             threads.pools().background(),
             nowNanos);
     var diskGuard = new DiskSpaceGuard(self, replica.transfers(), host.actions, nowNanos);
+    var priorityGuard = new LeaderPriorityGuard(self, replica.transfers(), host.actions);
     var standby =
         new Standby(
             config,
@@ -310,6 +313,7 @@ final class Member implements AutoCloseable {
             replica.disk(),
             disks,
             connections,
+            replica.transfers(),
             standby::status,
             undoWindow::report,
             InstantSource.system());
@@ -318,7 +322,12 @@ final class Member implements AutoCloseable {
         new ClusterMonitor(
             self,
             health,
-            config.get(RESERVE_DISK_SPACE) ? diskGuard::onReports : (voters, now) -> {},
+            (voters, now) -> {
+              if (config.get(RESERVE_DISK_SPACE)) {
+                diskGuard.onReports(voters, now);
+              }
+              priorityGuard.onReports(voters, now);
+            },
             nowNanos);
     metrics.health().register(diskGuard);
     metrics.register(monitor, disks);
@@ -392,6 +401,7 @@ final class Member implements AutoCloseable {
         health,
         monitor,
         diskGuard,
+        priorityGuard,
         standby,
         ticks);
   }
@@ -562,7 +572,7 @@ final class Member implements AutoCloseable {
     }
     resources.add(cluster.lessor());
     resources.add(this::releaseClients);
-    resources.add(() -> beginShutdown(cluster.lessor()));
+    resources.add(() -> beginShutdown(cluster));
 
     host.lifecycle.on(new LifecycleEvent.StepStarted("its log, and replaying it"));
     StartupProgressLogger replay = StartupProgressLogger.begin("the log to be replayed");
@@ -864,14 +874,17 @@ final class Member implements AutoCloseable {
 
   /// The first step of shutdown: transfers leadership to another member. A failed or crashing
   /// member is no longer the leader, so it only fails its pending requests.
-  private void beginShutdown(ForwardingLessor lessor) {
+  private void beginShutdown(ClusterServices cluster) {
     if (resources.hasFailed() || shutdown == Shutdown.CRASH) {
-      lessor.close();
+      cluster.lessor().close();
       replica.rejectRequests();
     } else {
       replica
           .transfers()
-          .transferBeforeShutdown(config.get(ELECTION_TIMEOUT), config.get(HEARTBEAT_INTERVAL));
+          .transferBeforeShutdown(
+              cluster.priorityGuard()::rank,
+              config.get(ELECTION_TIMEOUT),
+              config.get(HEARTBEAT_INTERVAL));
     }
   }
 

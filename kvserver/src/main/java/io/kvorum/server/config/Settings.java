@@ -625,6 +625,12 @@ public final class Settings {
           "true",
           "Transfer leadership away from a nearly full disk, and reject puts unless a quorum"
               + " has disk space.");
+  public static final Setting<Integer> LEADER_PRIORITY =
+      KVORUM.add(
+          "leader-priority",
+          COUNT,
+          "0",
+          "A leader transfers leadership to a healthy voting member with a higher priority.");
   public static final Setting<Integer> MAX_KEY_BYTES =
       KVORUM.add(
           "max-key-bytes",

@@ -167,7 +167,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     Reply<MoveLeaderResponse> reply = Reply.to(observer);
     var unused =
         transfers
-            .transferTo(new MemberId(request.getTargetID()))
+            .moveLeader(new MemberId(request.getTargetID()))
             .whenCompleteAsync(
                 (outcome, failure) -> {
                   switch (outcome) {

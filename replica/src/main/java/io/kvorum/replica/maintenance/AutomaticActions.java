@@ -25,6 +25,7 @@ public final class AutomaticActions {
     MEMBER_PROMOTE,
     MEMBER_REPLACE,
     NOSPACE_DISARM,
+    PRIORITY_TRANSFER,
     QUOTA_COMPACTION,
     STORE_REPAIR;
 

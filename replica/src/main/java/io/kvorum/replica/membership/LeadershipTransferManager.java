@@ -7,6 +7,7 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +37,7 @@ public final class LeadershipTransferManager {
   private final AtomicLong lastToken =
       new AtomicLong(); // negative, so as not to collide with proposal tokens
   private final List<Transfer> pending = new CopyOnWriteArrayList<>();
+  private volatile Optional<Request> latestRequest = Optional.empty();
 
   /// @param timeout the timeout for a transfer
   public LeadershipTransferManager(
@@ -62,6 +65,9 @@ public final class LeadershipTransferManager {
     TIMED_OUT
   }
 
+  /// An operator's choice of a leader, and the term in which it leads if the transfer succeeds.
+  public record Request(MemberId target, long term) {}
+
   private record Transfer(MemberId target, CompletableFuture<Outcome> outcome) {}
 
   /// Transfers leadership to `target`. The future may complete on any thread.
@@ -88,6 +94,26 @@ public final class LeadershipTransferManager {
     return transfer.outcome();
   }
 
+  /// Like [#transferTo], on behalf of an operator, whose choice overrides leader priorities for a
+  /// while (decision 70).
+  public CompletableFuture<Outcome> moveLeader(MemberId target) {
+    RaftStatus status = raft.status();
+    if (status.role() == RoleKind.LEADER && !target.equals(self)) {
+      latestRequest = Optional.of(new Request(target, status.term() + 1));
+    }
+    return transferTo(target);
+  }
+
+  /// Returns the latest [#moveLeader] request that this member has received as the leader.
+  public Optional<Request> latestRequest() {
+    return latestRequest;
+  }
+
+  /// Returns whether a transfer that this member has started awaits its outcome.
+  public boolean isPending() {
+    return !pending.isEmpty();
+  }
+
   /// Asks the leader to transfer leadership to this member (raft-L6). The request can be dropped
   /// without notice, and it is safe to repeat.
   public void requestLeadership() {
@@ -107,8 +133,11 @@ public final class LeadershipTransferManager {
   /// Transfers leadership before shutdown so that the cluster does not have to wait for an election
   /// timeout. Blocks until the transfer finishes. Returns immediately if this member is not the
   /// leader or no other voter is eligible.
-  public void transferBeforeShutdown(Duration electionTimeout, Duration heartbeatInterval) {
-    Optional<MemberId> transferee = pickTransferee();
+  ///
+  /// @param rank the voter with the highest rank is preferred
+  public void transferBeforeShutdown(
+      ToIntFunction<MemberId> rank, Duration electionTimeout, Duration heartbeatInterval) {
+    Optional<MemberId> transferee = pickTransferee(rank);
     if (transferee.isEmpty()) {
       return;
     }
@@ -135,9 +164,9 @@ public final class LeadershipTransferManager {
     }
   }
 
-  /// Returns the longest-connected voter whose disk is not stalled, or empty if there is none or
-  /// this member is not the leader.
-  private Optional<MemberId> pickTransferee() {
+  /// Returns the highest-ranked, and then longest-connected, voter whose disk is not stalled, or
+  /// empty if there is none or this member is not the leader.
+  private Optional<MemberId> pickTransferee(ToIntFunction<MemberId> rank) {
     if (raft.status().role() != RoleKind.LEADER) {
       return Optional.empty();
     }
@@ -145,11 +174,8 @@ public final class LeadershipTransferManager {
         .filter(member -> connections.uptime(member).isPresent())
         .filter(member -> !raft.isDiskStalled(member))
         .max(
-            (a, b) ->
-                connections
-                    .uptime(a)
-                    .orElse(Duration.ZERO)
-                    .compareTo(connections.uptime(b).orElse(Duration.ZERO)));
+            Comparator.comparingInt(rank)
+                .thenComparing(member -> connections.uptime(member).orElse(Duration.ZERO)));
   }
 
   private List<MemberId> voters() {

@@ -29,6 +29,7 @@ final class Diagnosis {
                 MemberChecks.reachability(cluster),
                 MemberChecks.disks(cluster),
                 MemberChecks.leader(cluster),
+                MemberChecks.priority(cluster),
                 MemberChecks.lag(cluster),
                 StandbyCheck.standby(cluster),
                 ClockCheck.clocks(cluster),

@@ -1,6 +1,7 @@
 package io.kvorum.server.admin.doctor;
 
 import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.LEADER_PRIORITY;
 import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -18,6 +19,7 @@ import io.kvorum.replica.data.DiskMonitor;
 import io.kvorum.replica.data.DiskSpace;
 import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.maintenance.AutomaticActions;
+import io.kvorum.replica.membership.LeadershipTransferManager;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.peer.PeerConnectionTracker;
@@ -62,6 +64,7 @@ public final class HealthReporter {
       DiskMonitor disk,
       DiskSpaceMonitor diskSpace,
       PeerConnectionTracker connections,
+      LeadershipTransferManager transfers,
       Supplier<StandbyStatus> standby,
       Supplier<HealthReport.UndoWindow> undoWindow,
       InstantSource clock) {}
@@ -207,6 +210,7 @@ public final class HealthReporter {
               case PRE_CANDIDATE, CANDIDATE -> MemberHealth.Role.CANDIDATE;
               case LEADER -> MemberHealth.Role.LEADER;
             })
+        .setLeaderPriority(config.get(LEADER_PRIORITY))
         .setSizeBytes(sources.store().sizeBytes())
         .setQuotaBytes(config.quotaBytes().orElse(0))
         .setUptimeMillis(recorder.millisSince(recorder.startNanos()))
@@ -215,7 +219,10 @@ public final class HealthReporter {
   }
 
   private HealthReport.Raft.Builder raft(RaftStatus status) {
+    Optional<LeadershipTransferManager.Request> request = sources.transfers().latestRequest();
     return HealthReport.Raft.newBuilder()
+        .setRequestedLeaderId(request.map(it -> it.target().value()).orElse(0L))
+        .setRequestedTerm(request.map(LeadershipTransferManager.Request::term).orElse(0L))
         .setTerm(status.term())
         .setLeaderId(status.leader().map(MemberId::value).orElse(0L))
         .setLeaderlessMillis(recorder.leaderlessMillis())

@@ -8,6 +8,7 @@ import static io.kvorum.server.admin.doctor.Phrases.size;
 import static io.kvorum.server.admin.doctor.Phrases.subjects;
 
 import io.kvorum.proto.admin.Finding.Severity;
+import io.kvorum.proto.admin.MemberHealth.Role;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
@@ -204,6 +205,37 @@ final class MemberChecks {
     HealthReport.Raft raft = report.getRaft();
     return raft.getLeaderId() == 0
         && raft.getLeaderlessMillis() > MAX_ELECTION_TIMEOUTS * raft.getElectionTimeoutMillis();
+  }
+
+  /// Says nothing if no leader responds, or if all voters that respond have the same priority.
+  static Findings priority(ClusterReport cluster) {
+    Findings findings = new Findings("priority");
+    List<HealthReport> voters = cluster.voters().reports();
+    Optional<HealthReport> leader =
+        voters.stream()
+            .filter(report -> report.getHealth().getRole() == Role.LEADER)
+            .max(Comparator.comparingLong(report -> report.getRaft().getTerm()));
+    if (leader.isEmpty() || voters.stream().map(MemberChecks::priorityOf).distinct().count() == 1) {
+      return findings;
+    }
+    String priorities =
+        Phrases.list(voters.stream().map(it -> priorityOf(it) + " for " + name(it)).toList());
+    if (voters.stream().anyMatch(report -> priorityOf(report) > priorityOf(leader.get()))) {
+      findings.add(
+          Severity.INFO,
+          "%s leads without the highest priority. The priorities are %s."
+              .formatted(name(leader.get()), priorities),
+          "Leadership moves once a preferred member has been healthy for ten seconds. It waits"
+              + " longer after `kvorum ctl move-leader` or a recent attempt; see the leader's log.");
+    }
+    findings.addOkIfEmpty(
+        "%s leads with the highest priority. The priorities are %s."
+            .formatted(name(leader.get()), priorities));
+    return findings;
+  }
+
+  private static int priorityOf(HealthReport report) {
+    return report.getHealth().getLeaderPriority();
   }
 
   /// Measures lag in time, because a healthy member under load can be thousands of entries behind.

@@ -147,6 +147,27 @@ class DiagnosisTest {
   }
 
   @Test
+  void leaderHasTheHighestPriorityOfTheVoters_diagnosed_listsThePriorities() {
+    change(2, "health { leader_priority: 5 }");
+    addLearner(4);
+    change(4, "health { leader_priority: 9 }");
+
+    assertThat(problems()).isEmpty();
+    assertThat(diagnose().getFindingsList())
+        .extracting(Finding::getMessage)
+        .contains(
+            "n2 leads with the highest priority. The priorities are 0 for n1, 5 for n2, and 0 for"
+                + " n3.");
+  }
+
+  @Test
+  void followerHasAHigherPriority_diagnosed_saysWhenLeadershipMoves() {
+    change(3, "health { leader_priority: 5 }");
+
+    assertOnlyProblem(INFO, "priority", "n2 leads without the highest priority", "ten seconds");
+  }
+
+  @Test
   void flawlessCluster_diagnosed_everyCheckPasses() {
     change(3, "certificates { endpoint: 'peer' remaining_millis: " + days(14) + "}");
 
