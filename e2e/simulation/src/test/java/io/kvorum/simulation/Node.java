@@ -72,6 +72,10 @@ final class Node {
     return settings;
   }
 
+  int leaderPriority() {
+    return Integer.parseInt(settings.getOrDefault("leader-priority", "0"));
+  }
+
   /// Returns the process, if it is running.
   Optional<SimulatedProcess> process() {
     return process.filter(SimulatedProcess::isAlive);

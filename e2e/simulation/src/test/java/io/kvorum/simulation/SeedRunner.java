@@ -36,6 +36,7 @@ final class SeedRunner {
           "truncating torn write at the end of the log",
           "rewriting unsynced log tail",
           "leadership transfer finished",
+          "transferring leadership to a member with a higher priority",
           "disk is stalled; this member is not ready and will avoid leadership",
           "disk is nearly full",
           "member exited",

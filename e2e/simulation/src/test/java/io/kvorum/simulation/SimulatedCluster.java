@@ -29,6 +29,7 @@ final class SimulatedCluster {
   private final List<Node> nodes = new ArrayList<>();
   private final boolean hasAuth = scheduler.chance(0.4);
   private final boolean hasAutoReplace = scheduler.chance(0.7);
+  private final boolean hasPriorities = scheduler.chance(0.5);
   private List<SimulatedHost> memberHosts = List.of();
   private int lastNodeNumber;
 
@@ -51,6 +52,9 @@ final class SimulatedCluster {
     Node node = new Node(addHost(namePrefix + ++lastNodeNumber), limits, observers);
     if (hasAutoReplace) {
       node.settings().put("auto-replace", "true");
+    }
+    if (hasPriorities) {
+      node.settings().put("leader-priority", String.valueOf(scheduler.random().nextInt(3)));
     }
     if (hasAuth && hasAutoReplace) {
       node.settings().put("join-user", "root:" + Client.PASSWORD);
@@ -135,6 +139,14 @@ final class SimulatedCluster {
         .findFirst()
         .filter(_ -> scheduler.chance(0.4))
         .orElseGet(() -> nodes.get(scheduler.random().nextInt(nodes.size())));
+  }
+
+  /// Returns whether one of the nodes with the highest priority leads.
+  boolean hasPreferredLeader() {
+    int highest = nodes.stream().mapToInt(Node::leaderPriority).max().orElseThrow();
+    return nodes().stream()
+        .filter(node -> node.leaderPriority() == highest)
+        .anyMatch(node -> node.status().filter(it -> it.role() == RoleKind.LEADER).isPresent());
   }
 
   /// Returns whether the nodes are exactly the voters, and each serves linearizable reads.

@@ -24,6 +24,9 @@ final class Simulation {
   /// Long enough to replace a member, or to let four join one after another.
   private static final Duration RECOVERY_TIME = Duration.ofMinutes(2);
 
+  /// Long enough for an operator's choice of a leader to expire, and for several backoffs.
+  private static final Duration PRIORITY_TIME = Duration.ofMinutes(5);
+
   /// Ten times what the longest runs take, per unit of load.
   private static final long MAX_EVENTS = 3_000_000;
 
@@ -89,6 +92,9 @@ final class Simulation {
         scheduler.await(recoveryTime(), () -> !actions.isAlive()), "the operator cannot finish");
     awaitWhole(client);
     workloads.finish();
+    LIVENESS.check(
+        scheduler.await(recoveryTime().plus(PRIORITY_TIME), cluster::hasPreferredLeader),
+        "leadership does not reach a member with the highest priority");
     checkRecoveriesAreExplained();
     trace = scheduler.trace(); // the metrics include those of the real JVM
 
