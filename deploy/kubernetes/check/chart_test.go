@@ -33,7 +33,7 @@ import (
 type values = map[string]any
 
 // backups are the flags that turn on backups.
-const backups = " --snapshot-dir=/var/backups/kvorum --snapshot-interval=4h --snapshot-keep=6 "
+const backups = " --archive=/var/backups/kvorum --archive-interval=1s --archive-base-interval=4h --archive-keep=6 "
 
 // serviceMonitor declares only the fields under test. The upstream type would pull in all of the operator's dependencies.
 type serviceMonitor struct {
@@ -145,7 +145,8 @@ func TestObjects(t *testing.T) {
 		"service monitor": {"serviceMonitor": values{"enabled": true, "labels": values{"release": "prometheus"}}},
 		"TLS":             {"clientTlsSecret": "from-clients", "peerTlsSecret": "from-peers"},
 		"users":           {"rootSecret": "admin"},
-		"no backups":      {"backups": values{"size": ""}},
+		"no backups":      {"archive": values{"size": ""}},
+		"bucket":          {"archive": values{"url": "s3://bucket/blue", "credentialsSecret": "aws"}, "serviceAccountName": "archiver"},
 		"recovery":        recovery("first", "blue-kvorum-1", "data"),
 		"extras": {
 			"extraFlags":        []any{"--auto-compaction-retention=8h"},
@@ -195,7 +196,7 @@ func TestObjects(t *testing.T) {
 }
 
 func TestBackupsHaveTheirOwnDisk(t *testing.T) {
-	with, without := mustRender(t, values{}).set.Spec, mustRender(t, values{"backups": values{"size": ""}}).set.Spec
+	with, without := mustRender(t, values{}).set.Spec, mustRender(t, values{"archive": values{"size": ""}}).set.Spec
 	disks := map[string]string{}
 	for _, claim := range with.VolumeClaimTemplates {
 		disks[claim.Name] = claim.Spec.Resources.Requests.Storage().String()
@@ -208,8 +209,27 @@ func TestBackupsHaveTheirOwnDisk(t *testing.T) {
 	same(t, "disks", disks, map[string]string{"data": "10Gi", "backups": "16Gi"})
 	same(t, "mounts", mounts, map[string]string{"data": "/var/lib/kvorum", "backups": "/var/backups/kvorum"})
 	same(t, "number of disks without backups", len(without.VolumeClaimTemplates), 1)
-	if command := fmt.Sprint(without.Template.Spec.Containers[0].Command); strings.Contains(command, "--snapshot") {
+	if command := fmt.Sprint(without.Template.Spec.Containers[0].Command); strings.Contains(command, "--archive") {
 		t.Errorf("there are backups without a disk: %s", command)
+	}
+}
+
+func TestBucketReplacesTheDisk(t *testing.T) {
+	archive := values{"url": "s3://bucket/*", "recipients": []any{"age1a", "age1b"}, "interval": 0, "credentialsSecret": "aws"}
+	found := mustRender(t, values{"archive": archive, "serviceAccountName": "archiver"})
+	pod, removal := found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec
+
+	said := run(t, pod.Containers[0], "HOSTNAME=blue-kvorum-0")
+
+	if !strings.Contains(said, " --archive=s3://bucket/* --archive-recipients=age1a,age1b --archive-interval=0 ") {
+		t.Error(said)
+	}
+	same(t, "number of disks", len(found.set.Spec.VolumeClaimTemplates), 1)
+	same(t, "number of mounts", len(pod.Containers[0].VolumeMounts), 1)
+	same(t, "credentials", pod.Containers[0].EnvFrom[0].SecretRef.Name, "aws")
+	same(t, "service account", pod.ServiceAccountName, "archiver")
+	if removal.ServiceAccountName != "" || removal.Containers[0].EnvFrom != nil {
+		t.Error("the removal has access to the bucket")
 	}
 }
 
@@ -225,7 +245,8 @@ func TestRejectedValues(t *testing.T) {
 	stopping := stopped.DeepCopy()
 	stopping.Status.Replicas = 1
 	recovered := mustRender(t, recovery("past", "blue-kvorum-1", "data")).set
-	withoutBackups := mustRender(t, values{"backups": values{"size": ""}}).set
+	restoring := mustRender(t, recoveryWith("s3://bucket", values{"point": 7})).set
+	withoutBackups := mustRender(t, values{"archive": values{"size": ""}}).set
 	for _, example := range []struct {
 		before *appsv1.StatefulSet
 		set    values
@@ -239,6 +260,15 @@ func TestRejectedValues(t *testing.T) {
 		{nil, recovery("", "blue-kvorum-1", "data"), "recovery.id must"},
 		{nil, recovery("next", "kvorum-1", "data"), "recovery.pod must"},
 		{nil, recovery("next", "blue-kvorum-1", ""), "recovery.source must"},
+		{nil, values{"archive": values{"url": "s3://key:secret@bucket"}}, "archive.url must"},
+		{nil, values{"archive": values{"url": "bucket/prefix"}}, "archive.url must"},
+		{nil, values{"archive": values{"recipients": []any{"AGE-SECRET-KEY-1A"}}}, "archive.recipients must"},
+		{nil, recovery("next", "blue-kvorum-1", "s3://key:secret@bucket"), "recovery.source must"},
+		{nil, recoveryWith("s3://bucket", values{"point": "10m"}), "recovery.point must"},
+		{nil, recoveryWith("s3://bucket", values{"point": ""}), "recovery.point must"},
+		{nil, recoveryWith("s3://bucket", values{"incarnation": 1234567890123456}), "recovery.incarnation must"},
+		{restoring, recoveryWith("s3://bucket", values{"point": 7.0}), ""},
+		{restoring, recoveryWith("s3://bucket", values{"point": 8}), "all pods are stopped"},
 		{stopped, recovery("next", "blue-kvorum-1", "data"), ""},
 		{stopping, recovery("next", "blue-kvorum-1", "data"), "all pods are stopped"},
 		{recovered, recovery("next", "blue-kvorum-1", "data"), "all pods are stopped"},
@@ -251,7 +281,9 @@ func TestRejectedValues(t *testing.T) {
 		{seven, values{"replicas": 7, "clientTlsSecret": "new"}, ""},
 		{seven, values{"replicas": 4}, ""},
 		{withoutBackups, values{}, "kubectl delete statefulset -n prod blue-kvorum --cascade=orphan"},
-		{withoutBackups, values{"backups": values{"size": ""}}, ""},
+		{withoutBackups, values{"archive": values{"size": ""}}, ""},
+		{withoutBackups, values{"archive": values{"url": "s3://bucket"}}, ""},
+		{seven, values{"replicas": 7, "archive": values{"url": "s3://bucket"}}, "--cascade=orphan"},
 	} {
 		_, err := render(t, example.before, example.set)
 		if (err == nil) != (example.reason == "") || !strings.Contains(fmt.Sprint(err), example.reason) {
@@ -388,7 +420,7 @@ var programs = map[string]string{
   *"member list") [ -n "$MEMBERS" ] && echo "$MEMBERS" ;;
   "snapshot save"*) cp "${4#*=}/member/identity" "$3" ;;
   *"doctor -w json") echo "{\"incarnation\": \"${INCARNATION:-1d}\"}" ;;
-  "snapshot restore"*) mkdir -p "${4#*=}/member" && echo "restored $(cat "$3")" >"${4#*=}/member/identity" ;;
+  "snapshot restore"*) echo kvorum "$@" && mkdir -p "${4#*=}/member" && echo "restored $(cat "$3" 2>/dev/null)" >"${4#*=}/member/identity" ;;
   *) echo kvorum "$@" ;;
 esac`,
 	"timeout": `case "$4" in */blue-kvorum.prod.svc/*) exit ;; esac

@@ -42,7 +42,7 @@ func install(t *testing.T, subnet int) *cluster {
 		t.Skip("KVORUM does not name a launcher")
 	}
 	t.Parallel()
-	set := mustRender(t, values{"rootSecret": "admin", "backups": values{"size": ""}}).set
+	set := mustRender(t, values{"rootSecret": "admin", "archive": values{"size": ""}}).set
 	c := &cluster{t, t.TempDir(), subnet, set.Spec.Template.Spec.Containers[0], map[int]*exec.Cmd{}}
 	hosts := "127.0.0.1 localhost\n" + c.address(0) + " blue-kvorum.prod.svc\n"
 	for pod := range maxPods {

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,12 @@ import (
 
 func recovery(id, pod, source string) values {
 	return values{"recovery": values{"id": id, "pod": pod, "source": source}}
+}
+
+func recoveryWith(source string, more values) values {
+	set := recovery("first", "blue-kvorum-1", source)
+	maps.Copy(set["recovery"].(values), more)
+	return set
 }
 
 func TestScalingToZeroRemovesNothing(t *testing.T) {
@@ -40,6 +47,53 @@ func TestClusterFormsOnce(t *testing.T) {
 
 	if strings.Contains(said, "--initial-cluster") || !strings.Contains(said, "--join") {
 		t.Error(said)
+	}
+}
+
+func TestPointAppliesOnlyToArchives(t *testing.T) {
+	const bump = " --bump-revision=1000000000 --mark-compacted\n"
+	directory := writeVolume(t, volume{"data": "old"})
+	file := filepath.Join(directory, "data/member/identity")
+	for _, example := range []struct {
+		source string
+		more   values
+		flags  string
+	}{
+		{"s3://bucket/*", values{}, ""},
+		{"s3://bucket", values{"point": 2000004710.0}, " --to-revision=2000004710"},
+		{"s3://bucket", values{"point": "2026-03-01T14:05:00+01:00"}, " --to-time=2026-03-01T14:05:00+01:00"},
+		{directory, values{"point": "7", "incarnation": "blue-kvorum-1/00ab00ab00ab00ab.2"}, " --to-revision=7 --incarnation=blue-kvorum-1/00ab00ab00ab00ab.2"},
+		{file, values{"point": 7, "incarnation": "00ab00ab00ab00ab", "identitySecret": "key"}, ""},
+	} {
+		container := mustRender(t, recoveryWith(example.source, example.more)).set.Spec.Template.Spec.InitContainers[0]
+
+		said := run(t, container, "HOSTNAME=blue-kvorum-1")
+
+		if !strings.Contains(said, "restore "+example.source+" ") || !strings.Contains(said, "=blue-recovery-first"+example.flags+bump) {
+			t.Errorf("%v: %s", example, said)
+		}
+	}
+}
+
+func TestOnlyTheRecoveryHasThePrivateKey(t *testing.T) {
+	set := recoveryWith("s3://bucket", values{"identitySecret": "key"})
+	set["archive"] = values{"url": "s3://bucket", "credentialsSecret": "aws"}
+	pod := mustRender(t, set).set.Spec.Template.Spec
+	container, secret := pod.InitContainers[0], pod.Volumes[0]
+	mount, directory := container.VolumeMounts[1], t.TempDir()
+	container.Command[2] = strings.ReplaceAll(container.Command[2], mount.MountPath, directory)
+
+	same(t, "secret", secret.Secret.SecretName, "key")
+	same(t, "pods start without it", *secret.Secret.Optional, true)
+	same(t, "mount", mount.Name, secret.Name)
+	same(t, "mounts of the member", pod.Containers[0].VolumeMounts, container.VolumeMounts[:1])
+	same(t, "credentials", container.EnvFrom[0].SecretRef.Name, "aws")
+	if said, err := runIn(t, t.TempDir(), container, "HOSTNAME=blue-kvorum-1"); err == nil || !strings.Contains(said, "waiting for the entry") {
+		t.Errorf("without the key: %s", said)
+	}
+	check(t, os.WriteFile(directory+"/identity", nil, 0o600))
+	if said := run(t, container, "HOSTNAME=blue-kvorum-1"); !strings.Contains(said, " --identity="+directory+"/identity ") {
+		t.Errorf("with the key: %s", said)
 	}
 }
 

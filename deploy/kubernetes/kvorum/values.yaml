@@ -21,14 +21,25 @@ storage:
   size: 10Gi
   storageClass: ""
 
-# Each member writes periodic backups to a dedicated volume. A backup is about as large as the store, without its undo window.
-# These sizes suffice for stores of up to 2 GiB, the default quota. An empty size disables backups and the volume.
-#
-# Kubernetes cannot add this volume to a running cluster: see "Backups" in docs/operate/kubernetes.md.
-backups:
+# Continuous backups, to a bucket or to a volume. See "Backups" in docs/operate/kubernetes.md.
+archive:
+  # s3://bucket/prefix, or the path of a directory in extraVolumeMounts. If it is empty, each member gets a dedicated volume.
+  url: ""
+  # The size of that volume, which needs room for `keep` + 1 copies of the store, and for all writes since the oldest of them.
+  # Kubernetes cannot add it to a running cluster, or remove it. Without a URL or a size, there are no backups.
   size: 16Gi
-  interval: 4h
+  # The public age keys to encrypt to.
+  recipients: []
+  # A secret whose entries become environment variables, such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
+  credentialsSecret: ""
+  # The interval between uploads of changes. 0 archives only base backups.
+  interval: 1s
+  # The interval between base backups, and how many to retain.
+  baseInterval: 4h
   keep: 6
+
+# An existing service account for the members, for example one that has access to the archive's bucket.
+serviceAccountName: ""
 
 # Rebuilds the cluster from one pod, after quorum loss or from a backup. Follow docs/operate/kubernetes.md.
 recovery:
@@ -36,8 +47,15 @@ recovery:
   id: ""
   # The pod that starts the new cluster. The others join it.
   pod: ""
-  # "data" for that pod's data directory, "data-TIME" for one of its earlier ones, or the path of a backup in that pod.
+  # "data" for that pod's data directory, "data-TIME" for one of its earlier ones, s3://bucket/prefix, or the path of an archive or a
+  # backup file in that pod.
   source: ""
+  # The next three apply only to an archive. What to restore: "latest", a revision, or a time such as 2026-03-01T14:05:00Z.
+  point: latest
+  # Required if the archive has several incarnations.
+  incarnation: ""
+  # A secret whose entry `identity` is the private age key. Only the recovery container mounts it. Delete it after the recovery.
+  identitySecret: ""
   # Flags for `kvorum snapshot restore`. These make clients reload what they have cached.
   flags: [--bump-revision=1000000000, --mark-compacted]
 

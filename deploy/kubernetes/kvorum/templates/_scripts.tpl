@@ -38,7 +38,15 @@ restore() {
     kvorum snapshot save recovery.tmp/backup.db --data-dir="$source"
     source=recovery.tmp/backup.db
   fi
-  await "the backup $source" test -e "$source"
+  [[ $source == s3://* ]] || await "the backup $source" test -e "$source"
+  if [[ ! -f $source ]]; then # an archive
+    export JDK_JAVA_OPTIONS="${JDK_JAVA_OPTIONS:-} -Djava.io.tmpdir=$PWD/recovery.tmp" # the root file system is read-only
+    set --{{ include "kvorum.recoveryPoint" . }} "$@"
+    {{- with .Values.recovery.identitySecret }}
+    await "the entry 'identity' in the secret {{ . }}" test -e /etc/kvorum/archive/identity
+    set -- --identity=/etc/kvorum/archive/identity "$@"
+    {{- end }}
+  fi
   kvorum snapshot restore "$source" --data-dir=recovery.tmp/data --name="$HOSTNAME" --initial-cluster="$HOSTNAME=$peer_url" \
     --initial-advertise-peer-urls="$peer_url" --initial-cluster-token={{ .Release.Name }}-$recovery "$@"
   mv recovery.tmp/data $recovery.new
@@ -91,9 +99,10 @@ else
     echo "this pod has no data, and waits to join the cluster; if that has lost its quorum, see docs/operate/kubernetes.md"
   set -- --join={{ include "kvorum.url" . }} "$@"
 fi
-{{- with .Values.backups }}
-{{- if .size }}
-set -- --snapshot-dir=/var/backups/kvorum --snapshot-interval={{ .interval }} --snapshot-keep={{ .keep }} "$@"
+{{- if include "kvorum.archive" . }}
+{{- with .Values.archive }}
+set -- --archive={{ include "kvorum.archive" $ | squote }}{{ with .recipients }} --archive-recipients={{ join "," . }}{{ end }} \
+  --archive-interval={{ .interval }} --archive-base-interval={{ .baseInterval }} --archive-keep={{ .keep }} "$@"
 {{- end }}
 {{- end }}
 exec kvorum server --name="$HOSTNAME" --data-dir=data --auto-replace --listen-metrics-urls=http://0.0.0.0:2381 \

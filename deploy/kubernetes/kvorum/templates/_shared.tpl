@@ -26,7 +26,26 @@
 {{- end }}
 
 {{- define "kvorum.recovery" -}}
-{{ with .Values.recovery }}{{ .id }} from {{ .pod }}:{{ .source }}{{ end }}
+{{ with .Values.recovery }}{{ .id }} from {{ .pod }}:{{ .source }}{{ end }}{{ include "kvorum.recoveryPoint" . }}
+{{- end }}
+
+{{- /* The flags that select what to restore from an archive. Helm turns numbers into floats, which would print with an exponent. */}}
+{{- define "kvorum.recoveryPoint" -}}
+{{- with .Values.recovery }}
+{{- $point := kindIs "float64" .point | ternary (int64 .point) .point | toString }}
+{{- if regexMatch "^[0-9]+$" $point }} --to-revision={{ $point }}{{ else if ne $point "latest" }} --to-time={{ $point }}{{ end }}
+{{- with .incarnation }} --incarnation={{ . }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* The size of each member's volume for the archive, if it has one. */}}
+{{- define "kvorum.archiveSize" -}}
+{{ with .Values.archive }}{{ if not .url }}{{ .size }}{{ end }}{{ end }}
+{{- end }}
+
+{{- /* The value of --archive, if any. */}}
+{{- define "kvorum.archive" -}}
+{{ with .Values.archive }}{{ if or .url .size }}{{ default "/var/backups/kvorum" .url }}{{ end }}{{ end }}
 {{- end }}
 
 {{- /* The labels that select the pods of the members. */}}

@@ -2,10 +2,17 @@
 {{- $credentials := include "kvorum.credentials" . | fromYaml }}
 {{- $env := concat (default list $credentials.env) .Values.extraEnv }}
 {{- $mounts := list (dict "name" "data" "mountPath" "/var/lib/kvorum") }}
-{{- if .Values.backups.size }}
+{{- if include "kvorum.archiveSize" . }}
 {{- $mounts = append $mounts (dict "name" "backups" "mountPath" "/var/backups/kvorum") }}
 {{- end }}
 {{- $mounts = concat $mounts (default list $credentials.mounts) .Values.extraVolumeMounts }}
+{{- $volumes := concat (default list $credentials.volumes) .Values.extraVolumes }}
+{{- $recoveryMounts := $mounts }}
+{{- if and .Values.recovery.id .Values.recovery.identitySecret }}
+{{- /* Optional, so that pods still start once the secret has been deleted. */}}
+{{- $volumes = append $volumes (dict "name" "identity" "secret" (dict "secretName" .Values.recovery.identitySecret "optional" true)) }}
+{{- $recoveryMounts = append $mounts (dict "name" "identity" "mountPath" "/etc/kvorum/archive") }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -30,6 +37,9 @@ spec:
       labels: {{- include "kvorum.labels" . | nindent 8 }}
     spec:
       {{- include "kvorum.pod" . | nindent 6 }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . }}
+      {{- end }}
       terminationGracePeriodSeconds: 60
       affinity:
         podAntiAffinity:
@@ -54,7 +64,10 @@ spec:
             - name: RECOVERED
               valueFrom: {configMapKeyRef: {name: {{ include "kvorum.recoveryRecord" . }}, key: done, optional: true}}
             {{- with $env }}{{ toYaml . | nindent 12 }}{{ end }}
-          volumeMounts: {{ toJson $mounts }}
+          {{- with .Values.archive.credentialsSecret }}
+          envFrom: [{secretRef: {name: {{ . }}}}]
+          {{- end }}
+          volumeMounts: {{ toJson $recoveryMounts }}
       {{- end }}
       containers:
         - name: kvorum
@@ -74,6 +87,9 @@ spec:
               valueFrom: {configMapKeyRef: {name: {{ include "kvorum.formationRecord" . }}, key: done, optional: true}}
               {{- end }}
             {{- with $env }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with .Values.archive.credentialsSecret }}
+          envFrom: [{secretRef: {name: {{ . }}}}]
+          {{- end }}
           ports:
             - name: client
               containerPort: 2379
@@ -102,9 +118,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           volumeMounts: {{ toJson $mounts }}
-      volumes: {{ toJson (concat (default list $credentials.volumes) .Values.extraVolumes) }}
+      volumes: {{ toJson $volumes }}
   volumeClaimTemplates:
-    {{- range $disk, $size := dict "data" .Values.storage.size "backups" .Values.backups.size }}
+    {{- range $disk, $size := dict "data" .Values.storage.size "backups" (include "kvorum.archiveSize" .) }}
     {{- if $size }}
     - metadata:
         name: {{ $disk }}

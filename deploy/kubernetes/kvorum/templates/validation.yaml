@@ -12,6 +12,13 @@
 {{- fail "--force-new-cluster would turn every pod into a cluster of its own: set recovery.pod instead, as docs/operate/kubernetes.md describes" }}
 {{- end }}
 
+{{- if not (regexMatch "^(s3://[^'@?]+|/[^']+)?$" (include "kvorum.archive" .)) }}
+{{- fail "archive.url must be s3://bucket/prefix or an absolute path; credentials belong in archive.credentialsSecret" }}
+{{- end }}
+{{- if not (regexMatch "^(age1[0-9a-z]+(,age1[0-9a-z]+)*)?$" (join "," .Values.archive.recipients)) }}
+{{- fail "archive.recipients must be public age keys, which start with age1" }}
+{{- end }}
+
 {{- if or $recovery.id $recovery.pod $recovery.source }}
 {{- if not (regexMatch "^[a-z][-a-z0-9]*[a-z0-9]$" (toString $recovery.id)) }}
 {{- fail "recovery.id must be a name of lowercase letters, digits and hyphens, such as incident-7" }}
@@ -19,8 +26,14 @@
 {{- if not (regexMatch (printf "^%s-(0|[1-9][0-9]*)$" $name) (toString $recovery.pod)) }}
 {{- fail (printf "recovery.pod must name a pod, such as %s-0" $name) }}
 {{- end }}
-{{- if not (regexMatch "^(data(-[0-9A-Z]+)?|/[^']+)$" (toString $recovery.source)) }}
-{{- fail "recovery.source must be \"data\", \"data-TIME\" or the absolute path of a backup" }}
+{{- if not (regexMatch "^(data(-[0-9A-Z]+)?|s3://[^'@?]+|/[^']+)$" (toString $recovery.source)) }}
+{{- fail "recovery.source must be \"data\", \"data-TIME\", s3://bucket/prefix, or the absolute path of an archive or a backup" }}
+{{- end }}
+{{- if not (and (kindIs "string" $recovery.incarnation) (regexMatch `^(([-a-z0-9]+/)?[0-9a-f]{16}(\.[0-9]+)?)?$` (toString $recovery.incarnation))) }}
+{{- fail "recovery.incarnation must be a string, as shown by kvorum snapshot list: use --set-string" }}
+{{- end }}
+{{- if not (regexMatch `^( --to-revision=[1-9][0-9]*| --to-time=[-0-9]{10}T[0-9:.]+(Z|[-+][0-9:]+))?( --incarnation=\S+)?$` (include "kvorum.recoveryPoint" .)) }}
+{{- fail "recovery.point must be \"latest\", a revision, or a time such as 2026-03-01T14:05:00Z" }}
 {{- end }}
 {{- end }}
 
@@ -42,7 +55,7 @@
 {{- fail "a recovery requires that all pods are stopped: first upgrade with replicas=0, and wait until they are gone" }}
 {{- end }}
 {{- end }}
-{{- if and $.Values.backups.size (lt (len .spec.volumeClaimTemplates) 2) }}
-{{- fail (printf "Kubernetes cannot add the disk for backups to a running cluster: set backups.size=\"\", or first run kubectl delete statefulset -n %s %s --cascade=orphan" $.Release.Namespace $name) }}
+{{- if ne (empty (include "kvorum.archiveSize" $)) (lt (len .spec.volumeClaimTemplates) 2) }}
+{{- fail (printf "Kubernetes cannot add or remove the archive's volume in a running cluster: keep archive.url and archive.size as they were, or first run kubectl delete statefulset -n %s %s --cascade=orphan" $.Release.Namespace $name) }}
 {{- end }}
 {{- end }}
