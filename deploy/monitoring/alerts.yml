@@ -291,13 +291,29 @@ groups:
 
   - name: kvorum-backups
     rules:
+      # The age and the time of the latest base are NaN on a member that does not write the archive, so no comparison matches.
+      - alert: KvorumArchiveBehind
+        expr: kvorum_archive_age_seconds > 60 + 3 * (kvorum_archive_interval_seconds > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The archive that {{ $labels.instance }} writes is {{ $value | humanizeDuration }} behind.'
+          description: 'A restore would lose the writes of that period. "kvorum ctl doctor" and the log ("failed to write to the archive") give the reason.'
+          runbook: docs/operate/runbooks.md#backups-fail
+      - alert: KvorumArchiveGap
+        expr: increase(kvorum_archive_gaps_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has dropped history before it could archive it.'
+          description: 'Some revisions cannot be restored. The member starts over with a new base backup. "kvorum snapshot list" shows what can be restored.'
+          runbook: docs/operate/runbooks.md#the-archive-has-a-gap
       - alert: KvorumBackupOld
         expr: time() - kvorum_backup_last_success_timestamp_seconds > 3 * kvorum_backup_interval_seconds
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has not written a backup for {{ $value | humanizeDuration }}.'
-          description: 'Its log gives the reason ("failed to write backup"). Often the --snapshot-dir volume is full: enlarge it, or lower --snapshot-keep and delete old backups.'
+          summary: '{{ $labels.instance }} has not written a base backup for {{ $value | humanizeDuration }}.'
+          description: 'Its log gives the reason ("failed to write to the archive"). Check the credentials for a bucket, and the free space for the backup.'
           runbook: docs/operate/runbooks.md#backups-fail
 
   - name: kvorum-standby

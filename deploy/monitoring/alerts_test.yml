@@ -122,6 +122,18 @@ tests:
       - {series: 'kvorum_backup_interval_seconds{instance="without-backup"}', values: '1000x90'}
       - {series: 'kvorum_backup_last_success_timestamp_seconds{instance="late-backup"}', values: '2400x90'}
       - {series: 'kvorum_backup_interval_seconds{instance="late-backup"}', values: '1000x90'}
+      - {series: 'kvorum_backup_last_success_timestamp_seconds{instance="not-the-writer"}', values: 'NaN+0x90'}
+      - {series: 'kvorum_backup_interval_seconds{instance="not-the-writer"}', values: '1000x90'}
+      - {series: 'kvorum_archive_age_seconds{instance="archive-behind"}', values: '64x90'}
+      - {series: 'kvorum_archive_interval_seconds{instance="archive-behind"}', values: '1x90'}
+      - {series: 'kvorum_archive_age_seconds{instance="late-archive"}', values: '63x90'}
+      - {series: 'kvorum_archive_interval_seconds{instance="late-archive"}', values: '1x90'}
+      - {series: 'kvorum_archive_age_seconds{instance="only-bases"}', values: '3000x90'}
+      - {series: 'kvorum_archive_interval_seconds{instance="only-bases"}', values: '0x90'}
+      - {series: 'kvorum_archive_age_seconds{instance="not-the-writer"}', values: 'NaN+0x90'}
+      - {series: 'kvorum_archive_interval_seconds{instance="not-the-writer"}', values: '1x90'}
+      - {series: 'kvorum_archive_gaps_total{instance="recent-gap"}', values: '0x60 1x30'}
+      - {series: 'kvorum_archive_gaps_total{instance="old-gap"}', values: '0x10 1x80'}
 
       - {series: 'kvorum_scrub_last_success_timestamp_seconds{instance="unscrubbed"}', values: '0x90'}
       - {series: 'kvorum_scrub_interval_seconds{instance="unscrubbed"}', values: '500x90'}
@@ -200,6 +212,8 @@ tests:
           - {labels: '{alertname="KvorumQuotaNear", severity="critical", instance="nearly-full"}', value: 1}
           - {labels: '{alertname="KvorumQuotaSoonUsedUp", severity="warning", instance="growing-fast"}', value: 1}
           - {labels: '{alertname="KvorumFilesLarge", severity="warning", instance="fragmented"}', value: 1}
+          - {labels: '{alertname="KvorumArchiveBehind", severity="warning", instance="archive-behind"}', value: 1}
+          - {labels: '{alertname="KvorumArchiveGap", severity="warning", instance="recent-gap"}', value: 1}
           - {labels: '{alertname="KvorumBackupOld", severity="warning", instance="without-backup"}', value: 1}
           - {labels: '{alertname="KvorumStandbyStopped", severity="critical", instance="abandoned"}', value: 1}
           - {labels: '{alertname="KvorumStandbySourceFenced", severity="critical", instance="half-promoted"}', value: 1}
