@@ -17,8 +17,9 @@ x-member: &member
     - --initial-cluster=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
     - --auto-replace # a member that has lost its volume replaces itself
     - --formation-record=/var/lib/kvorum-formation/record # if all have lost theirs, they do not form an empty cluster
-    # For hourly backups, add '/mnt/backups:/var/backups/kvorum' to each member's volumes. It must be writable by UID 2379.
-    # - --snapshot-dir=/var/backups/kvorum
+    # For continuous backups, add '/mnt/backups:/var/backups/kvorum' to each member's volumes. It must be writable by UID 2379.
+    # For a bucket, use s3://BUCKET/PREFIX instead, and pass the AWS_… variables with `env_file`. See docs/operate/backup.md.
+    # - --archive=/var/backups/kvorum
 
 services:
   n1:
