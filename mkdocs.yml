@@ -93,6 +93,7 @@ nav:
           - Server and tools: spec/operations.md
           - Changes since etcd 3.4: spec/api-3.4-differences.md
           - Backup format: spec/snapshot-file.md
+          - Archive format: spec/archive.md
           - Raft: spec/raft.md
           - MVCC store: spec/mvcc.md
           - Code rules: spec/code.md
