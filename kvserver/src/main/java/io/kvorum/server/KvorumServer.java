@@ -1,9 +1,9 @@
 package io.kvorum.server;
 
-import io.kvorum.backup.archive.ArchiveProvider;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.backup.archive.ArchiveProvider;
 import io.kvorum.common.PortReservations;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.ConfigException;

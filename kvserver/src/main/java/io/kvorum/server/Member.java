@@ -1,6 +1,5 @@
 package io.kvorum.server;
 
-import io.kvorum.backup.archive.Archiver;
 import static io.kvorum.server.MemberHost.CLOCK;
 import static io.kvorum.server.config.Settings.AUDIT_LOG;
 import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
@@ -25,6 +24,7 @@ import static io.kvorum.server.config.Settings.STRICT_RECONFIG_CHECK;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.backup.archive.Archiver;
 import io.kvorum.common.DirectoryChangedException;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchHub;
@@ -36,6 +36,7 @@ import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.data.UndoWindowTrimmer;
 import io.kvorum.replica.integrity.CheckIntervals;
 import io.kvorum.replica.integrity.CorruptAlarm;
 import io.kvorum.replica.integrity.CorruptionLatch;
@@ -50,7 +51,6 @@ import io.kvorum.replica.maintenance.AutoCompactor;
 import io.kvorum.replica.maintenance.CompactionPolicy;
 import io.kvorum.replica.maintenance.QuotaCompactor;
 import io.kvorum.replica.maintenance.StorageQuota;
-import io.kvorum.replica.maintenance.UndoWindowTrimmer;
 import io.kvorum.replica.membership.ClusterVersionMonitor;
 import io.kvorum.replica.membership.LearnerPromoter;
 import io.kvorum.replica.membership.ReconfigurationChecks;
@@ -821,7 +821,9 @@ final class Member implements AutoCloseable {
                 store,
                 backups,
                 replica.clusterState().incarnation(),
-                () -> (replica.isLeader() || !archive.isShared()) && !replica.clusterState().isCopying(),
+                () ->
+                    (replica.isLeader() || !archive.isShared())
+                        && !replica.clusterState().isCopying(),
                 replica.reads()::whenReady,
                 storage.tempDirectory(),
                 threads.pools().backups(),

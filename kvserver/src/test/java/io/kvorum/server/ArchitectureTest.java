@@ -90,14 +90,17 @@ class ArchitectureTest {
 
   /// Code that reads keys for a client must declare them and be authorized. [MaintenanceService]
   /// only hashes the store, and its methods require the `root` role. `MemberProbes` and a standby
-  /// return nothing that they read.
+  /// return nothing that they read, `doctor` shows what `HistorySourceMonitor` finds only to
+  /// `root`, and the `Backup` classes read a file that the operator has supplied.
   @Test
   void keys_readByServices_onlyThroughAccessControl() {
     noClasses()
         .that()
         .doNotHaveFullyQualifiedName(AccessControl.class.getName())
         .and()
-        .haveNameNotMatching(".*[.](MemberProbes|standby[.].*)")
+        .haveNameNotMatching(".*[.](MemberProbes|standby[.].*|HistorySourceMonitor)")
+        .and()
+        .haveNameNotMatching(".*[.]inspect[.]Backup(Comparison|Inspector)")
         .and()
         .doNotHaveFullyQualifiedName(MaintenanceService.class.getName())
         .should()

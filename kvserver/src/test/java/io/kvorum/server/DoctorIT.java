@@ -284,7 +284,9 @@ class DoctorIT {
             ANONYMOUS,
             it -> messages(it, "backup", WARNING).toString().contains("cannot write"));
 
-    assertThat(message(response, "backup", WARNING)).contains("base.part").endsWith("No backup is known yet.");
+    assertThat(message(response, "backup", WARNING))
+        .contains("base.part")
+        .endsWith("No backup is known yet.");
     assertThat(message(response, "certificates", WARNING))
         .isEqualTo("The client certificate of n1 expires in 3 days.");
     assertThat(message(response, "certificates", CRITICAL))

@@ -1,10 +1,10 @@
 package io.kvorum.server;
 
-import io.kvorum.backup.archive.DirectoryStore;
 import static io.kvorum.server.RunningMember.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.backup.archive.DirectoryStore;
 import io.kvorum.backup.archive.Timeline;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;

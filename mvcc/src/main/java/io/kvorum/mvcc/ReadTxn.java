@@ -1,13 +1,11 @@
 package io.kvorum.mvcc;
 
-import java.util.function.BiPredicate;
-import java.util.List;
-import io.kvorum.mvcc.rocks.HistoryIterator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
+import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.KeyUsage;
 import io.kvorum.mvcc.rocks.LeaseTable;
@@ -18,9 +16,11 @@ import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoredRecord;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -268,10 +268,13 @@ public final class ReadTxn implements AutoCloseable {
         readRetained(
             after,
             () -> {
-              try (HistoryIterator entries = new HistoryTable(view).scan(after + 1, currentRevision())) {
+              try (HistoryIterator entries =
+                  new HistoryTable(view).scan(after + 1, currentRevision())) {
                 HistoryEntry entry = entries.next();
                 while (entry != null
-                    && visitor.test(Change.load(view, entry.key(), entry.newRecord()), Optional.ofNullable(entry.metadata()))) {
+                    && visitor.test(
+                        Change.load(view, entry.key(), entry.newRecord()),
+                        Optional.ofNullable(entry.metadata()))) {
                   entry = entries.next();
                 }
                 return entry == null;
@@ -289,14 +292,16 @@ public final class ReadTxn implements AutoCloseable {
     return pinnedState.state().liveHashSum();
   }
 
-  /// Returns a hash that changes with the leases, the auth records and the metadata, in constant time.
+  /// Returns a hash that changes with the leases, the auth records and the metadata, in constant
+  /// time.
   public long metadataHash() {
     return pinnedState.metadataHash();
   }
 
   /// Returns all leases.
   public List<LeaseRecord> leases() {
-    return runReportingFailures(() -> LeaseTable.all(view()).stream().map(MvccStore::toLeaseRecord).toList());
+    return runReportingFailures(
+        () -> LeaseTable.all(view()).stream().map(MvccStore::toLeaseRecord).toList());
   }
 
   /// Returns all auth records, without decoding them.

@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// The past according to an archive. It resolves each request's times to revisions, and restores only
-/// what that request needs.
+/// The past according to an archive. It resolves each request's times to revisions, and restores
+/// only what that request needs.
 final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
   private final OpenArchive archive;
   private final AdminSession session;
@@ -65,9 +65,13 @@ final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
   }
 
   @Override
-  public RollbackResponse rollback(RollbackRequest request, Consumer<RollbackResponse> consumer, CompletableFuture<?> interruption) {
+  public RollbackResponse rollback(
+      RollbackRequest request,
+      Consumer<RollbackResponse> consumer,
+      CompletableFuture<?> interruption) {
     long to = resolve(request.getTo());
-    return restore(to, to).rollback(request.toBuilder().setTo(at(to)).build(), consumer, interruption);
+    return restore(to, to)
+        .rollback(request.toBuilder().setTo(at(to)).build(), consumer, interruption);
   }
 
   private static RevisionSelector at(long revision) {
@@ -88,8 +92,14 @@ final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
       Timeline.Plan plan = archive.timeline().plan(Math.min(one, other), Math.max(one, other));
       if (!restoredPlan.equals(Optional.of(plan))) {
         close();
-        context.warn("Restoring %d MiB from the archive.".formatted(Math.ceilDiv(plan.bytes(), 1 << 20)));
-        restored = Optional.of(new BackupHistory(BackupInspector.open(archive.reader(), plan, ScratchDirectory.create().path(), this), session));
+        context.warn(
+            "Restoring %d MiB from the archive.".formatted(Math.ceilDiv(plan.bytes(), 1 << 20)));
+        restored =
+            Optional.of(
+                new BackupHistory(
+                    BackupInspector.open(
+                        archive.reader(), plan, ScratchDirectory.create().path(), this),
+                    session));
         restoredPlan = Optional.of(plan);
       }
       return restored.orElseThrow();

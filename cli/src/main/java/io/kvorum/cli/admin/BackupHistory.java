@@ -18,45 +18,45 @@ import java.util.function.Supplier;
 
 /// The past according to a restored backup.
 record BackupHistory(BackupInspector backup, AdminSession session) implements HistorySource {
-    @Override
-    public HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer) {
-      return call(() -> backup.history(request, consumer));
-    }
+  @Override
+  public HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer) {
+    return call(() -> backup.history(request, consumer));
+  }
 
-    @Override
-    public DiffResponse diff(DiffRequest request, Consumer<DiffResponse> consumer) {
-      return call(
-          () ->
-              request.getTo().equals(RevisionSelector.getDefaultInstance())
-                  ? backup.diff(request, session.client(), consumer)
-                  : backup.diff(request, consumer));
-    }
+  @Override
+  public DiffResponse diff(DiffRequest request, Consumer<DiffResponse> consumer) {
+    return call(
+        () ->
+            request.getTo().equals(RevisionSelector.getDefaultInstance())
+                ? backup.diff(request, session.client(), consumer)
+                : backup.diff(request, consumer));
+  }
 
-    @Override
-    public RollbackResponse rollback(
-        RollbackRequest request,
-        Consumer<RollbackResponse> consumer,
-        CompletableFuture<?> interruption) {
-      Consumer<RollbackResponse> interruptible = consumer.andThen(_ -> interruption.getNow(null));
-      return call(() -> backup.rollback(request, session.client(), interruptible));
-    }
+  @Override
+  public RollbackResponse rollback(
+      RollbackRequest request,
+      Consumer<RollbackResponse> consumer,
+      CompletableFuture<?> interruption) {
+    Consumer<RollbackResponse> interruptible = consumer.andThen(_ -> interruption.getNow(null));
+    return call(() -> backup.rollback(request, session.client(), interruptible));
+  }
 
-    private static <T> T call(Supplier<T> method) {
-      try {
-        return method.get();
-      } catch (StatusRuntimeException e) {
-        throw new CommandException(String.valueOf(e.getStatus().getDescription()));
-      } catch (CompletionException e) {
-        throw e.getCause() instanceof RuntimeException cause ? cause : e;
-      }
-    }
-
-    @Override
-    public void close() {
-      try {
-        backup.close();
-      } catch (IOException e) {
-        throw new CommandException(e);
-      }
+  private static <T> T call(Supplier<T> method) {
+    try {
+      return method.get();
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(String.valueOf(e.getStatus().getDescription()));
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
   }
+
+  @Override
+  public void close() {
+    try {
+      backup.close();
+    } catch (IOException e) {
+      throw new CommandException(e);
+    }
+  }
+}

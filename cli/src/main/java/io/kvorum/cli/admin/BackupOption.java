@@ -23,7 +23,8 @@ final class BackupOption {
   @Option(
       names = "--backup",
       paramLabel = "<file|archive>",
-      description = "Read the past from this backup or archive, which is restored into a temporary directory.")
+      description =
+          "Read the past from this backup or archive, which is restored into a temporary directory.")
   private @Nullable String location;
 
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
@@ -34,7 +35,9 @@ final class BackupOption {
 
   /// Returns the options as a user would type them.
   List<String> toArguments() {
-    return location == null ? List.of() : Stream.concat(Stream.of("--backup", location), archive.toArguments().stream()).toList();
+    return location == null
+        ? List.of()
+        : Stream.concat(Stream.of("--backup", location), archive.toArguments().stream()).toList();
   }
 
   /// Returns the backup if there is one, and otherwise the cluster.
@@ -45,7 +48,8 @@ final class BackupOption {
     try {
       return Archives.isArchive(location)
           ? new ArchiveHistory(archive.open(location), session, context)
-          : new BackupHistory(BackupInspector.open(Path.of(location), ScratchDirectory.create().path()), session);
+          : new BackupHistory(
+              BackupInspector.open(Path.of(location), ScratchDirectory.create().path()), session);
     } catch (IOException | StoreOpenException | StorageException e) {
       throw new CommandException("cannot read the backup " + location + ": " + ErrorMessages.of(e));
     }

@@ -10,14 +10,16 @@ import io.kvorum.proto.admin.RollbackResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Where the past comes from: the cluster's own history, a backup, or an archive. The methods block, pass
-/// each response to a consumer, and return the last one.
+/// Where the past comes from: the cluster's own history, a backup, or an archive. The methods
+/// block, pass each response to a consumer, and return the last one.
 interface HistorySource extends AutoCloseable {
   @CanIgnoreReturnValue
   HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer);
 
   DiffResponse diff(DiffRequest request, Consumer<DiffResponse> consumer);
 
+  /// Previews or runs a rollback.
+  ///
   /// @param interruption fails to make this method throw the same exception as soon as possible
   RollbackResponse rollback(
       RollbackRequest request,

@@ -29,14 +29,16 @@ final class AgeKeys {
         recipients.add(X25519RecipientStanzaWriterFactory.newRecipientStanzaWriter(key.strip()));
       } catch (GeneralSecurityException | IllegalArgumentException _) {
         throw new IllegalArgumentException(
-            "recipient %d is not a public age key, which starts with age1".formatted(recipients.size() + 1));
+            "recipient %d is not a public age key, which starts with age1"
+                .formatted(recipients.size() + 1));
       }
     }
     return out -> {
       try {
         synchronized (recipients) { // each has one key generator
           return Channels.newOutputStream(
-              new StandardEncryptingChannelFactory().newEncryptingChannel(Channels.newChannel(out), recipients));
+              new StandardEncryptingChannelFactory()
+                  .newEncryptingChannel(Channels.newChannel(out), recipients));
         }
       } catch (GeneralSecurityException e) {
         throw new IOException("cannot encrypt", e);
@@ -62,7 +64,8 @@ final class AgeKeys {
     return in -> {
       try {
         return Channels.newInputStream(
-            new StandardDecryptingChannelFactory().newDecryptingChannel(Channels.newChannel(in), identities));
+            new StandardDecryptingChannelFactory()
+                .newDecryptingChannel(Channels.newChannel(in), identities));
       } catch (GeneralSecurityException | IllegalArgumentException _) {
         throw new IOException("it is not encrypted to any key in " + identityFile);
       }

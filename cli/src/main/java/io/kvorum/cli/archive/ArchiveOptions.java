@@ -17,10 +17,16 @@ import picocli.CommandLine.Option;
 
 /// The options for reading an archive.
 public final class ArchiveOptions {
-  @Option(names = "--identity", paramLabel = "<file>", description = "File with the private age key of an encrypted archive.")
+  @Option(
+      names = "--identity",
+      paramLabel = "<file>",
+      description = "File with the private age key of an encrypted archive.")
   private @Nullable Path identity;
 
-  @Option(names = "--incarnation", paramLabel = "<id>", description = "Incarnation to read, if the archive has several.")
+  @Option(
+      names = "--incarnation",
+      paramLabel = "<id>",
+      description = "Incarnation to read, if the archive has several.")
   private String incarnation = "";
 
   /// Returns the options as a user would type them.
@@ -39,7 +45,8 @@ public final class ArchiveOptions {
   public static List<Timeline> list(ObjectStore store) throws IOException {
     List<Timeline> timelines = Timeline.listAll(store);
     if (timelines.isEmpty()) {
-      throw new CommandException(store + " has no backups; give the location that the members have as --archive");
+      throw new CommandException(
+          store + " has no backups; give the location that the members have as --archive");
     }
     return timelines;
   }
@@ -54,19 +61,28 @@ public final class ArchiveOptions {
 
   /// Lists an archive, and selects a timeline. Of several members' copies, that is the longest.
   public OpenArchive open(String location) throws IOException {
-    Optional<Decryption> keys = identity == null ? Optional.empty() : Optional.of(AgeKeys.decryptWith(identity));
+    Optional<Decryption> keys =
+        identity == null ? Optional.empty() : Optional.of(AgeKeys.decryptWith(identity));
     ObjectStore store = openStore(location);
     List<Timeline> all = list(store);
     List<Timeline> selected =
         all.stream()
-            .filter(it -> incarnation.isEmpty() || incarnation.equals(it.name()) || incarnation.equals(it.directory()))
+            .filter(
+                it ->
+                    incarnation.isEmpty()
+                        || incarnation.equals(it.name())
+                        || incarnation.equals(it.directory()))
             .toList();
     if (selected.stream().map(Timeline::name).distinct().count() != 1) {
       throw CommandException.badArguments(
           "choose an incarnation with --incarnation: %s; `kvorum snapshot list` describes them"
               .formatted(String.join(", ", all.stream().map(Timeline::name).distinct().toList())));
     }
-    Timeline longest = Collections.max(selected, Comparator.comparing((Timeline it) -> !it.bases().isEmpty()).thenComparingLong(Timeline::lastRevision));
+    Timeline longest =
+        Collections.max(
+            selected,
+            Comparator.comparing((Timeline it) -> !it.bases().isEmpty())
+                .thenComparingLong(Timeline::lastRevision));
     return new OpenArchive(new ArchiveReader(store, keys), longest);
   }
 }

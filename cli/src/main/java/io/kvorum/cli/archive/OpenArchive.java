@@ -2,7 +2,6 @@ package io.kvorum.cli.archive;
 
 import io.kvorum.backup.archive.ArchiveReader;
 import io.kvorum.backup.archive.Timeline;
-import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.proto.admin.RevisionSelector;
 import java.io.IOException;
 import java.time.Instant;
@@ -14,8 +13,10 @@ public record OpenArchive(ArchiveReader reader, Timeline timeline) {
     return switch (selector.getSelectorCase()) {
       case SELECTOR_NOT_SET -> timeline.lastRevision();
       case REVISION -> selector.getRevision();
-      case TIME_MILLIS -> reader.revisionAt(timeline, Instant.ofEpochMilli(selector.getTimeMillis()));
-      case AGE_MILLIS -> reader.revisionAt(timeline, Instant.now().minusMillis(selector.getAgeMillis()));
+      case TIME_MILLIS ->
+          reader.revisionAt(timeline, Instant.ofEpochMilli(selector.getTimeMillis()));
+      case AGE_MILLIS ->
+          reader.revisionAt(timeline, Instant.now().minusMillis(selector.getAgeMillis()));
     };
   }
 }

@@ -1,7 +1,5 @@
 package io.kvorum.cli.archive;
 
-import java.nio.channels.Channels;
-import software.amazon.awssdk.utils.io.LengthAwareInputStream;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.backup.archive.ObjectStore;
@@ -9,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -38,6 +37,7 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.utils.Md5Utils;
+import software.amazon.awssdk.utils.io.LengthAwareInputStream;
 
 /// An archive in an S3-compatible bucket. The credentials, the region, and the endpoint come from
 /// the SDK's standard sources.
@@ -68,11 +68,16 @@ final class S3Store implements ObjectStore {
   /// Other servers than Amazon's rarely have a DNS name per bucket, or the newer kinds of checksum.
   private static S3Client newClient() {
     Supplier<S3ClientBuilder> builder =
-        () -> S3Client.builder()
-            .httpClientBuilder(UrlConnectionHttpClient.builder().connectionTimeout(SOCKET_TIMEOUT).socketTimeout(SOCKET_TIMEOUT))
-            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(it -> it.chunkedEncodingEnabled(false).expectContinueEnabled(false));
+        () ->
+            S3Client.builder()
+                .httpClientBuilder(
+                    UrlConnectionHttpClient.builder()
+                        .connectionTimeout(SOCKET_TIMEOUT)
+                        .socketTimeout(SOCKET_TIMEOUT))
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                .serviceConfiguration(
+                    it -> it.chunkedEncodingEnabled(false).expectContinueEnabled(false));
     Region region = region();
     S3Client amazon = builder.get().region(region).build();
     if (amazon.serviceClientConfiguration().endpointOverride().isEmpty()) {
@@ -106,12 +111,16 @@ final class S3Store implements ObjectStore {
   public List<String> listDirectories() throws IOException {
     return listPages(ListObjectsV2Request.builder().prefix(prefix).delimiter("/")).stream()
         .flatMap(page -> page.commonPrefixes().stream())
-        .map(directory -> directory.prefix().substring(prefix.length(), directory.prefix().length() - 1))
+        .map(
+            directory ->
+                directory.prefix().substring(prefix.length(), directory.prefix().length() - 1))
         .toList();
   }
 
-  private List<ListObjectsV2Response> listPages(ListObjectsV2Request.Builder request) throws IOException {
-    return call(() -> client().listObjectsV2Paginator(request.bucket(bucket).build()).stream().toList());
+  private List<ListObjectsV2Response> listPages(ListObjectsV2Request.Builder request)
+      throws IOException {
+    return call(
+        () -> client().listObjectsV2Paginator(request.bucket(bucket).build()).stream().toList());
   }
 
   @Override
@@ -123,24 +132,52 @@ final class S3Store implements ObjectStore {
     }
     Part all = new Part(file, 0, bytes);
     String md5 = all.md5();
-    var _ = call(() -> client().putObject(it -> it.bucket(bucket).key(prefix + name).contentMD5(md5), all.body()));
+    var _ =
+        call(
+            () ->
+                client()
+                    .putObject(
+                        it -> it.bucket(bucket).key(prefix + name).contentMD5(md5), all.body()));
   }
 
   private void putInParts(String key, Path file, long bytes) throws IOException {
-    String id = call(() -> client().createMultipartUpload(it -> it.bucket(bucket).key(key))).uploadId();
+    String id =
+        call(() -> client().createMultipartUpload(it -> it.bucket(bucket).key(key))).uploadId();
     try {
       List<CompletedPart> parts = new ArrayList<>();
       for (long offset = 0; offset < bytes; offset += PART_BYTES) {
         int number = parts.size() + 1;
         Part part = new Part(file, offset, Math.min(PART_BYTES, bytes - offset));
         String md5 = part.md5();
-        String tag = call(() -> client().uploadPart(it -> it.bucket(bucket).key(key).uploadId(id).partNumber(number).contentMD5(md5), part.body())).eTag();
+        String tag =
+            call(() ->
+                    client()
+                        .uploadPart(
+                            it ->
+                                it.bucket(bucket)
+                                    .key(key)
+                                    .uploadId(id)
+                                    .partNumber(number)
+                                    .contentMD5(md5),
+                            part.body()))
+                .eTag();
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
       }
-      var _ = call(() -> client().completeMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(id).multipartUpload(upload -> upload.parts(parts))));
+      var _ =
+          call(
+              () ->
+                  client()
+                      .completeMultipartUpload(
+                          it ->
+                              it.bucket(bucket)
+                                  .key(key)
+                                  .uploadId(id)
+                                  .multipartUpload(upload -> upload.parts(parts))));
     } catch (IOException failure) {
       try {
-        var _ = call(() -> client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(id)));
+        var _ =
+            call(
+                () -> client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(id)));
       } catch (IOException e) {
         failure.addSuppressed(e);
       }
@@ -151,7 +188,8 @@ final class S3Store implements ObjectStore {
   /// A range of a file, which is read again for each attempt instead of being held in memory.
   private record Part(Path file, long offset, long bytes) {
     InputStream open() throws IOException {
-      return new LengthAwareInputStream(Channels.newInputStream(Files.newByteChannel(file).position(offset)), bytes);
+      return new LengthAwareInputStream(
+          Channels.newInputStream(Files.newByteChannel(file).position(offset)), bytes);
     }
 
     String md5() throws IOException {
@@ -207,12 +245,17 @@ final class S3Store implements ObjectStore {
       case Error error -> throw error;
       case NoSuchKeyException _ -> new NoSuchFileException(toString());
       case AwsServiceException e ->
-          new IOException("%s answered %d %s".formatted(this, e.statusCode(), Objects.toString(e.awsErrorDetails().errorCode(), "")).strip());
+          new IOException(
+              "%s answered %d %s"
+                  .formatted(
+                      this, e.statusCode(), Objects.toString(e.awsErrorDetails().errorCode(), ""))
+                  .strip());
       default -> {
         String message = String.valueOf(failure.getMessage());
         yield new IOException(
             message.startsWith("Unable to load credentials")
-                ? "no credentials for %s: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile, or a role".formatted(this)
+                ? "no credentials for %s: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile, or a role"
+                    .formatted(this)
                 : "cannot reach %s: %s".formatted(this, message));
       }
     };

@@ -31,15 +31,22 @@ final class ArchiveRestorer implements ArchiveReader.Listener {
   }
 
   /// Creates a member, and returns its revision.
-  long restore(BackupRestore.Target target, long revisionBump) throws IOException, DataDirectoryException {
+  long restore(BackupRestore.Target target, long revisionBump)
+      throws IOException, DataDirectoryException {
     context.warn(
         "restoring revision %d of incarnation %s, from the base at revision %d and %d segments"
-            .formatted(plan.revision(), plan.timeline().directory(), plan.base().revision(), plan.segments().size()));
-    return new ArchiveRestore(reader, plan, revisionBump, target).run(LogOptions.defaults(System::nanoTime), this);
+            .formatted(
+                plan.revision(),
+                plan.timeline().directory(),
+                plan.base().revision(),
+                plan.segments().size()));
+    return new ArchiveRestore(reader, plan, revisionBump, target)
+        .run(LogOptions.defaults(System::nanoTime), this);
   }
 
   /// Creates a member that is never started, and returns its data directory.
-  Path restoreInto(ScratchDirectory scratch, long revisionBump) throws IOException, DataDirectoryException {
+  Path restoreInto(ScratchDirectory scratch, long revisionBump)
+      throws IOException, DataDirectoryException {
     Path directory = scratch.path().resolve("data");
     var _ = restore(new NewMemberOptions().target(directory), revisionBump);
     return directory;

@@ -31,7 +31,9 @@ final class ListCommand implements Callable<Integer> {
   }
 
   private void print(Timeline timeline) {
-    List<ArchiveObject> objects = Stream.<ArchiveObject>concat(timeline.bases().stream(), timeline.segments().stream()).toList();
+    List<ArchiveObject> objects =
+        Stream.<ArchiveObject>concat(timeline.bases().stream(), timeline.segments().stream())
+            .toList();
     context.println(
         "incarnation %s: bases %d, segments %d, %d MiB, %s"
             .formatted(
@@ -39,7 +41,9 @@ final class ListCommand implements Callable<Integer> {
                 timeline.bases().size(),
                 timeline.segments().size(),
                 Math.ceilDiv(objects.stream().mapToLong(it -> it.content().bytes()).sum(), 1 << 20),
-                objects.stream().allMatch(it -> it.content().isEncrypted()) ? "encrypted" : "not encrypted"));
+                objects.stream().allMatch(it -> it.content().isEncrypted())
+                    ? "encrypted"
+                    : "not encrypted"));
     for (Timeline.Span span : timeline.spans()) {
       String last = span.last().equals(span.first()) ? "" : " to " + describe(span.last());
       context.println("  revision " + describe(span.first()) + last);

@@ -22,7 +22,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "restore", description = "Create a new member's data directory from a backup or an archive.")
+@Command(
+    name = "restore",
+    description = "Create a new member's data directory from a backup or an archive.")
 final class RestoreCommand implements Callable<Integer> {
   private static final long DEFAULT_ARCHIVE_BUMP = 1_000_000_000;
 
@@ -52,7 +54,11 @@ final class RestoreCommand implements Callable<Integer> {
       description = "Compact the history up to the bumped revision.")
   private boolean markCompacted;
 
-  @Option(names = "--output", paramLabel = "<file>", description = "Turn an archive into this unencrypted backup file, instead of a data directory.")
+  @Option(
+      names = "--output",
+      paramLabel = "<file>",
+      description =
+          "Turn an archive into this unencrypted backup file, instead of a data directory.")
   private @Nullable Path output;
 
   /// Accepted so that etcdutl scripts keep working. These tune etcd's storage engine.
@@ -94,7 +100,8 @@ final class RestoreCommand implements Callable<Integer> {
     point.checkForFile();
     long bump = bumpOr(0);
     if (markCompacted != (bump > 0)) {
-      throw CommandException.badArguments("--bump-revision and --mark-compacted must be used together");
+      throw CommandException.badArguments(
+          "--bump-revision and --mark-compacted must be used together");
     }
     if (output != null) {
       throw CommandException.badArguments("--output applies only to an archive");
@@ -116,7 +123,8 @@ final class RestoreCommand implements Callable<Integer> {
     ArchiveRestorer archive = point.open(source, context);
     if (point.revision().isEmpty() && target.bootstrap().members().size() > 1) {
       throw CommandException.badArguments(
-          "all members must restore the same point; run this on each of them with --to-revision %d instead".formatted(archive.plan().revision()));
+          "all members must restore the same point; run this on each of them with --to-revision %d instead"
+              .formatted(archive.plan().revision()));
     }
     report(target, archive.restore(target, bump), bump);
   }
@@ -126,11 +134,13 @@ final class RestoreCommand implements Callable<Integer> {
       throw new CommandException(file + " exists already");
     }
     ArchiveRestorer archive = point.open(source, context);
-    try (var scratch = ScratchDirectory.createIn(requireNonNull(file.toAbsolutePath().getParent()))) {
+    try (var scratch =
+        ScratchDirectory.createIn(requireNonNull(file.toAbsolutePath().getParent()))) {
       new OfflineBackup(archive.restoreInto(scratch, bumpOr(0)), Optional.empty())
           .saveTo(file, LogOptions.defaults(System::nanoTime));
     }
-    context.warn("saved revision %d of %s as %s".formatted(archive.plan().revision(), source, file));
+    context.warn(
+        "saved revision %d of %s as %s".formatted(archive.plan().revision(), source, file));
   }
 
   private void report(BackupRestore.Target target, long revision, long bump) {
@@ -141,6 +151,7 @@ final class RestoreCommand implements Callable<Integer> {
               + " will silently miss changes. Restart those clients, or restore every member with"
               + " --bump-revision 1000000000 --mark-compacted.");
     }
-    context.warn("restored " + source + " to " + target.dataDirectory() + ", at revision " + revision);
+    context.warn(
+        "restored " + source + " to " + target.dataDirectory() + ", at revision " + revision);
   }
 }

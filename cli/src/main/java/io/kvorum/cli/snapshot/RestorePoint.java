@@ -14,10 +14,16 @@ import picocli.CommandLine.Option;
 
 /// The options that select what to restore.
 final class RestorePoint {
-  @Option(names = "--to-revision", paramLabel = "<revision>", description = "Restore the keys as of this revision (default: the latest).")
+  @Option(
+      names = "--to-revision",
+      paramLabel = "<revision>",
+      description = "Restore the keys as of this revision (default: the latest).")
   private @Nullable String revision; // not a number, so that a time gets a helpful error
 
-  @Option(names = "--to-time", paramLabel = "<time>", description = "Restore an archive as of a time (14:05 or RFC 3339) or an age (10m).")
+  @Option(
+      names = "--to-time",
+      paramLabel = "<time>",
+      description = "Restore an archive as of a time (14:05 or RFC 3339) or an age (10m).")
   private @Nullable RevisionArgument time;
 
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
@@ -27,24 +33,32 @@ final class RestorePoint {
       return revision == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(revision));
     } catch (NumberFormatException _) {
       throw CommandException.badArguments(
-          "--to-revision must be a revision number, not \"%s\": a backup does not record times, and an archive takes --to-time".formatted(revision));
+          "--to-revision must be a revision number, not \"%s\": a backup does not record times, and an archive takes --to-time"
+              .formatted(revision));
     }
   }
 
   /// Rejects the options that a backup file cannot honor.
   void checkForFile() {
     if (time != null || !archive.toArguments().isEmpty()) {
-      throw CommandException.badArguments("--to-time, --identity, and --incarnation apply only to an archive");
+      throw CommandException.badArguments(
+          "--to-time, --identity, and --incarnation apply only to an archive");
     }
   }
 
   /// Lists an archive, and resolves the point to a revision.
   ArchiveRestorer open(String location, CommandContext context) throws IOException {
     if (time != null && (revision != null || time instanceof RevisionArgument.Revision)) {
-      throw CommandException.badArguments("give either a revision as --to-revision, or a time as --to-time");
+      throw CommandException.badArguments(
+          "give either a revision as --to-revision, or a time as --to-time");
     }
     OpenArchive opened = archive.open(location);
-    long resolved = revision != null ? revision().orElseThrow() : opened.resolve(time == null ? RevisionSelector.getDefaultInstance() : time.selector());
-    return new ArchiveRestorer(opened.reader(), opened.timeline().plan(resolved, resolved), context);
+    long resolved =
+        revision != null
+            ? revision().orElseThrow()
+            : opened.resolve(
+                time == null ? RevisionSelector.getDefaultInstance() : time.selector());
+    return new ArchiveRestorer(
+        opened.reader(), opened.timeline().plan(resolved, resolved), context);
   }
 }

@@ -12,7 +12,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "verify", description = "Prove that an archive can be restored, in a scratch directory.")
+@Command(
+    name = "verify",
+    description = "Prove that an archive can be restored, in a scratch directory.")
 final class VerifyCommand implements Callable<Integer> {
   private final CommandContext context;
 
@@ -21,7 +23,10 @@ final class VerifyCommand implements Callable<Integer> {
 
   @Mixin private RestorePoint point = new RestorePoint();
 
-  @Option(names = "--scratch-dir", paramLabel = "<dir>", description = "Where to restore (default: the temporary directory).")
+  @Option(
+      names = "--scratch-dir",
+      paramLabel = "<dir>",
+      description = "Where to restore (default: the temporary directory).")
   private Path scratchParent = Path.of(System.getProperty("java.io.tmpdir"));
 
   VerifyCommand(CommandContext context) {

@@ -54,7 +54,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BucketArchiveIT {
   private static final OptionalProgram AGE = OptionalProgram.onPath("age", "install age");
-  private static final OptionalProgram AGE_KEYGEN = OptionalProgram.onPath("age-keygen", "install age");
+  private static final OptionalProgram AGE_KEYGEN =
+      OptionalProgram.onPath("age-keygen", "install age");
   private static final String ARCHIVE = "s3://" + S3Server.BUCKET + "/prod";
   private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
@@ -85,15 +86,21 @@ class BucketArchiveIT {
   }
 
   private Cluster start(int size, String archive, String... flags) throws IOException {
-    String recipient = Processes.run(AGE_KEYGEN.require().toString(), "-y", identity.toString()).strip();
+    String recipient =
+        Processes.run(AGE_KEYGEN.require().toString(), "-y", identity.toString()).strip();
     Cluster cluster =
         Cluster.builder(directory.resolve("cluster"))
             .size(size)
             .command(s3.withEnvironment(ServerKind.KVORUM.command()))
-            .flags(Stream.concat(Stream.of("--archive=" + archive, "--archive-recipients=" + recipient), Stream.of(flags)).toList())
+            .flags(
+                Stream.concat(
+                        Stream.of("--archive=" + archive, "--archive-recipients=" + recipient),
+                        Stream.of(flags))
+                    .toList())
             .start();
     opened.add(cluster);
-    await("the first base").until(() -> cluster.leader().process().metric("kvorum_backup_last_size_bytes") > 0);
+    await("the first base")
+        .until(() -> cluster.leader().process().metric("kvorum_backup_last_size_bytes") > 0);
     return cluster;
   }
 
@@ -127,7 +134,11 @@ class BucketArchiveIT {
   }
 
   private static long put(ClusterMember member, String key, ByteString value) {
-    return member.kv().put(PutRequest.newBuilder().setKey(bytes(key)).setValue(value).build()).getHeader().getRevision();
+    return member
+        .kv()
+        .put(PutRequest.newBuilder().setKey(bytes(key)).setValue(value).build())
+        .getHeader()
+        .getRevision();
   }
 
   private static RangeResponse readAll(KVGrpc.KVBlockingStub kv) {
@@ -147,22 +158,37 @@ class BucketArchiveIT {
   void everyDiskIsLostUnderLoad_restored_hasWhatTheMetricPromised() throws Exception {
     Cluster cluster = start(3, ARCHIVE);
     ClusterMember leader = cluster.leader();
-    succeeded(run(ServerKind.ctlCommand(), "--endpoints=" + leader.endpoint(), "user", "add", "alice:secret"));
-    long lease = LeaseGrpc.newBlockingStub(leader.channel()).leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build()).getID();
+    succeeded(
+        run(
+            ServerKind.ctlCommand(),
+            "--endpoints=" + leader.endpoint(),
+            "user",
+            "add",
+            "alice:secret"));
+    long lease =
+        LeaseGrpc.newBlockingStub(leader.channel())
+            .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build())
+            .getID();
     List<Long> acknowledged = Collections.synchronizedList(new ArrayList<>());
-    var load = CompletableFuture.runAsync(() -> {
-      while (true) {
-        var _ = put(leader, "key/%08d".formatted(acknowledged.size()), bytes("v"));
-        acknowledged.add(System.nanoTime());
-      }
-    }, Thread.ofPlatform()::start);
+    var load =
+        CompletableFuture.runAsync(
+            () -> {
+              while (true) {
+                var _ = put(leader, "key/%08d".formatted(acknowledged.size()), bytes("v"));
+                acknowledged.add(System.nanoTime());
+              }
+            },
+            Thread.ofPlatform()::start);
     await("load").until(() -> acknowledged.size() > 1000);
     Thread.sleep(new SplittableRandom(Seeds.current()).nextInt(1000));
-    long promised = System.nanoTime() - (long) (1e9 * ageSeconds(cluster)) - Duration.ofMillis(50).toNanos();
+    long promised =
+        System.nanoTime() - (long) (1e9 * ageSeconds(cluster)) - Duration.ofMillis(50).toNanos();
     cluster.members().forEach(ClusterMember::kill);
     assertThat(load).failsWithin(Duration.ofMinutes(1));
     for (ClusterMember member : cluster.members()) {
-      assertThat(member.logFile()).content().doesNotContain(S3Server.ACCESS_KEY, S3Server.SECRET_KEY);
+      assertThat(member.logFile())
+          .content()
+          .doesNotContain(S3Server.ACCESS_KEY, S3Server.SECRET_KEY);
       member.wipe();
     }
     leader.start();
@@ -179,24 +205,54 @@ class BucketArchiveIT {
     RangeResponse restored = readAll(cluster.leader().kv());
     int count = restored.getKvsCount();
     assertThat(restored.getHeader().getRevision()).isGreaterThan(1_000_000_000);
-    assertThat(restored.getKvs(count - 1).getKey()).isEqualTo(bytes("key/%08d".formatted(count - 1)));
+    assertThat(restored.getKvs(count - 1).getKey())
+        .isEqualTo(bytes("key/%08d".formatted(count - 1)));
     assertThat(acknowledged.stream().skip(count)).allMatch(nanos -> nanos > promised);
-    System.out.printf("lost %d ms of writes%n", (acknowledged.getLast() - acknowledged.get(Math.min(count, acknowledged.size() - 1))) / 1_000_000);
-    assertThat(succeeded(run(ServerKind.ctlCommand(), "--endpoints=" + leader.endpoint(), "user", "list"))).contains("alice");
-    assertThat(LeaseGrpc.newBlockingStub(leader.channel()).leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build()).getGrantedTTL()).isEqualTo(3600);
-    await("the new incarnation's base").until(() -> cluster.leader().process().metric("kvorum_backup_last_size_bytes") > 0);
-    assertThat(failed(snapshot("verify", ARCHIVE, "--identity", identity))).contains("--incarnation");
+    System.out.printf(
+        "lost %d ms of writes%n",
+        (acknowledged.getLast() - acknowledged.get(Math.min(count, acknowledged.size() - 1)))
+            / 1_000_000);
+    assertThat(
+            succeeded(
+                run(ServerKind.ctlCommand(), "--endpoints=" + leader.endpoint(), "user", "list")))
+        .contains("alice");
+    assertThat(
+            LeaseGrpc.newBlockingStub(leader.channel())
+                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
+                .getGrantedTTL())
+        .isEqualTo(3600);
+    await("the new incarnation's base")
+        .until(() -> cluster.leader().process().metric("kvorum_backup_last_size_bytes") > 0);
+    assertThat(failed(snapshot("verify", ARCHIVE, "--identity", identity)))
+        .contains("--incarnation");
   }
 
   private Result restore(Cluster cluster, ClusterMember member, String option) throws Exception {
-    return snapshot("restore", ARCHIVE, option, "--identity", identity, "--name", member.name(), "--data-dir", member.dataDirectory(),
-        Cluster.initialClusterFlag(cluster.members()), "--initial-advertise-peer-urls", member.peerUrl());
+    return snapshot(
+        "restore",
+        ARCHIVE,
+        option,
+        "--identity",
+        identity,
+        "--name",
+        member.name(),
+        "--data-dir",
+        member.dataDirectory(),
+        Cluster.initialClusterFlag(cluster.members()),
+        "--initial-advertise-peer-urls",
+        member.peerUrl());
   }
 
   @Test
   void compactionsElectionsAndOutages_randomRevisionsRestored_equalTheModel() throws Exception {
     SplittableRandom random = new SplittableRandom(Seeds.current());
-    Cluster cluster = start(3, ARCHIVE, "--archive-interval=100ms", "--archive-base-interval=5s", "--archive-keep=1000");
+    Cluster cluster =
+        start(
+            3,
+            ARCHIVE,
+            "--archive-interval=100ms",
+            "--archive-base-interval=5s",
+            "--archive-keep=1000");
     Map<Long, Map<ByteString, KeyValue>> model = new HashMap<>();
     Map<ByteString, KeyValue> keys = new HashMap<>();
     long revision = 1;
@@ -213,13 +269,25 @@ class BucketArchiveIT {
         if (old != null && random.nextInt(4) == 0) {
           var _ = leader.kv().deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
         } else {
-          KeyValue.Builder next = old == null ? KeyValue.newBuilder().setKey(key).setCreateRevision(revision) : old.toBuilder();
-          keys.put(key, next.setValue(bytes(random.nextLong())).setModRevision(revision).setVersion(next.getVersion() + 1).build());
+          KeyValue.Builder next =
+              old == null
+                  ? KeyValue.newBuilder().setKey(key).setCreateRevision(revision)
+                  : old.toBuilder();
+          keys.put(
+              key,
+              next.setValue(bytes(random.nextLong()))
+                  .setModRevision(revision)
+                  .setVersion(next.getVersion() + 1)
+                  .build());
           assertThat(put(leader, key.toStringUtf8(), next.getValue())).isEqualTo(revision);
         }
         model.put(revision, Map.copyOf(keys));
       }
-      var _ = leader.kv().compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+      var _ =
+          leader
+              .kv()
+              .compact(
+                  CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
       if (round % 3 == 1) {
         await("a failure").until(() -> leader.process().metric("kvorum_backup_failures_total") > 0);
       }
@@ -229,14 +297,27 @@ class BucketArchiveIT {
     awaitArchived(cluster);
     cluster.stop();
 
-    assertThat(succeeded(snapshot("list", ARCHIVE))).contains(", encrypted", " to " + revision + " (").doesNotContain("gap");
+    assertThat(succeeded(snapshot("list", ARCHIVE)))
+        .contains(", encrypted", " to " + revision + " (")
+        .doesNotContain("gap");
     for (int i = Integer.getInteger("kvorum.restores", 3); i > 0; i--) {
       long point = random.nextLong(2, revision + 1);
       Path data = directory.resolve("restored");
-      succeeded(snapshot("restore", ARCHIVE, "--identity", identity, "--to-revision", point, "--data-dir", data));
+      succeeded(
+          snapshot(
+              "restore",
+              ARCHIVE,
+              "--identity",
+              identity,
+              "--to-revision",
+              point,
+              "--data-dir",
+              data));
       try (KvorumServer server = KvorumServer.builder().dataDir(data).ephemeralPorts().start();
           RpcClient client = RpcClient.of(server.endpoints())) {
-        assertThat(client.kv().get(Get.prefix("key")).join().getKvsList()).as("revision %d", point).containsExactlyInAnyOrderElementsOf(model.get(point).values());
+        assertThat(client.kv().get(Get.prefix("key")).join().getKvsList())
+            .as("revision %d", point)
+            .containsExactlyInAnyOrderElementsOf(model.get(point).values());
       }
       Directories.delete(data);
     }
@@ -254,12 +335,17 @@ class BucketArchiveIT {
     await("the lag").until(() -> ageSeconds(cluster) > 3);
     s3.proxy().heal();
     s3.proxy().reset();
-    await("a large base").until(() -> member.process().metric("kvorum_backup_last_size_bytes") > 40 << 20);
+    await("a large base")
+        .until(() -> member.process().metric("kvorum_backup_last_size_bytes") > 40 << 20);
     awaitArchived(cluster);
-    assertThat(run(ServerKind.ctlCommand(), "--endpoints=" + member.endpoint(), "doctor", "-w", "json").output()).contains("Every write older than");
+    assertThat(
+            run(ServerKind.ctlCommand(), "--endpoints=" + member.endpoint(), "doctor", "-w", "json")
+                .output())
+        .contains("Every write older than");
     cluster.stop();
 
-    assertThat(succeeded(snapshot("verify", ARCHIVE, "--identity", identity))).contains("revision " + revision + " can be restored");
+    assertThat(succeeded(snapshot("verify", ARCHIVE, "--identity", identity)))
+        .contains("revision " + revision + " can be restored");
   }
 
   @Test
@@ -278,35 +364,95 @@ class BucketArchiveIT {
       objects = files.filter(Files::isRegularFile).sorted().toList();
     }
 
-    assertThat(objects).allSatisfy(file -> assertThat(file).content(StandardCharsets.ISO_8859_1).startsWith("age-encryption.org/v1").doesNotContain("confidential", "app/config"));
+    assertThat(objects)
+        .allSatisfy(
+            file ->
+                assertThat(file)
+                    .content(StandardCharsets.ISO_8859_1)
+                    .startsWith("age-encryption.org/v1")
+                    .doesNotContain("confidential", "app/config"));
     Path base = directory.resolve("base.db");
-    Processes.run(AGE.require().toString(), "-d", "-i", identity.toString(), "-o", base.toString(), objects.getFirst().toString());
+    Processes.run(
+        AGE.require().toString(),
+        "-d",
+        "-i",
+        identity.toString(),
+        "-o",
+        base.toString(),
+        objects.getFirst().toString());
     succeeded(snapshot("status", base));
 
     Path data = directory.resolve("restored");
     assertThat(failed(snapshot("restore", archive, "--data-dir", data))).contains("--identity");
-    assertThat(failed(snapshot("restore", archive, "--data-dir", data, "--identity", newIdentity("wrong.txt")))).contains("not encrypted to any key in");
-    assertThat(data).satisfiesAnyOf(it -> assertThat(it).doesNotExist(), it -> assertThat(it).isEmptyDirectory());
+    assertThat(
+            failed(
+                snapshot(
+                    "restore",
+                    archive,
+                    "--data-dir",
+                    data,
+                    "--identity",
+                    newIdentity("wrong.txt"))))
+        .contains("not encrypted to any key in");
+    assertThat(data)
+        .satisfiesAnyOf(
+            it -> assertThat(it).doesNotExist(), it -> assertThat(it).isEmptyDirectory());
 
     Path plain = directory.resolve("plain.db");
-    succeeded(snapshot("restore", archive, "--identity", identity, "--to-time", beforeTheMistake, "--output", plain));
-    assertThat(Processes.run(OptionalProgram.ETCDUTL.require().toString(), "snapshot", "status", plain.toString(), "-w", "json")).contains("\"revision\":" + good);
+    succeeded(
+        snapshot(
+            "restore",
+            archive,
+            "--identity",
+            identity,
+            "--to-time",
+            beforeTheMistake,
+            "--output",
+            plain));
+    assertThat(
+            Processes.run(
+                OptionalProgram.ETCDUTL.require().toString(),
+                "snapshot",
+                "status",
+                plain.toString(),
+                "-w",
+                "json"))
+        .contains("\"revision\":" + good);
 
     var _ = member.kv().compact(CompactionRequest.newBuilder().setRevision(bad).build());
     List<String> ctl = ServerKind.ctlCommand();
     ctl.add("--endpoints=" + member.endpoint());
-    assertThat(succeeded(run(ctl, "history", "app/config", "--backup", archive, "--identity", identity))).contains("confidential", "mistake");
-    succeeded(run(ctl, "rollback", "app/config", "--to", beforeTheMistake, "--yes", "--backup", archive, "--identity", identity));
+    assertThat(
+            succeeded(
+                run(ctl, "history", "app/config", "--backup", archive, "--identity", identity)))
+        .contains("confidential", "mistake");
+    succeeded(
+        run(
+            ctl,
+            "rollback",
+            "app/config",
+            "--to",
+            beforeTheMistake,
+            "--yes",
+            "--backup",
+            archive,
+            "--identity",
+            identity));
     assertThat(readAll(member.kv()).getKvs(0).getValue()).isEqualTo(bytes("confidential"));
   }
 
   @Test
-  void credentialsInTheUrl_orAPrivateKeyAsRecipient_areRejectedWithoutBeingLogged() throws Exception {
+  void credentialsInTheUrl_orAPrivateKeyAsRecipient_areRejectedWithoutBeingLogged()
+      throws Exception {
     List<String> server = ServerKind.KVORUM.command();
     String data = "--data-dir=" + directory.resolve("data");
     String key = Files.readAllLines(identity).getLast();
 
-    assertThat(failed(run(server, data, "--archive=s3://name:hunter2@backups/prod"))).contains("s3://bucket/prefix").doesNotContain("hunter2");
-    assertThat(failed(run(server, data, "--archive=" + ARCHIVE, "--archive-recipients=" + key))).contains("not a public age key").doesNotContain(key);
+    assertThat(failed(run(server, data, "--archive=s3://name:hunter2@backups/prod")))
+        .contains("s3://bucket/prefix")
+        .doesNotContain("hunter2");
+    assertThat(failed(run(server, data, "--archive=" + ARCHIVE, "--archive-recipients=" + key)))
+        .contains("not a public age key")
+        .doesNotContain(key);
   }
 }

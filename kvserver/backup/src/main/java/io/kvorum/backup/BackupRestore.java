@@ -52,14 +52,17 @@ public record BackupRestore(
   /// @param logDirectory the Raft log directory, if it is outside the data directory
   public record Target(BootstrapInfo bootstrap, Path dataDirectory, Optional<Path> logDirectory) {
     /// Durably creates the member, or else nothing, and returns what `store` returns.
-    public long create(long requiredBytes, LogOptions logOptions, StoreBuilder store) throws IOException, DataDirectoryException {
+    public long create(long requiredBytes, LogOptions logOptions, StoreBuilder store)
+        throws IOException, DataDirectoryException {
       Optional<Path> internalLogDir = relativeLogDirectory();
       Optional<Path> externalLogDir = internalLogDir.isPresent() ? Optional.empty() : logDirectory;
       try (RestoreStagingArea staging = RestoreStagingArea.open(dataDirectory, externalLogDir)) {
-        Optional<Path> log = internalLogDir.map(staging.stagedDataDirectory()::resolve).or(() -> externalLogDir);
+        Optional<Path> log =
+            internalLogDir.map(staging.stagedDataDirectory()::resolve).or(() -> externalLogDir);
         long revision;
         checkFreeSpace(requiredBytes);
-        try (DataDirectory directory = DataDirectory.open(staging.stagedDataDirectory(), log, () -> bootstrap)) {
+        try (DataDirectory directory =
+            DataDirectory.open(staging.stagedDataDirectory(), log, () -> bootstrap)) {
           staging.markLogDirectory();
           revision = store.createIn(directory);
           createLog(directory, bootstrap, RESTORED_ENTRY_ID, logOptions);
@@ -71,26 +74,25 @@ public record BackupRestore(
       }
     }
 
-  /// Returns the log directory relative to the data directory, if it is under `member`. Such a log
-  /// is staged and moved into place along with the other files.
-  private Optional<Path> relativeLogDirectory() {
-    Path data = dataDirectory.toAbsolutePath().normalize();
-    return logDirectory
-        .map(log -> log.toAbsolutePath().normalize())
-        .filter(log -> log.startsWith(data.resolve(DataDirectory.MEMBER_DIRECTORY)))
-        .map(data::relativize);
-  }
-
-  /// Fails early if the disk is too small.
-  private void checkFreeSpace(long requiredBytes) throws IOException, DataDirectoryException {
-    long usableBytes = FileOperations.usableBytes(dataDirectory);
-    if (usableBytes < requiredBytes) {
-      throw new DataDirectoryException(
-          "no space left in %s: the backup requires %d bytes, but only %d are available"
-              .formatted(dataDirectory, requiredBytes, usableBytes));
+    /// Returns the log directory relative to the data directory, if it is under `member`. Such a
+    /// log is staged and moved into place along with the other files.
+    private Optional<Path> relativeLogDirectory() {
+      Path data = dataDirectory.toAbsolutePath().normalize();
+      return logDirectory
+          .map(log -> log.toAbsolutePath().normalize())
+          .filter(log -> log.startsWith(data.resolve(DataDirectory.MEMBER_DIRECTORY)))
+          .map(data::relativize);
     }
-  }
 
+    /// Fails early if the disk is too small.
+    private void checkFreeSpace(long requiredBytes) throws IOException, DataDirectoryException {
+      long usableBytes = FileOperations.usableBytes(dataDirectory);
+      if (usableBytes < requiredBytes) {
+        throw new DataDirectoryException(
+            "no space left in %s: the backup requires %d bytes, but only %d are available"
+                .formatted(dataDirectory, requiredBytes, usableBytes));
+      }
+    }
   }
 
   /// Creates and closes a member's store at [#RESTORED_ENTRY_ID], and returns its revision.
@@ -125,7 +127,14 @@ public record BackupRestore(
         directory -> {
           try (BackupFile backup = BackupFile.open(file, digest)) {
             try {
-              return restoreStore(directory, target.bootstrap(), backup, toRevision, revisionBump, progress, warnings);
+              return restoreStore(
+                  directory,
+                  target.bootstrap(),
+                  backup,
+                  toRevision,
+                  revisionBump,
+                  progress,
+                  warnings);
             } finally {
               backup.awaitDigestCheck();
             }
@@ -159,11 +168,10 @@ public record BackupRestore(
 
   /// Returns the options for loading a store.
   public static StoreOptions storeOptions(DataDirectory directory) {
-    return
-        StoreOptions.defaults()
-            .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
-            .withNativeLibraryDirectory(directory.tempDirectory())
-            .withFlushBytes(Long.MAX_VALUE); // flushed on close
+    return StoreOptions.defaults()
+        .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
+        .withNativeLibraryDirectory(directory.tempDirectory())
+        .withFlushBytes(Long.MAX_VALUE); // flushed on close
   }
 
   /// Creates the store from a backup and returns its current revision.

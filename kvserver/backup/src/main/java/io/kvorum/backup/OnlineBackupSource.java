@@ -1,9 +1,9 @@
 package io.kvorum.backup;
 
-import io.kvorum.mvcc.CheckpointMetadata;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
+import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.checkpoint.CheckpointReader;
 import io.kvorum.mvcc.checkpoint.CheckpointReader.Values;
@@ -66,8 +66,9 @@ public final class OnlineBackupSource {
     void writeChunk(ByteString chunk) throws IOException;
   }
 
-  /// Durably writes a backup of the latest applied state to `file`, which must not exist. The digest
-  /// is appended to the content, as `etcdctl snapshot save` does. Nothing is left behind on failure.
+  /// Durably writes a backup of the latest applied state to `file`, which must not exist. The
+  /// digest is appended to the content, as `etcdctl snapshot save` does. Nothing is left behind on
+  /// failure.
   public void writeTo(Path file) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     TargetDisk disk = new TargetDisk(directory);

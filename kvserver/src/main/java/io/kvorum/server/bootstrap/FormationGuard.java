@@ -1,14 +1,14 @@
 package io.kvorum.server.bootstrap;
 
-import io.kvorum.backup.archive.Timeline;
-import io.kvorum.backup.archive.Archiver;
-import io.kvorum.common.ErrorMessages;
 import static io.kvorum.server.config.Settings.FORCE_BOOTSTRAP;
 import static io.kvorum.server.config.Settings.FORMATION_RECORD;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.backup.archive.Archiver;
+import io.kvorum.backup.archive.Timeline;
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.log.DirectoryFiles;

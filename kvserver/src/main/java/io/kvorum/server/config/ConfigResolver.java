@@ -1,7 +1,5 @@
 package io.kvorum.server.config;
 
-import io.kvorum.backup.archive.Archiver;
-import io.kvorum.backup.archive.ArchiveProvider;
 import static io.kvorum.server.config.ConfigException.check;
 import static io.kvorum.server.config.Settings.AUTH_TOKEN;
 import static io.kvorum.server.config.Settings.AUTH_TOKEN_TTL;
@@ -22,6 +20,8 @@ import static io.kvorum.server.config.Settings.MAX_REQUEST_BYTES;
 import static io.kvorum.server.config.Settings.NAME;
 import static io.kvorum.server.config.Settings.QUOTA_BACKEND_BYTES;
 
+import io.kvorum.backup.archive.ArchiveProvider;
+import io.kvorum.backup.archive.Archiver;
 import io.kvorum.client.core.Endpoint;
 import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.limits.MemoryDefaults;
@@ -91,7 +91,7 @@ record ConfigResolver(SettingValues settings) {
             tokens(),
             compaction(),
             new IdentityResolver(settings).standbySource(),
- archive(archives));
+            archive(archives));
     warnAboutSizes(config);
     return config;
   }
@@ -104,7 +104,9 @@ record ConfigResolver(SettingValues settings) {
       return Optional.of(
           new Archiver.Config(
               provider.open(settings.get(Settings.ARCHIVE)),
-              Optional.of(settings.get(Settings.ARCHIVE_RECIPIENTS)).filter(keys -> !keys.isEmpty()).map(provider::encryptTo),
+              Optional.of(settings.get(Settings.ARCHIVE_RECIPIENTS))
+                  .filter(keys -> !keys.isEmpty())
+                  .map(provider::encryptTo),
               settings.get(Settings.ARCHIVE_INTERVAL),
               settings.get(Settings.ARCHIVE_BASE_INTERVAL),
               settings.get(Settings.ARCHIVE_KEEP)));

@@ -1,7 +1,5 @@
 package io.kvorum.server.config;
 
-import io.kvorum.backup.archive.Archiver;
-import io.kvorum.backup.archive.ArchiveProvider;
 import static io.kvorum.server.config.ConfigException.check;
 import static io.kvorum.server.config.Settings.AUTO_REPAIR;
 import static io.kvorum.server.config.Settings.COMPACT_NEAR_QUOTA;
@@ -14,9 +12,11 @@ import static io.kvorum.server.config.Settings.QUOTA_BACKEND_BYTES;
 import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.backup.archive.ArchiveProvider;
+import io.kvorum.backup.archive.Archiver;
+import io.kvorum.replica.data.UndoWindowTrimmer;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.StorageQuota;
-import io.kvorum.replica.maintenance.UndoWindowTrimmer;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import java.nio.file.Path;
@@ -57,7 +57,8 @@ public record MemberConfig(
   }
 
   /// Like [#of(SettingValues, UnaryOperator)], with support for other kinds of archive.
-  public static MemberConfig of(SettingValues settings, UnaryOperator<ListenUrl> assignPort, ArchiveProvider archives) {
+  public static MemberConfig of(
+      SettingValues settings, UnaryOperator<ListenUrl> assignPort, ArchiveProvider archives) {
     return new ConfigResolver(settings).resolve(assignPort, archives);
   }
 

@@ -599,15 +599,25 @@ public final class Settings {
   public static final Setting<String> STANDBY_PASSWORD =
       KVORUM.add("standby-password", TEXT, "", "Password for `--standby-user`.");
   public static final Setting<String> ARCHIVE =
-      KVORUM.add("archive", TEXT, "", "Directory or `s3://bucket/prefix` to back up to continuously.");
+      KVORUM.add(
+          "archive", TEXT, "", "Directory or `s3://bucket/prefix` to back up to continuously.");
   public static final Setting<List<String>> ARCHIVE_RECIPIENTS =
       KVORUM.add("archive-recipients", LIST, "", "Public age keys to encrypt the archive to.");
   public static final Setting<Duration> ARCHIVE_INTERVAL =
-      KVORUM.add("archive-interval", DURATION.nonNegative(), "1s", "Interval between uploads of changes. 0 archives only base backups.");
+      KVORUM.add(
+          "archive-interval",
+          DURATION.nonNegative(),
+          "1s",
+          "Interval between uploads of changes. 0 archives only base backups.");
   public static final Setting<Duration> ARCHIVE_BASE_INTERVAL =
-      KVORUM.add("archive-base-interval", DURATION.positive(), "1h0m0s", "Interval between base backups.");
+      KVORUM.add(
+          "archive-base-interval", DURATION.positive(), "1h0m0s", "Interval between base backups.");
   public static final Setting<Integer> ARCHIVE_KEEP =
-      KVORUM.add("archive-keep", COUNT.positive(), "24", "Number of base backups to retain, with the changes since the oldest.");
+      KVORUM.add(
+          "archive-keep",
+          COUNT.positive(),
+          "24",
+          "Number of base backups to retain, with the changes since the oldest.");
   public static final Setting<Optional<Path>> AUDIT_LOG =
       KVORUM.add(
           "audit-log",

@@ -1,11 +1,10 @@
 package io.kvorum.server.metrics;
 
-import io.kvorum.backup.archive.Archiver;
-import io.kvorum.backup.archive.ArchiveObject;
-import java.util.function.ToDoubleFunction;
 import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
 
 import io.grpc.ServerStreamTracer;
+import io.kvorum.backup.archive.ArchiveObject;
+import io.kvorum.backup.archive.Archiver;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchStats;
 import io.kvorum.proto.admin.StandbyStatus;
@@ -52,6 +51,7 @@ import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 
 /// Declares a server's metrics, under etcd's names (spec/operations.md §3). Those that read a
 /// member's components exist only until [#detachMember]. Thread-safe.
@@ -490,17 +490,40 @@ public final class ServerMetrics {
   /// Registers the metrics of the archive. Only its writer knows its contents.
   public void register(Archiver archiver) {
     health.register(archiver);
-    memberMeters.gauge("kvorum_archive_interval_seconds", "Interval between uploads of changes, or 0 if there are none.", () -> archiver.config().interval().toMillis() / 1e3);
-    memberMeters.gauge("kvorum_archive_age_seconds", "Age of the newest write that can be restored.", () -> archiver.status().map(it -> it.ageMillis() / 1e3).orElse(Double.NaN));
-    memberMeters.functionCounter("kvorum_archive_gaps_total", "Total number of gaps in the archive.", archiver::gaps);
-    memberMeters.gauge("kvorum_backup_interval_seconds", "Interval between base backups.", () -> archiver.config().baseInterval().toMillis() / 1e3);
-    memberMeters.gauge("kvorum_backup_last_success_timestamp_seconds", "Unix time of the latest base backup, or 0 if there is none.", () -> ofLatestBase(archiver, base -> base.timeMillis() / 1e3));
-    memberMeters.gauge("kvorum_backup_last_size_bytes", "Size of the latest base backup, or 0 if there is none.", () -> ofLatestBase(archiver, base -> (double) base.content().bytes()));
-    memberMeters.functionCounter("kvorum_backup_failures_total", "Total number of failed attempts to write the archive.", archiver::failures);
+    memberMeters.gauge(
+        "kvorum_archive_interval_seconds",
+        "Interval between uploads of changes, or 0 if there are none.",
+        () -> archiver.config().interval().toMillis() / 1e3);
+    memberMeters.gauge(
+        "kvorum_archive_age_seconds",
+        "Age of the newest write that can be restored.",
+        () -> archiver.status().map(it -> it.ageMillis() / 1e3).orElse(Double.NaN));
+    memberMeters.functionCounter(
+        "kvorum_archive_gaps_total", "Total number of gaps in the archive.", archiver::gaps);
+    memberMeters.gauge(
+        "kvorum_backup_interval_seconds",
+        "Interval between base backups.",
+        () -> archiver.config().baseInterval().toMillis() / 1e3);
+    memberMeters.gauge(
+        "kvorum_backup_last_success_timestamp_seconds",
+        "Unix time of the latest base backup, or 0 if there is none.",
+        () -> ofLatestBase(archiver, base -> base.timeMillis() / 1e3));
+    memberMeters.gauge(
+        "kvorum_backup_last_size_bytes",
+        "Size of the latest base backup, or 0 if there is none.",
+        () -> ofLatestBase(archiver, base -> (double) base.content().bytes()));
+    memberMeters.functionCounter(
+        "kvorum_backup_failures_total",
+        "Total number of failed attempts to write the archive.",
+        archiver::failures);
   }
 
-  private static double ofLatestBase(Archiver archiver, ToDoubleFunction<ArchiveObject.Base> value) {
-    return archiver.status().map(it -> it.latestBase().map(value::applyAsDouble).orElse(0.0)).orElse(Double.NaN);
+  private static double ofLatestBase(
+      Archiver archiver, ToDoubleFunction<ArchiveObject.Base> value) {
+    return archiver
+        .status()
+        .map(it -> it.latestBase().map(value::applyAsDouble).orElse(0.0))
+        .orElse(Double.NaN);
   }
 
   /// Registers the metrics of a standby.

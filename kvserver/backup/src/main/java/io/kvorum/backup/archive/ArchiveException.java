@@ -12,6 +12,8 @@ public final class ArchiveException extends IOException {
 
   /// @param lastGoodRevision the latest revision before the problem that can be restored
   ArchiveException(String problem, long lastGoodRevision) {
-    super("%s; the last good point before that is --to-revision %d".formatted(problem, lastGoodRevision));
+    super(
+        "%s; the last good point before that is --to-revision %d"
+            .formatted(problem, lastGoodRevision));
   }
 }

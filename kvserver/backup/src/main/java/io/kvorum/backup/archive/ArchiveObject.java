@@ -39,11 +39,20 @@ public sealed interface ArchiveObject {
   record Base(long revision, long timeMillis, long term, Content content) implements ArchiveObject {
     static final String DIRECTORY = "bases/";
     private static final Pattern NAME =
-        Pattern.compile(DIRECTORY + "([0-8]\\d{18})-(\\d{1,15})-t(\\d{1,18})-(?<checksum>[0-9a-f]{64})\\.db(?<encrypted>\\.age)?");
+        Pattern.compile(
+            DIRECTORY
+                + "([0-8]\\d{18})-(\\d{1,15})-t(\\d{1,18})-(?<checksum>[0-9a-f]{64})\\.db(?<encrypted>\\.age)?");
 
     @Override
     public String name() {
-      return String.format(Locale.ROOT, "%s%019d-%d-t%d-%s", DIRECTORY, revision, timeMillis, term, content.toSuffix(".db"));
+      return String.format(
+          Locale.ROOT,
+          "%s%019d-%d-t%d-%s",
+          DIRECTORY,
+          revision,
+          timeMillis,
+          term,
+          content.toSuffix(".db"));
     }
   }
 
@@ -52,18 +61,34 @@ public sealed interface ArchiveObject {
   /// @param sequence one more than that of its predecessor
   /// @param timeMillis the time of `revision`
   /// @param parent the [#id] of its predecessor, or [#NO_PARENT] if it starts a chain
-  record Segment(long revision, long sequence, long after, long timeMillis, long term, String parent, Content content)
+  record Segment(
+      long revision,
+      long sequence,
+      long after,
+      long timeMillis,
+      long term,
+      String parent,
+      Content content)
       implements ArchiveObject {
     static final String DIRECTORY = "changes/";
     static final String NO_PARENT = "0".repeat(16);
     private static final Pattern NAME =
         Pattern.compile(
-            DIRECTORY + "([0-8]\\d{18})-(\\d{12})-([0-8]\\d{18}|\\d{1,18})-(\\d{1,15})-t(\\d{1,18})-([0-9a-f]{16})-(?<checksum>[0-9a-f]{64})\\.pb(?<encrypted>\\.age)?");
+            DIRECTORY
+                + "([0-8]\\d{18})-(\\d{12})-([0-8]\\d{18}|\\d{1,18})-(\\d{1,15})-t(\\d{1,18})-([0-9a-f]{16})-(?<checksum>[0-9a-f]{64})\\.pb(?<encrypted>\\.age)?");
 
     @Override
     public String name() {
       return String.format(
-          Locale.ROOT, "%s-%012d-%d-%d-t%d-%s-%s", namePrefix(revision), sequence, after, timeMillis, term, parent, content.toSuffix(".pb"));
+          Locale.ROOT,
+          "%s-%012d-%d-%d-t%d-%s-%s",
+          namePrefix(revision),
+          sequence,
+          after,
+          timeMillis,
+          term,
+          parent,
+          content.toSuffix(".pb"));
     }
 
     /// Returns what the names of the segments that end at `revision` start with.
@@ -80,12 +105,20 @@ public sealed interface ArchiveObject {
   static Optional<ArchiveObject> parse(String name, long bytes) {
     Matcher base = Base.NAME.matcher(name);
     if (base.matches()) {
-      return Optional.of(new Base(number(base, 1), number(base, 2), number(base, 3), Content.of(base, bytes)));
+      return Optional.of(
+          new Base(number(base, 1), number(base, 2), number(base, 3), Content.of(base, bytes)));
     }
     Matcher segment = Segment.NAME.matcher(name);
     return segment.matches()
         ? Optional.of(
-            new Segment(number(segment, 1), number(segment, 2), number(segment, 3), number(segment, 4), number(segment, 5), segment.group(6), Content.of(segment, bytes)))
+            new Segment(
+                number(segment, 1),
+                number(segment, 2),
+                number(segment, 3),
+                number(segment, 4),
+                number(segment, 5),
+                segment.group(6),
+                Content.of(segment, bytes)))
         : Optional.empty();
   }
 

@@ -1,15 +1,15 @@
 package io.kvorum.backup.archive;
 
-import com.google.protobuf.ByteString;
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.backup.archive.ArchiveObject.Base;
-import io.kvorum.backup.archive.ArchiveObject.Segment;
+import com.google.protobuf.ByteString;
 import io.kvorum.backup.BackupContents;
 import io.kvorum.backup.BackupFile;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.StoreRestorer;
+import io.kvorum.backup.archive.ArchiveObject.Base;
+import io.kvorum.backup.archive.ArchiveObject.Segment;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.Threads;
@@ -81,7 +81,8 @@ public final class ArchiveReader {
       if (segment.timeMillis() > millis) {
         straddling = straddling.or(() -> Optional.of(segment));
       } else if (straddling.isPresent()) {
-        throw new ArchiveException("the archive's times are out of order at %s; use a revision".formatted(time));
+        throw new ArchiveException(
+            "the archive's times are out of order at %s; use a revision".formatted(time));
       } else if (segment.timeMillis() > 0) {
         revision = Math.max(revision, segment.revision());
       }
@@ -97,11 +98,12 @@ public final class ArchiveReader {
     }
     ByteString.Output segment = ByteString.newOutput();
     copy(timeline, straddling.get(), segment);
-    return Math.max(revision, SegmentReplayer.revisionAt(segment.toByteString().newInput(), millis));
+    return Math.max(
+        revision, SegmentReplayer.revisionAt(segment.toByteString().newInput(), millis));
   }
 
-  /// Creates a store from the first usable base, and returns it open. The calling thread becomes its
-  /// `apply` thread. Its applied index is 0.
+  /// Creates a store from the first usable base, and returns it open. The calling thread becomes
+  /// its `apply` thread. Its applied index is 0.
   ///
   /// @throws ArchiveException if an object is unusable, or if there is no key for it
   public Restored restore(Timeline.Plan plan, Target target, Listener listener) throws IOException {
@@ -122,7 +124,8 @@ public final class ArchiveReader {
   /// A store, and the plan that it was built with.
   public record Restored(MvccStore store, Timeline.Plan plan) {}
 
-  private Restored restoreWithFallback(Timeline.Plan first, Target target, Path scratch, Listener listener) throws IOException {
+  private Restored restoreWithFallback(
+      Timeline.Plan first, Target target, Path scratch, Listener listener) throws IOException {
     Timeline.Plan plan = first;
     while (true) {
       Path base;
@@ -135,19 +138,22 @@ public final class ArchiveReader {
         } catch (ArchiveException e) {
           throw new ArchiveException(damage.getMessage() + ", and without it, " + e.getMessage());
         }
-        listener.onWarning(damage.getMessage() + "; using the base at revision " + plan.base().revision());
+        listener.onWarning(
+            damage.getMessage() + "; using the base at revision " + plan.base().revision());
         continue;
       }
       return new Restored(build(plan, base, target, listener), plan);
     }
   }
 
-  private MvccStore build(Timeline.Plan plan, Path baseFile, Target target, Listener listener) throws IOException {
+  private MvccStore build(Timeline.Plan plan, Path baseFile, Target target, Listener listener)
+      throws IOException {
     Base base = plan.base();
     MvccStore restored;
     long baseIndex;
     try (BackupFile backup = BackupFile.open(baseFile, DigestPolicy.IGNORED)) {
-      if (backup.latestRevision() != base.revision() || !backup.incarnation().equals(plan.timeline().incarnation())) {
+      if (backup.latestRevision() != base.revision()
+          || !backup.incarnation().equals(plan.timeline().incarnation())) {
         throw misplacedBase(plan);
       }
       if (plan.revision() < backup.compactedRevision()) {
@@ -159,14 +165,16 @@ public final class ArchiveReader {
               target.directory(),
               target.options(),
               backup,
-              new StoreRestorer.Revisions(backup.compactedRevision(), Math.min(base.revision(), plan.revision())),
+              new StoreRestorer.Revisions(
+                  backup.compactedRevision(), Math.min(base.revision(), plan.revision())),
               BackupRestore.RESTORED_ENTRY_ID.index(),
               listener::onProgress,
               size -> {});
     }
     try {
       Files.delete(baseFile);
-      SegmentReplayer replayer = new SegmentReplayer(restored, plan, baseIndex, target.keepsHistory());
+      SegmentReplayer replayer =
+          new SegmentReplayer(restored, plan, baseIndex, target.keepsHistory());
       replay(plan, replayer, requireNonNull(baseFile.getParent()), listener);
       replayer.finish();
       StoreRestorer.recreateMissingLeases(restored, BackupRestore.RESTORED_ENTRY_ID.index());
@@ -178,19 +186,25 @@ public final class ArchiveReader {
   }
 
   private static ArchiveException misplacedBase(Timeline.Plan plan) {
-    String problem = plan.timeline().pathOf(plan.base()) + " is a backup of another revision or incarnation";
+    String problem =
+        plan.timeline().pathOf(plan.base()) + " is a backup of another revision or incarnation";
     return plan.timeline().without(plan.base()).spans().reversed().stream()
         .filter(span -> span.first().revision() < plan.base().revision())
         .findFirst()
-        .map(span -> new ArchiveException(problem, Math.min(span.last().revision(), plan.base().revision() - 1)))
+        .map(
+            span ->
+                new ArchiveException(
+                    problem, Math.min(span.last().revision(), plan.base().revision() - 1)))
         .orElseGet(() -> new ArchiveException(problem));
   }
 
-  private void replay(Timeline.Plan plan, SegmentReplayer replayer, Path scratch, Listener listener) throws IOException {
+  private void replay(Timeline.Plan plan, SegmentReplayer replayer, Path scratch, Listener listener)
+      throws IOException {
     long bytes = plan.base().content().bytes();
     Iterator<Segment> remaining = plan.segments().iterator();
     Deque<Future<Path>> downloads = new ArrayDeque<>();
-    try (ExecutorService threads = Executors.newThreadPerTaskExecutor(Threads.factory("download"))) {
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Threads.factory("download"))) {
       for (Segment segment : plan.segments()) {
         while (remaining.hasNext() && downloads.size() < PREFETCHED_SEGMENTS) {
           Segment next = remaining.next();
@@ -201,10 +215,12 @@ public final class ArchiveReader {
           replayer.apply(segment, file);
           Files.delete(file);
         } catch (DamageException e) {
-          long lastGood = segment.after() < segment.revision() ? segment.after() : segment.after() - 1;
+          long lastGood =
+              segment.after() < segment.revision() ? segment.after() : segment.after() - 1;
           throw lastGood < plan.base().revision() && segment.after() == segment.revision()
               ? new ArchiveException(String.valueOf(e.getMessage()))
-              : new ArchiveException(String.valueOf(e.getMessage()), Math.max(plan.base().revision(), lastGood));
+              : new ArchiveException(
+                  String.valueOf(e.getMessage()), Math.max(plan.base().revision(), lastGood));
         }
         bytes += segment.content().bytes();
         listener.onProgress(bytes);
@@ -238,11 +254,14 @@ public final class ArchiveReader {
   /// Downloads and decrypts an object. The output can be trusted only once this returns.
   private void copy(Timeline timeline, ArchiveObject object, OutputStream out) throws IOException {
     if (object.content().isEncrypted() && decryption.isEmpty()) {
-      throw new ArchiveException("the archive is encrypted; give the file with its private key as --identity");
+      throw new ArchiveException(
+          "the archive is encrypted; give the file with its private key as --identity");
     }
     MessageDigest sha256 = ObjectOutput.sha256();
     Optional<IOException> failure = Optional.empty();
-    try (InputStream stored = new DigestInputStream(new BufferedInputStream(store.open(timeline.pathOf(object))), sha256)) {
+    try (InputStream stored =
+        new DigestInputStream(
+            new BufferedInputStream(store.open(timeline.pathOf(object))), sha256)) {
       if (object.content().isEncrypted()) {
         failure = decrypt(stored, out);
       }
@@ -251,10 +270,13 @@ public final class ArchiveReader {
       throw new DamageException(timeline, object, "is missing");
     }
     if (!HexFormat.of().formatHex(sha256.digest()).equals(object.content().checksum())) {
-      throw new DamageException(timeline, object, "is damaged, truncated, or misnamed: its checksum differs");
+      throw new DamageException(
+          timeline, object, "is damaged, truncated, or misnamed: its checksum differs");
     }
     if (failure.isPresent()) {
-      throw new ArchiveException("cannot decrypt %s: %s".formatted(timeline.pathOf(object), ErrorMessages.of(failure.get())));
+      throw new ArchiveException(
+          "cannot decrypt %s: %s"
+              .formatted(timeline.pathOf(object), ErrorMessages.of(failure.get())));
     }
   }
 

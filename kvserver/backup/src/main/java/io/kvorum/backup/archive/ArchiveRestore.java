@@ -1,6 +1,5 @@
 package io.kvorum.backup.archive;
 
-import java.util.zip.CRC32C;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
@@ -13,35 +12,48 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.zip.CRC32C;
 
 /// Creates a new member's data directory from an archive. Members that are restored from the same
 /// objects, with the same initial cluster, revision, and bump, form one cluster.
 ///
-/// @param revisionBump if not 0, the store starts this far beyond every archived revision, rounded up
-///   to a billion, and is compacted there, so that clients notice the restore
-public record ArchiveRestore(ArchiveReader reader, Timeline.Plan plan, long revisionBump, BackupRestore.Target target) {
+/// @param revisionBump if not 0, the store starts this far beyond every archived revision, rounded
+///   up to a billion, and is compacted there, so that clients notice the restore
+public record ArchiveRestore(
+    ArchiveReader reader, Timeline.Plan plan, long revisionBump, BackupRestore.Target target) {
   /// Members get the same revision even if the archive grows between their restores.
   private static final long ROUNDING = 1_000_000_000;
 
   /// Creates the member, which is durable on return. If this fails, no member is created.
   ///
   /// @return the store's current revision
-  public long run(LogOptions logOptions, ArchiveReader.Listener listener) throws IOException, DataDirectoryException {
+  public long run(LogOptions logOptions, ArchiveReader.Listener listener)
+      throws IOException, DataDirectoryException {
     long requiredBytes = plan.base().content().bytes() + plan.bytes();
     return target.create(requiredBytes, logOptions, directory -> restoreStore(directory, listener));
   }
 
-  private long restoreStore(DataDirectory directory, ArchiveReader.Listener listener) throws IOException {
-    var store = new ArchiveReader.Target(directory.database(), BackupRestore.storeOptions(directory), directory.tempDirectory(), false);
+  private long restoreStore(DataDirectory directory, ArchiveReader.Listener listener)
+      throws IOException {
+    var store =
+        new ArchiveReader.Target(
+            directory.database(),
+            BackupRestore.storeOptions(directory),
+            directory.tempDirectory(),
+            false);
     ArchiveReader.Restored restored = reader.restore(plan, store, listener);
     try (MvccStore keys = restored.store()) {
       ApplyBatch batch = keys.newBatch();
       if (revisionBump > 0) {
         StoreRebase rebase = batch.rebase();
-        rebase.begin(Math.ceilDiv(plan.timeline().lastRevision(), ROUNDING) * ROUNDING + revisionBump);
+        rebase.begin(
+            Math.ceilDiv(plan.timeline().lastRevision(), ROUNDING) * ROUNDING + revisionBump);
         rebase.finish();
       }
-      ClusterState.bootstrap(batch, target.bootstrap().members(), fingerprint(restored.plan(), batch.currentRevision()));
+      ClusterState.bootstrap(
+          batch,
+          target.bootstrap().members(),
+          fingerprint(restored.plan(), batch.currentRevision()));
       batch.commit(BackupRestore.RESTORED_ENTRY_ID.index(), BackupRestore.RESTORED_ENTRY_ID.term());
       reclaim(keys);
       return keys.currentRevision();
@@ -52,7 +64,9 @@ public record ArchiveRestore(ArchiveReader reader, Timeline.Plan plan, long revi
   private static long fingerprint(Timeline.Plan used, long revision) {
     String last = used.segments().isEmpty() ? "" : used.segments().getLast().id();
     CRC32C crc = new CRC32C();
-    crc.update((used.base().content().checksum() + last + " " + used.revision() + " " + revision).getBytes(StandardCharsets.US_ASCII));
+    crc.update(
+        (used.base().content().checksum() + last + " " + used.revision() + " " + revision)
+            .getBytes(StandardCharsets.US_ASCII));
     return (1L << Integer.SIZE) | crc.getValue();
   }
 

@@ -1,40 +1,37 @@
 package io.kvorum.backup.archive;
 
-import io.kvorum.replica.read.LinearizableReads;
-import io.kvorum.replica.read.ReadFailure;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.backup.archive.ArchiveObject.Base;
 import io.kvorum.backup.archive.ArchiveObject.Segment;
-import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps an archive up to date with a member's store (decision 69). Segments and bases are written by
-/// separate background tasks, so that a base does not delay the changes. A failure only makes the
-/// archive fall behind.
+/// Keeps an archive up to date with a member's store (decision 69). Segments and bases are written
+/// by separate background tasks, so that a base does not delay the changes. A failure only makes
+/// the archive fall behind.
 ///
 /// ```
 /// not the writer ──▶ resume (list, then catch up with the cluster) ──▶ write ──▶ not the writer
@@ -55,7 +52,8 @@ public final class Archiver {
   private final Task bases = new Task();
   private final AtomicLong failures = new AtomicLong();
   private final AtomicLong gaps = new AtomicLong();
-  private final AtomicLong tenure = new AtomicLong(); // changes when this member ceases to be the writer
+  private final AtomicLong tenure =
+      new AtomicLong(); // changes when this member ceases to be the writer
   private volatile boolean hasProbed;
   private volatile long writerSinceMillis; // 0 while it is not
   private volatile Optional<Session> session = Optional.empty();
@@ -77,8 +75,16 @@ public final class Archiver {
     /// Returns the configuration with which a member writes.
     public Config forMember(String name) {
       String safeName = URLEncoder.encode(name, StandardCharsets.UTF_8).replaceFirst("^\\.", "%2E");
-      return store.directory()
-          .map(root -> new Config(new DirectoryStore(root.resolve(safeName)), encryption, interval, baseInterval, retainedBases))
+      return store
+          .directory()
+          .map(
+              root ->
+                  new Config(
+                      new DirectoryStore(root.resolve(safeName)),
+                      encryption,
+                      interval,
+                      baseInterval,
+                      retainedBases))
           .orElse(this);
     }
   }
@@ -100,8 +106,8 @@ public final class Archiver {
 
   /// What the writer knows about the archive.
   ///
-  /// @param ageMillis every write that is older can be restored. Until that is known, it is the time
-  ///   since this member became the writer
+  /// @param ageMillis every write that is older can be restored. Until that is known, it is the
+  ///   time since this member became the writer
   public record Status(long ageMillis, boolean isRestorable, Optional<Base> latestBase) {}
 
   /// The state of one tenure as the writer.
@@ -140,7 +146,8 @@ public final class Archiver {
 
     void runIfDue(long nowNanos, Duration maxRetryDelay, Step step) {
       // An unexpected exception resurfaces here, and stops the member.
-      if (running.isDone() && Duration.ofNanos(nowNanos - startNanos).abs().compareTo(running.join()) >= 0) {
+      if (running.isDone()
+          && Duration.ofNanos(nowNanos - startNanos).abs().compareTo(running.join()) >= 0) {
         startNanos = nowNanos;
         running = CompletableFuture.supplyAsync(() -> run(step, maxRetryDelay), sources.executor());
       }
@@ -173,7 +180,9 @@ public final class Archiver {
       long nowMillis = sources.clock().millis();
       if (error.isEmpty() || Math.abs(nowMillis - loggedMillis) >= LOG_INTERVAL.toMillis()) {
         loggedMillis = nowMillis;
-        log.atError().addKeyValue("error", ErrorMessages.of(failure)).log("failed to write to the archive");
+        log.atError()
+            .addKeyValue("error", ErrorMessages.of(failure))
+            .log("failed to write to the archive");
       }
       error = ErrorMessages.of(failure);
     }
@@ -231,7 +240,8 @@ public final class Archiver {
     if (session.isPresent()) {
       session.get().segments.close();
     }
-    TimelineWriter timeline = TimelineWriter.latest(config, sources.tempDirectory(), sources.incarnation().toString());
+    TimelineWriter timeline =
+        TimelineWriter.latest(config, sources.tempDirectory(), sources.incarnation().toString());
     Timeline recent = timeline.listRecent();
     if (!catchUp()) {
       return RETRY_DELAY; // without a quorum, there is nothing new to archive
@@ -246,10 +256,13 @@ public final class Archiver {
     }
 
     Optional<Segment> last = recent.segments().reversed().stream().findFirst();
-    Session next = new Session(forTenure, timeline, new SegmentWriter(timeline, sources.store(), last));
+    Session next =
+        new Session(forTenure, timeline, new SegmentWriter(timeline, sources.store(), last));
     next.base = recent.bases().reversed().stream().findFirst();
     next.position = last.map(Segment::revision).orElse(Long.MAX_VALUE);
-    boolean isConnected = !recent.spans().isEmpty() && recent.spans().getLast().last().revision() == recent.lastRevision();
+    boolean isConnected =
+        !recent.spans().isEmpty()
+            && recent.spans().getLast().last().revision() == recent.lastRevision();
     // Without segments, the first one decides where the chain starts.
     next.chainStart = isConnected || last.isEmpty() ? 0 : recent.lastRevision();
     session = Optional.of(next);
@@ -259,20 +272,22 @@ public final class Archiver {
   /// Waits until the store has everything that an earlier writer can have archived.
   private boolean catchUp() throws InterruptedException {
     BlockingQueue<Boolean> outcome = new ArrayBlockingQueue<>(1);
-    sources.readBarrier().whenReady(
-        Runnable::run,
-        LinearizableReads.Requirement.APPLIED,
-        new LinearizableReads.Callback() {
-          @Override
-          public void onReadReady() {
-            outcome.add(true);
-          }
+    sources
+        .readBarrier()
+        .whenReady(
+            Runnable::run,
+            LinearizableReads.Requirement.APPLIED,
+            new LinearizableReads.Callback() {
+              @Override
+              public void onReadReady() {
+                outcome.add(true);
+              }
 
-          @Override
-          public void onFailure(ReadFailure failure) {
-            outcome.add(false);
-          }
-        });
+              @Override
+              public void onFailure(ReadFailure failure) {
+                outcome.add(false);
+              }
+            });
     return outcome.take();
   }
 
@@ -327,7 +342,8 @@ public final class Archiver {
   }
 
   private Duration writeBase(Session writer) throws IOException {
-    Base base = writer.timeline.writeBase(sources.backups(), sources.store().sizeBytes(), sources.clock());
+    Base base =
+        writer.timeline.writeBase(sources.backups(), sources.store().sizeBytes(), sources.clock());
     writer.base = Optional.of(base);
     log.atInfo()
         .addKeyValue("object", writer.timeline.directory() + "/" + base.name())
@@ -348,7 +364,10 @@ public final class Archiver {
       return Optional.empty();
     }
     Optional<Base> base = active().flatMap(writer -> writer.base);
-    long asOfMillis = Math.max(base.map(Base::timeMillis).orElse(0L), active().map(writer -> writer.restorableAsOfMillis).orElse(0L));
+    long asOfMillis =
+        Math.max(
+            base.map(Base::timeMillis).orElse(0L),
+            active().map(writer -> writer.restorableAsOfMillis).orElse(0L));
     long ageMillis = sources.clock().millis() - (asOfMillis == 0 ? sinceMillis : asOfMillis);
     return Optional.of(new Status(Math.max(0, ageMillis), asOfMillis != 0, base));
   }

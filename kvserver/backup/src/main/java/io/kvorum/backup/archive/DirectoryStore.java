@@ -25,7 +25,8 @@ public record DirectoryStore(Path root) implements ObjectStore {
   public List<Item> list(String directory, String startAfter) throws IOException {
     List<Item> items = new ArrayList<>();
     Path path = root.resolve(directory);
-    for (Path entry : FileOperations.isDirectory(path) ? FileOperations.list(path) : List.<Path>of()) {
+    for (Path entry :
+        FileOperations.isDirectory(path) ? FileOperations.list(path) : List.<Path>of()) {
       String name = directory + entry.getFileName();
       if (Files.isDirectory(entry)) {
         items.addAll(isIgnored(entry) ? List.of() : list(name + "/", startAfter));

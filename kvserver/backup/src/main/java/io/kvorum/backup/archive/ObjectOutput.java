@@ -33,8 +33,11 @@ final class ObjectOutput implements AutoCloseable {
     Files.deleteIfExists(file);
     this.channel = PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try {
-      OutputStream stored = new DigestOutputStream(IncrementalSync.newOutputStream(channel), sha256);
-      this.out = new BufferedOutputStream(isEncrypted ? encryption.get().encrypt(stored) : stored, BUFFER_BYTES);
+      OutputStream stored =
+          new DigestOutputStream(IncrementalSync.newOutputStream(channel), sha256);
+      this.out =
+          new BufferedOutputStream(
+              isEncrypted ? encryption.get().encrypt(stored) : stored, BUFFER_BYTES);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /// A directory or a bucket that holds immutable objects. A name is a relative path with slashes.
-/// Thread-safe. The methods block, and fail rather than wait indefinitely for a network. `toString` returns the location.
+/// Thread-safe. The methods block, and fail rather than wait indefinitely for a network. `toString`
+/// returns the location.
 public interface ObjectStore {
   /// An object.
   record Item(String name, long bytes) {}
@@ -20,7 +21,8 @@ public interface ObjectStore {
   /// Returns the names of the subdirectories of the top level, without a slash.
   List<String> listDirectories() throws IOException;
 
-  /// Durably stores a file, so that it appears whole or not at all. On success, the file can be gone.
+  /// Durably stores a file, so that it appears whole or not at all. On success, the file can be
+  /// gone.
   void put(String name, Path file) throws IOException;
 
   /// @throws java.nio.file.NoSuchFileException if there is no such object

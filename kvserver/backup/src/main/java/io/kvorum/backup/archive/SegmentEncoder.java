@@ -39,7 +39,8 @@ final class SegmentEncoder {
   ///
   /// @param hash changes with them
   /// @param leases each one's generation, by ID
-  record Metadata(long hash, SortedMap<Long, Long> leases, NavigableMap<ByteString, ByteString> auth) {}
+  record Metadata(
+      long hash, SortedMap<Long, Long> leases, NavigableMap<ByteString, ByteString> auth) {}
 
   SegmentEncoder(OutputStream out, ReadTxn txn) {
     this.out = out;
@@ -50,7 +51,11 @@ final class SegmentEncoder {
   ///
   /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if they are no longer retained
   long writeRevisions(String incarnation, long after) throws IOException {
-    var header = SegmentRecord.Header.newBuilder().setVersion(VERSION).setIncarnation(incarnation).setAfterRevision(after);
+    var header =
+        SegmentRecord.Header.newBuilder()
+            .setVersion(VERSION)
+            .setIncarnation(incarnation)
+            .setAfterRevision(after);
     write(SegmentRecord.newBuilder().setHeader(header));
     revision = after;
     try {
@@ -71,7 +76,11 @@ final class SegmentEncoder {
         }
         revision = change.keyValue().modRevision();
         metadata.ifPresent(
-            it -> pending.setTimeMillis(it.timeMillis()).setUser(it.user()).setCause(SegmentRecord.Revision.Cause.valueOf(it.cause().name())));
+            it ->
+                pending
+                    .setTimeMillis(it.timeMillis())
+                    .setUser(it.user())
+                    .setCause(SegmentRecord.Revision.Cause.valueOf(it.cause().name())));
       } else if (pendingBytes >= MAX_RECORD_BYTES) {
         SegmentRecord.Revision.Builder rest = pending.clone().clearEvents();
         pending.setMore(true);
@@ -83,7 +92,8 @@ final class SegmentEncoder {
     }
     Event event =
         Event.newBuilder()
-            .setType(change.kind() == Change.Kind.PUT ? Event.EventType.PUT : Event.EventType.DELETE)
+            .setType(
+                change.kind() == Change.Kind.PUT ? Event.EventType.PUT : Event.EventType.DELETE)
             .setKv(RangeConverter.toProto(change.keyValue()))
             .build();
     pending.addEvents(event);
@@ -109,7 +119,10 @@ final class SegmentEncoder {
             .setAppliedIndex(txn.appliedIndex())
             .setCompactRevision(Math.min(txn.compactedRevision(), txn.currentRevision()))
             .setLiveHash(txn.liveHash());
-    Metadata current = previous.filter(it -> it.hash() == txn.metadataHash()).orElseGet(() -> addChanges(previous, state));
+    Metadata current =
+        previous
+            .filter(it -> it.hash() == txn.metadataHash())
+            .orElseGet(() -> addChanges(previous, state));
     write(SegmentRecord.newBuilder().setState(state));
     return current;
   }
@@ -142,7 +155,9 @@ final class SegmentEncoder {
     }
     List<LeaseRecord> leases = txn.leases();
     return leases.size() != previous.leases().size()
-        || leases.stream().anyMatch(lease -> !Objects.equals(previous.leases().get(lease.id()), lease.generation()))
+        || leases.stream()
+            .anyMatch(
+                lease -> !Objects.equals(previous.leases().get(lease.id()), lease.generation()))
         || !previous.auth().equals(txn.authRecords());
   }
 

@@ -1,8 +1,8 @@
 package io.kvorum.backup.archive;
 
-import io.kvorum.backup.archive.ArchiveObject.Segment;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.backup.BackupRestore;
+import io.kvorum.backup.archive.ArchiveObject.Segment;
 import io.kvorum.lease.Lease;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.LeaseRecord;
@@ -45,8 +45,11 @@ final class SegmentReplayer {
   /// Returns the last revision in a segment that is not later than a time, or else 0.
   static long revisionAt(InputStream in, long timeMillis) throws IOException {
     long revision = 0;
-    for (var record = SegmentRecord.parseDelimitedFrom(in); record != null; record = SegmentRecord.parseDelimitedFrom(in)) {
-      if (record.getRevision().getEventsCount() > 0 && record.getRevision().getTimeMillis() <= timeMillis) {
+    for (var record = SegmentRecord.parseDelimitedFrom(in);
+        record != null;
+        record = SegmentRecord.parseDelimitedFrom(in)) {
+      if (record.getRevision().getEventsCount() > 0
+          && record.getRevision().getTimeMillis() <= timeMillis) {
         revision = record.getRevision().getEvents(0).getKv().getModRevision();
       }
     }
@@ -55,11 +58,14 @@ final class SegmentReplayer {
 
   /// Applies what lies between the base and the plan's revision.
   ///
-  /// @throws ArchiveReader.DamageException if the file is not that segment, or contradicts the store
+  /// @throws ArchiveReader.DamageException if the file is not that segment, or contradicts the
+  ///   store
   void apply(Segment segment, Path file) throws IOException {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
       checkHeader(segment, SegmentRecord.parseDelimitedFrom(in));
-      for (var record = SegmentRecord.parseDelimitedFrom(in); record != null; record = SegmentRecord.parseDelimitedFrom(in)) {
+      for (var record = SegmentRecord.parseDelimitedFrom(in);
+          record != null;
+          record = SegmentRecord.parseDelimitedFrom(in)) {
         if (record.hasRevision()) {
           apply(segment, record.getRevision());
         } else if (record.getState().getAppliedIndex() > baseIndex) {
@@ -81,17 +87,26 @@ final class SegmentReplayer {
   }
 
   private void checkHeader(Segment segment, @Nullable SegmentRecord first) throws IOException {
-    SegmentRecord.Header header = first == null ? SegmentRecord.Header.getDefaultInstance() : first.getHeader();
+    SegmentRecord.Header header =
+        first == null ? SegmentRecord.Header.getDefaultInstance() : first.getHeader();
     if (header.getVersion() != SegmentEncoder.VERSION) {
-      throw damage(segment, "has format %d, but this build reads format %d".formatted(header.getVersion(), SegmentEncoder.VERSION));
+      throw damage(
+          segment,
+          "has format %d, but this build reads format %d"
+              .formatted(header.getVersion(), SegmentEncoder.VERSION));
     }
-    if (!header.getIncarnation().equals(plan.timeline().incarnation()) || header.getAfterRevision() != segment.after()) {
-      throw damage(segment, "is misplaced: it follows revision %d of incarnation %s".formatted(header.getAfterRevision(), header.getIncarnation()));
+    if (!header.getIncarnation().equals(plan.timeline().incarnation())
+        || header.getAfterRevision() != segment.after()) {
+      throw damage(
+          segment,
+          "is misplaced: it follows revision %d of incarnation %s"
+              .formatted(header.getAfterRevision(), header.getIncarnation()));
     }
   }
 
   private void apply(Segment segment, SegmentRecord.Revision changes) throws IOException {
-    long revision = changes.getEventsCount() == 0 ? 0 : changes.getEvents(0).getKv().getModRevision();
+    long revision =
+        changes.getEventsCount() == 0 ? 0 : changes.getEvents(0).getKv().getModRevision();
     if (revision <= plan.base().revision() || revision > plan.revision()) {
       return;
     }
@@ -101,7 +116,10 @@ final class SegmentReplayer {
       return;
     }
     Supplier<Stream<Event>> events =
-        () -> Stream.concat(LongStream.range(0, stagedChunks).boxed().flatMap(this::staged), changes.getEventsList().stream());
+        () ->
+            Stream.concat(
+                LongStream.range(0, stagedChunks).boxed().flatMap(this::staged),
+                changes.getEventsList().stream());
     if (!RevisionReplayer.replay(events, begin(changes))) {
       throw damage(segment, "contradicts the keys before revision " + revision);
     }
@@ -125,7 +143,10 @@ final class SegmentReplayer {
       case UNKNOWN, UNRECOGNIZED -> batch.beginWrite();
       case REQUEST, INTERNAL, LEASE_EXPIRY ->
           batch.beginWrite(
-              new RevisionMetadata(Math.max(0, changes.getTimeMillis()), changes.getUser(), RevisionMetadata.Cause.valueOf(changes.getCause().name())));
+              new RevisionMetadata(
+                  Math.max(0, changes.getTimeMillis()),
+                  changes.getUser(),
+                  RevisionMetadata.Cause.valueOf(changes.getCause().name())));
     };
   }
 
@@ -138,7 +159,10 @@ final class SegmentReplayer {
         if (txn.liveHash() != state.getLiveHash()) {
           throw damage(segment, "does not match the keys that precede it");
         }
-        (state.getHasAllLeases() ? txn.leases().stream().map(LeaseRecord::id) : state.getRevokedList().stream()).forEach(batch::removeLease);
+        (state.getHasAllLeases()
+                ? txn.leases().stream().map(LeaseRecord::id)
+                : state.getRevokedList().stream())
+            .forEach(batch::removeLease);
         if (state.getHasAuth()) {
           txn.authRecords().keySet().forEach(batch::removeAuth);
           state.getAuthRowsList().forEach(row -> batch.putAuth(row.getKey(), row.getValue()));
@@ -149,10 +173,14 @@ final class SegmentReplayer {
       }
     }
     for (SegmentRecord.State.Lease lease : state.getGrantedList()) {
-      if (lease.getId() == 0 || lease.getTtlSeconds() < 1 || lease.getTtlSeconds() > Lease.MAX_TTL_SECONDS) {
+      if (lease.getId() == 0
+          || lease.getTtlSeconds() < 1
+          || lease.getTtlSeconds() > Lease.MAX_TTL_SECONDS) {
         throw damage(segment, "has an invalid lease");
       }
-      batch.putLease(new LeaseRecord(lease.getId(), lease.getTtlSeconds(), 0, BackupRestore.RESTORED_ENTRY_ID.index()));
+      batch.putLease(
+          new LeaseRecord(
+              lease.getId(), lease.getTtlSeconds(), 0, BackupRestore.RESTORED_ENTRY_ID.index()));
     }
   }
 

@@ -16,11 +16,12 @@ final class SegmentWriter implements AutoCloseable {
   private Optional<Segment> last;
   private Optional<SegmentEncoder.Metadata> metadata = Optional.empty();
 
-  /// A segment whose upload has failed, but may have arrived. It is sent again as it is, so that the
-  /// chain does not fork.
+  /// A segment whose upload has failed, but may have arrived. It is sent again as it is, so that
+  /// the chain does not fork.
   private Optional<Upload> pending = Optional.empty();
 
-  private record Upload(ObjectOutput file, Segment segment, Optional<SegmentEncoder.Metadata> metadata) {}
+  private record Upload(
+      ObjectOutput file, Segment segment, Optional<SegmentEncoder.Metadata> metadata) {}
 
   /// @param last the segment to continue from, which must be part of the store's history
   SegmentWriter(TimelineWriter timeline, MvccStore store, Optional<Segment> last) {
@@ -33,8 +34,8 @@ final class SegmentWriter implements AutoCloseable {
     return last;
   }
 
-  /// Uploads one segment, unless nothing has changed. If the history since the last one is gone, the
-  /// new segment has no parent.
+  /// Uploads one segment, unless nothing has changed. If the history since the last one is gone,
+  /// the new segment has no parent.
   ///
   /// @return whether the archive now has everything that the store had at the start of this call
   boolean write() throws IOException {
@@ -71,7 +72,8 @@ final class SegmentWriter implements AutoCloseable {
     if (SegmentEncoder.hasChanged(txn, metadata.get())) {
       return true;
     }
-    metadata = metadata.map(it -> new SegmentEncoder.Metadata(txn.metadataHash(), it.leases(), it.auth()));
+    metadata =
+        metadata.map(it -> new SegmentEncoder.Metadata(txn.metadataHash(), it.leases(), it.auth()));
     return false;
   }
 

@@ -42,7 +42,8 @@ public final class Timeline {
   /// @param directory without a final slash
   Timeline(String directory, Collection<ArchiveObject> objects) {
     this.directory = directory;
-    for (ArchiveObject object : objects.stream().sorted(Comparator.comparing(ArchiveObject::name)).toList()) {
+    for (ArchiveObject object :
+        objects.stream().sorted(Comparator.comparing(ArchiveObject::name)).toList()) {
       switch (object) {
         case Base base -> bases.add(base);
         case Segment segment -> {
@@ -77,10 +78,13 @@ public final class Timeline {
   }
 
   /// Lists the objects of a timeline whose names start with `kind` and sort after `startAfter`.
-  static List<ArchiveObject> list(ObjectStore store, String directory, String kind, String startAfter) throws IOException {
+  static List<ArchiveObject> list(
+      ObjectStore store, String directory, String kind, String startAfter) throws IOException {
     String prefix = directory + "/";
     return store.list(prefix + kind, prefix + startAfter).stream()
-        .flatMap(item -> ArchiveObject.parse(item.name().substring(prefix.length()), item.bytes()).stream())
+        .flatMap(
+            item ->
+                ArchiveObject.parse(item.name().substring(prefix.length()), item.bytes()).stream())
         .toList();
   }
 
@@ -130,7 +134,8 @@ public final class Timeline {
     Map<String, Long> chainStarts = new TreeMap<>();
     NavigableMap<Long, Segment> lastByStart = new TreeMap<>();
     for (Segment segment : segments) { // a parent sorts before its children
-      long start = parentOf(segment).map(parent -> chainStarts.get(parent.id())).orElse(segment.after());
+      long start =
+          parentOf(segment).map(parent -> chainStarts.get(parent.id())).orElse(segment.after());
       chainStarts.put(segment.id(), start);
       lastByStart.put(start, segment);
     }
@@ -151,14 +156,18 @@ public final class Timeline {
 
   private Optional<Segment> parentOf(Segment segment) {
     return Optional.ofNullable(segmentsById.get(segment.parent()))
-        .filter(parent -> parent.revision() == segment.after() && parent.sequence() + 1 == segment.sequence());
+        .filter(
+            parent ->
+                parent.revision() == segment.after()
+                    && parent.sequence() + 1 == segment.sequence());
   }
 
   /// Returns how to restore `revision` from the newest base that is not later than `from`.
   ///
   /// @throws ArchiveException if that is impossible
   public Plan plan(long from, long revision) throws ArchiveException {
-    Optional<Base> newest = bases.reversed().stream().filter(base -> base.revision() <= from).findFirst();
+    Optional<Base> newest =
+        bases.reversed().stream().filter(base -> base.revision() <= from).findFirst();
     if (newest.isPresent()) {
       Optional<List<Segment>> chain = findChain(newest.get().revision(), revision);
       if (chain.isPresent() || newest.get().revision() == revision) {
@@ -173,11 +182,15 @@ public final class Timeline {
         .orElseThrow(() -> unreachable(revision));
   }
 
-  /// Prefers the chain that ends with the last segment at `revision`, because it has the most changes
-  /// to leases and users.
+  /// Prefers the chain that ends with the last segment at `revision`, because it has the most
+  /// changes to leases and users.
   private Optional<List<Segment>> findChain(long baseRevision, long revision) {
-    List<Segment> ends = new ArrayList<>(segments.stream().filter(it -> it.revision() == revision).toList().reversed());
-    segments.stream().filter(it -> it.after() < revision && revision < it.revision()).forEach(ends::add);
+    List<Segment> ends =
+        new ArrayList<>(
+            segments.stream().filter(it -> it.revision() == revision).toList().reversed());
+    segments.stream()
+        .filter(it -> it.after() < revision && revision < it.revision())
+        .forEach(ends::add);
     for (Segment end : ends) {
       Deque<Segment> chain = new ArrayDeque<>();
       for (Optional<Segment> next = Optional.of(end);
@@ -194,7 +207,8 @@ public final class Timeline {
 
   /// Explains why a revision is not in any span.
   ArchiveException unreachable(long revision) {
-    Optional<Span> before = spans().reversed().stream().filter(span -> span.first().revision() <= revision).findFirst();
+    Optional<Span> before =
+        spans().reversed().stream().filter(span -> span.first().revision() <= revision).findFirst();
     if (before.isEmpty()) {
       return new ArchiveException(
           bases.isEmpty()
@@ -207,12 +221,14 @@ public final class Timeline {
 
   /// Returns why the revision after the end of a span cannot be restored.
   public String explainGap(long lastGood) {
-    Optional<Segment> next = segments.stream().filter(segment -> segment.revision() > lastGood).findFirst();
+    Optional<Segment> next =
+        segments.stream().filter(segment -> segment.revision() > lastGood).findFirst();
     if (next.isEmpty()) {
       return "%s has no changes after revision %d".formatted(directory, lastGood);
     }
     return next.get().parent().equals(Segment.NO_PARENT)
         ? "the changes after revision %d were never archived".formatted(lastGood)
-        : "%s/%s-*-%s* is missing".formatted(directory, Segment.namePrefix(next.get().after()), next.get().parent());
+        : "%s/%s-*-%s* is missing"
+            .formatted(directory, Segment.namePrefix(next.get().after()), next.get().parent());
   }
 }

@@ -1,11 +1,11 @@
 package io.kvorum.backup.archive;
 
-import io.kvorum.backup.archive.ArchiveObject.Base;
-import io.kvorum.backup.archive.ArchiveObject.Segment;
 import com.google.protobuf.ByteString;
 import io.kvorum.backup.BackupVerifier;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.backup.archive.ArchiveObject.Base;
+import io.kvorum.backup.archive.ArchiveObject.Segment;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.CheckpointMetadata;
@@ -24,18 +24,21 @@ import org.slf4j.LoggerFactory;
 /// expired. Thread-safe.
 ///
 /// @param directory the timeline's
-record TimelineWriter(Archiver.Config config, Path tempDirectory, String incarnation, String directory) {
+record TimelineWriter(
+    Archiver.Config config, Path tempDirectory, String incarnation, String directory) {
   private static final Logger log = LoggerFactory.getLogger(TimelineWriter.class);
 
   /// Finds the latest timeline of an incarnation.
-  static TimelineWriter latest(Archiver.Config config, Path tempDirectory, String incarnation) throws IOException {
+  static TimelineWriter latest(Archiver.Config config, Path tempDirectory, String incarnation)
+      throws IOException {
     int number = 1;
     for (String name : config.store().listDirectories()) {
       if (name.matches(incarnation + "\\.\\d{1,9}")) {
         number = Math.max(number, numberOf(name));
       }
     }
-    return new TimelineWriter(config, tempDirectory, incarnation, number == 1 ? incarnation : incarnation + "." + number);
+    return new TimelineWriter(
+        config, tempDirectory, incarnation, number == 1 ? incarnation : incarnation + "." + number);
   }
 
   private static int numberOf(String directory) {
@@ -44,7 +47,8 @@ record TimelineWriter(Archiver.Config config, Path tempDirectory, String incarna
   }
 
   TimelineWriter next() {
-    return new TimelineWriter(config, tempDirectory, incarnation, incarnation + "." + (numberOf(directory) + 1));
+    return new TimelineWriter(
+        config, tempDirectory, incarnation, incarnation + "." + (numberOf(directory) + 1));
   }
 
   /// Lists the bases, and the segments from the newest of them on.
@@ -68,7 +72,8 @@ record TimelineWriter(Archiver.Config config, Path tempDirectory, String incarna
   }
 
   /// Takes a backup, and adds it as a base.
-  Base writeBase(OnlineBackupSource source, long expectedBytes, InstantSource clock) throws IOException {
+  Base writeBase(OnlineBackupSource source, long expectedBytes, InstantSource clock)
+      throws IOException {
     Path scratch = config.store().directory().orElse(tempDirectory);
     PrivateFiles.createDirectories(scratch);
     Path part = scratch.resolve("base.part");
@@ -133,7 +138,9 @@ record TimelineWriter(Archiver.Config config, Path tempDirectory, String incarna
         List<ArchiveObject> old = expired(all, keep);
         if (old.stream().mapToLong(object -> object.content().bytes()).sum() >= shortfall) {
           delete(old);
-          log.atWarn().addKeyValue("remaining", keep).log("deleted old backups to make room for a new one");
+          log.atWarn()
+              .addKeyValue("remaining", keep)
+              .log("deleted old backups to make room for a new one");
           return;
         }
       }

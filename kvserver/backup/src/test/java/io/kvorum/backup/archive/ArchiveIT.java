@@ -15,9 +15,9 @@ import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +69,9 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   private ArchivedStore open(long incarnation, Duration interval, int keep) throws IOException {
-    opened.add(new ArchivedStore(directory.resolve("member" + opened.size()), bucket, incarnation, interval, keep));
+    opened.add(
+        new ArchivedStore(
+            directory.resolve("member" + opened.size()), bucket, incarnation, interval, keep));
     opened.getLast().run(3);
     return opened.getLast();
   }
@@ -84,7 +86,12 @@ class ArchiveIT implements ArchiveReader.Listener {
 
   private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
     Path scratch = Files.createTempDirectory(directory, "restored");
-    var target = new ArchiveReader.Target(scratch.resolve("db"), StoreOptions.defaults().withNativeBudgetBytes(64L << 20), scratch, false);
+    var target =
+        new ArchiveReader.Target(
+            scratch.resolve("db"),
+            StoreOptions.defaults().withNativeBudgetBytes(64L << 20),
+            scratch,
+            false);
     MvccStore store = reader().restore(timeline().plan(revision, revision), target, this).store();
     try (ReadTxn txn = store.read()) {
       assertThat(txn.currentRevision()).isEqualTo(revision);
@@ -128,7 +135,10 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   private Segment segmentTo(long revision) throws IOException {
-    return timeline().segments().stream().filter(it -> it.revision() == revision).findFirst().orElseThrow();
+    return timeline().segments().stream()
+        .filter(it -> it.revision() == revision)
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test
@@ -144,7 +154,11 @@ class ArchiveIT implements ArchiveReader.Listener {
         case 1, 2 -> bucket.fault = Fault.NONE;
         case 3 -> member.isLeader = false;
         case 4, 5, 6 -> member.isLeader = true;
-        case 7 -> member.apply(batch -> { var unused = batch.compact(batch.currentRevision()); });
+        case 7 ->
+            member.apply(
+                batch -> {
+                  var unused = batch.compact(batch.currentRevision());
+                });
         default -> member.run(random.nextInt(5) / 4);
       }
     }
@@ -162,7 +176,12 @@ class ArchiveIT implements ArchiveReader.Listener {
     }
     try (ReadTxn original = member.store.read()) {
       Function<ReadTxn, List<Object>> state =
-          txn -> List.of(keys(txn), txn.authRecords(), txn.leases().stream().map(it -> it.id() + "/" + it.ttlSeconds()).toList(), txn.compactedRevision());
+          txn ->
+              List.of(
+                  keys(txn),
+                  txn.authRecords(),
+                  txn.leases().stream().map(it -> it.id() + "/" + it.ttlSeconds()).toList(),
+                  txn.compactedRevision());
       assertThat(restore(last, state)).isEqualTo(state.apply(original));
     }
   }
@@ -182,7 +201,9 @@ class ArchiveIT implements ArchiveReader.Listener {
                   txn.end();
                   batch.removeLease(lease);
                 } else {
-                  batch.putLease(new LeaseRecord(lease, random.nextInt(100, 200), 0, member.store.appliedIndex() + 1));
+                  batch.putLease(
+                      new LeaseRecord(
+                          lease, random.nextInt(100, 200), 0, member.store.appliedIndex() + 1));
                 }
               });
       case 2 ->
@@ -192,7 +213,8 @@ class ArchiveIT implements ArchiveReader.Listener {
                 txn.put(key, bytes(random.nextLong()), 0);
                 txn.put(bytes("other" + random.nextInt(5)), ByteString.EMPTY, 0);
               });
-      default -> member.write("", txn -> txn.put(key, bytes(random.nextLong()), hasLease ? lease : 0));
+      default ->
+          member.write("", txn -> txn.put(key, bytes(random.nextLong()), hasLease ? lease : 0));
     }
   }
 
@@ -205,20 +227,26 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.put("k", "2");
     member.run(2);
 
-    assertThat(timeline().segments().getLast().after()).as("both are in one segment").isLessThan(revision);
+    assertThat(timeline().segments().getLast().after())
+        .as("both are in one segment")
+        .isLessThan(revision);
     assertThat(reader().revisionAt(timeline(), time.plusMillis(9))).isEqualTo(revision);
     assertThat(reader().revisionAt(timeline(), time.plusMillis(10))).isEqualTo(revision + 1);
     Optional<RevisionMetadata> metadata = restore(revision, txn -> txn.metadata(revision));
     assertThat(metadata)
-        .contains(new RevisionMetadata(time.toEpochMilli(), "alice", RevisionMetadata.Cause.REQUEST));
-    assertThatThrownBy(() -> reader().revisionAt(timeline(), ArchivedStore.START)).hasMessageContaining("starts after");
+        .contains(
+            new RevisionMetadata(time.toEpochMilli(), "alice", RevisionMetadata.Cause.REQUEST));
+    assertThatThrownBy(() -> reader().revisionAt(timeline(), ArchivedStore.START))
+        .hasMessageContaining("starts after");
   }
 
   @Test
   void revisionsLargerThanASegment_restored_areWhole() throws IOException {
     ArchivedStore member = open(1, SECOND, 24);
     ByteString value = ByteString.copyFrom(new byte[400 << 10]);
-    long first = member.write("", txn -> IntStream.range(0, 90).forEach(i -> txn.put(bytes("k" + i), value, 0)));
+    long first =
+        member.write(
+            "", txn -> IntStream.range(0, 90).forEach(i -> txn.put(bytes("k" + i), value, 0)));
     long last = member.put("k", "v");
     member.run(2);
 
@@ -249,7 +277,11 @@ class ArchiveIT implements ArchiveReader.Listener {
     }
     assertThat(member.archiver.error()).isEqualTo("unreachable");
     assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
-    member.apply(batch -> { var unused = batch.compact(8); batch.purge(8); });
+    member.apply(
+        batch -> {
+          var unused = batch.compact(8);
+          batch.purge(8);
+        });
     member.apply(batch -> {});
     bucket.fault = Fault.NONE;
     member.run(6);
@@ -260,7 +292,8 @@ class ArchiveIT implements ArchiveReader.Listener {
     assertThat(member.archiver.error()).isEmpty();
     assertThat(timeline().spans()).hasSize(2);
     assertThat(keysAt(last)).isEqualTo(keys(member));
-    assertThatThrownBy(() -> keysAt(6)).hasMessageContainingAll("never archived", "--to-revision 4");
+    assertThatThrownBy(() -> keysAt(6))
+        .hasMessageContainingAll("never archived", "--to-revision 4");
   }
 
   @Test
@@ -296,7 +329,8 @@ class ArchiveIT implements ArchiveReader.Listener {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 20})
-  void volumesRolledBack_archiving_startsAnotherTimeline(int writesBeforeItNotices) throws IOException {
+  void volumesRolledBack_archiving_startsAnotherTimeline(int writesBeforeItNotices)
+      throws IOException {
     archiveRevisionsUpTo(10);
     List<ObjectStore.Item> real = bucket.list("", "");
     bucket.fault = Fault.UNREACHABLE;
@@ -307,7 +341,9 @@ class ArchiveIT implements ArchiveReader.Listener {
     rolledBack.run(130);
 
     assertThat(bucket.list(timeline().directory() + "/", "")).isEqualTo(real);
-    assertThat(Timeline.listAll(bucket)).extracting(Timeline::name).containsExactly("0000000000000001", "0000000000000001.2");
+    assertThat(Timeline.listAll(bucket))
+        .extracting(Timeline::name)
+        .containsExactly("0000000000000001", "0000000000000001.2");
   }
 
   enum Damage {
@@ -331,7 +367,8 @@ class ArchiveIT implements ArchiveReader.Listener {
       }
       case TRUNCATED -> Files.write(file, Arrays.copyOf(content, content.length - 1));
       case MISSING -> Files.delete(file);
-      case REPLACED_BY_ITS_NEIGHBOR -> Files.copy(fileOf(segmentTo(7)), file, StandardCopyOption.REPLACE_EXISTING);
+      case REPLACED_BY_ITS_NEIGHBOR ->
+          Files.copy(fileOf(segmentTo(7)), file, StandardCopyOption.REPLACE_EXISTING);
     }
 
     assertThatThrownBy(() -> keysAt(8))
@@ -346,7 +383,8 @@ class ArchiveIT implements ArchiveReader.Listener {
     Path root = bucket.files.root();
     Files.move(root.resolve(timeline().directory()), root.resolve("0000000000000002"));
 
-    assertThatThrownBy(() -> keysAt(3)).hasMessageContainingAll("bases/", "another revision or incarnation");
+    assertThatThrownBy(() -> keysAt(3))
+        .hasMessageContainingAll("bases/", "another revision or incarnation");
   }
 
   @Test

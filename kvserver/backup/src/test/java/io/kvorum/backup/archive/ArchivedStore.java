@@ -7,9 +7,9 @@ import com.google.protobuf.ByteString;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
@@ -92,14 +92,25 @@ final class ArchivedStore implements AutoCloseable {
     }
   }
 
-  ArchivedStore(Path directory, Bucket bucket, long incarnation, Duration interval, int keep) throws IOException {
+  ArchivedStore(Path directory, Bucket bucket, long incarnation, Duration interval, int keep)
+      throws IOException {
     this.bucket = bucket;
     temp = Files.createDirectories(directory.resolve("tmp"));
-    store = MvccStore.open(directory.resolve("db"), StoreOptions.defaults().withNativeBudgetBytes(64L << 20).withUndoWindow());
-    Membership membership = Membership.newBuilder().setVersion(1).setIncarnationId(incarnation)
-        .addMembers(Member.newBuilder().setId(1).setName("a").addPeerUrls("http://a:1")).build();
+    store =
+        MvccStore.open(
+            directory.resolve("db"),
+            StoreOptions.defaults().withNativeBudgetBytes(64L << 20).withUndoWindow());
+    Membership membership =
+        Membership.newBuilder()
+            .setVersion(1)
+            .setIncarnationId(incarnation)
+            .addMembers(Member.newBuilder().setId(1).setName("a").addPeerUrls("http://a:1"))
+            .build();
     apply(batch -> batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), membership.toByteString()));
-    archiver = newArchiver(new Archiver.Config(bucket, Optional.empty(), interval, BASE_INTERVAL, keep), new Incarnation(0, incarnation));
+    archiver =
+        newArchiver(
+            new Archiver.Config(bucket, Optional.empty(), interval, BASE_INTERVAL, keep),
+            new Incarnation(0, incarnation));
   }
 
   private Archiver newArchiver(Archiver.Config config, Incarnation incarnation) {
@@ -139,7 +150,9 @@ final class ArchivedStore implements AutoCloseable {
   long write(String user, Consumer<WriteTxn> command) {
     apply(
         batch -> {
-          WriteTxn txn = batch.beginWrite(new RevisionMetadata(now().toEpochMilli(), user, RevisionMetadata.Cause.REQUEST));
+          WriteTxn txn =
+              batch.beginWrite(
+                  new RevisionMetadata(now().toEpochMilli(), user, RevisionMetadata.Cause.REQUEST));
           command.accept(txn);
           txn.end();
         });
@@ -148,7 +161,8 @@ final class ArchivedStore implements AutoCloseable {
 
   @CanIgnoreReturnValue
   long put(String key, String value) {
-    return write("", txn -> txn.put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), 0));
+    return write(
+        "", txn -> txn.put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), 0));
   }
 
   @Override

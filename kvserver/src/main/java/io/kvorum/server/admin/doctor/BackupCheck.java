@@ -6,14 +6,13 @@ import static io.kvorum.server.admin.doctor.Phrases.duration;
 import io.kvorum.proto.admin.Finding.Severity;
 import io.kvorum.replica.proto.peer.HealthReport;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks the archive, or else the age of the latest backup. A member finds its archive again after a restart,
-/// but forgets downloads, and never learns of copies made by other means. The absence of a known
-/// backup is therefore only a note.
+/// Checks the archive, or else the age of the latest backup. A member finds its archive again after
+/// a restart, but forgets downloads, and never learns of copies made by other means. The absence of
+/// a known backup is therefore only a note.
 final class BackupCheck {
   /// The same threshold as that of the `KvorumBackupOld` alert.
   private static final int MAX_MISSED_INTERVALS = 3;
@@ -33,7 +32,9 @@ final class BackupCheck {
   static Findings backups(ClusterReport cluster) {
     Findings findings = new Findings("backup");
     List<HealthReport> archiving =
-        cluster.reports().stream().filter(report -> report.getBackups().getBaseIntervalMillis() > 0).toList();
+        cluster.reports().stream()
+            .filter(report -> report.getBackups().getBaseIntervalMillis() > 0)
+            .toList();
     if (archiving.isEmpty()) {
       checkDownloads(cluster, findings);
       return findings;
@@ -44,7 +45,9 @@ final class BackupCheck {
             .filter(report -> report.getBackups().getRestorable())
             .min(Comparator.comparingLong(report -> report.getBackups().getArchiveAgeMillis()));
     if (freshest.isPresent()) {
-      findings.addOkIfEmpty("The archive is written by %s. %s".formatted(name(freshest.get()), reach(freshest.get().getBackups())));
+      findings.addOkIfEmpty(
+          "The archive is written by %s. %s"
+              .formatted(name(freshest.get()), reach(freshest.get().getBackups())));
     } else if (findings.toList().isEmpty()) {
       findings.add(
           Severity.INFO,
@@ -56,15 +59,19 @@ final class BackupCheck {
 
   private static void checkArchive(HealthReport report, Findings findings) {
     HealthReport.Backups backups = report.getBackups();
-    long baseAgeMillis = backups.hasBaseAgeMillis() ? backups.getBaseAgeMillis() : backups.getArchiveAgeMillis();
+    long baseAgeMillis =
+        backups.hasBaseAgeMillis() ? backups.getBaseAgeMillis() : backups.getArchiveAgeMillis();
     if (!backups.getError().isEmpty()) {
       findings.add(
           Severity.WARNING,
-          "%s cannot write to the archive: %s. %s".formatted(name(report), backups.getError(), reach(backups)).strip(),
+          "%s cannot write to the archive: %s. %s"
+              .formatted(name(report), backups.getError(), reach(backups))
+              .strip(),
           "Check that --archive is reachable and writable, and has room for two backups. The member keeps trying.");
     } else if (baseAgeMillis / MAX_MISSED_INTERVALS > backups.getBaseIntervalMillis()
         || (backups.getIntervalMillis() > 0
-            && (backups.getArchiveAgeMillis() - MAX_LAG.toMillis()) / MAX_MISSED_INTERVALS > backups.getIntervalMillis())) {
+            && (backups.getArchiveAgeMillis() - MAX_LAG.toMillis()) / MAX_MISSED_INTERVALS
+                > backups.getIntervalMillis())) {
       findings.add(
           Severity.WARNING,
           "The archive of %s is behind. %s".formatted(name(report), reach(backups)),
@@ -73,7 +80,8 @@ final class BackupCheck {
     if (backups.getGaps() > 0) {
       findings.add(
           Severity.WARNING,
-          "The archive has a gap, because %s dropped history before it could archive it.".formatted(name(report)),
+          "The archive has a gap, because %s dropped history before it could archive it."
+              .formatted(name(report)),
           "`kvorum snapshot list` shows what can be restored. Raise --undo-window-bytes to bridge longer outages.");
     }
   }
@@ -100,7 +108,9 @@ final class BackupCheck {
       return;
     }
     long ageMillis = latest.get().getBackups().getDownloadAgeMillis();
-    String message = "The latest known backup was downloaded from %s %s ago.".formatted(name(latest.get()), duration(ageMillis));
+    String message =
+        "The latest known backup was downloaded from %s %s ago."
+            .formatted(name(latest.get()), duration(ageMillis));
     if (ageMillis > MAX_DOWNLOAD_AGE.toMillis()) {
       findings.add(Severity.WARNING, message, HOW_TO_BACK_UP);
     }

@@ -261,9 +261,14 @@ public final class HealthReporter {
         .setError(archiver.error())
         .setGaps(archiver.gaps());
     Optional<Archiver.Status> status = archiver.status();
-    status.ifPresent(it -> backups.setArchiveAgeMillis(it.ageMillis()).setRestorable(it.isRestorable()));
-    status.flatMap(Archiver.Status::latestBase)
-        .ifPresent(base -> backups.setBaseAgeMillis(Math.max(0, sources.clock().millis() - base.timeMillis())));
+    status.ifPresent(
+        it -> backups.setArchiveAgeMillis(it.ageMillis()).setRestorable(it.isRestorable()));
+    status
+        .flatMap(Archiver.Status::latestBase)
+        .ifPresent(
+            base ->
+                backups.setBaseAgeMillis(
+                    Math.max(0, sources.clock().millis() - base.timeMillis())));
   }
 
   private Optional<HealthReport.Certificates> certificates(Tls tls) {

@@ -1,10 +1,10 @@
 package io.kvorum.server.admin.inspect;
 
-import io.kvorum.backup.archive.ArchiveReader;
-import io.kvorum.backup.archive.Timeline.Plan;
 import io.kvorum.backup.BackupFile;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.StoreRestorer;
+import io.kvorum.backup.archive.ArchiveReader;
+import io.kvorum.backup.archive.Timeline.Plan;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.MvccStore;
@@ -26,8 +26,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Runs History, Diff, and Rollback on a backup file or an archive (spec/admin.md §4.5). It restores that
-/// into a scratch store, which the ordinary scans then read. Only the segments of an archive have times and authors.
+/// Runs History, Diff, and Rollback on a backup file or an archive (spec/admin.md §4.5). It
+/// restores that into a scratch store, which the ordinary scans then read. Only the segments of an
+/// archive have times and authors.
 ///
 /// The methods block, pass each response to a consumer, and return the last one. They throw
 /// [io.grpc.StatusRuntimeException] like the admin API, and the client's exceptions. Not
@@ -55,7 +56,8 @@ public final class BackupInspector implements AutoCloseable {
       return new BackupInspector(
           directory,
           StoreRestorer.create(
-              directory.resolve("db"), options(directory), backup, all, 0, bytes -> {}, size -> {}), false);
+              directory.resolve("db"), options(directory), backup, all, 0, bytes -> {}, size -> {}),
+          false);
     } catch (Throwable failure) {
       FileOperations.deleteTree(directory);
       throw failure;
@@ -65,10 +67,14 @@ public final class BackupInspector implements AutoCloseable {
   /// Restores part of an archive, with all history since its base.
   ///
   /// @param directory as for a file
-  public static BackupInspector open(ArchiveReader reader, Plan plan, Path directory, ArchiveReader.Listener listener) throws IOException {
-    var target = new ArchiveReader.Target(directory.resolve("db"), options(directory), directory, true);
+  public static BackupInspector open(
+      ArchiveReader reader, Plan plan, Path directory, ArchiveReader.Listener listener)
+      throws IOException {
+    var target =
+        new ArchiveReader.Target(directory.resolve("db"), options(directory), directory, true);
     try {
-      return new BackupInspector(directory, reader.restore(plan, target, listener).store(), !plan.segments().isEmpty());
+      return new BackupInspector(
+          directory, reader.restore(plan, target, listener).store(), !plan.segments().isEmpty());
     } catch (Throwable failure) {
       FileOperations.deleteTree(directory);
       throw failure;
@@ -76,7 +82,9 @@ public final class BackupInspector implements AutoCloseable {
   }
 
   private static StoreOptions options(Path directory) {
-    return StoreOptions.defaults().withNativeBudgetBytes(NATIVE_BUDGET_BYTES).withNativeLibraryDirectory(directory);
+    return StoreOptions.defaults()
+        .withNativeBudgetBytes(NATIVE_BUDGET_BYTES)
+        .withNativeLibraryDirectory(directory);
   }
 
   public HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer) {

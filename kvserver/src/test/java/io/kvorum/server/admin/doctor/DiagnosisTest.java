@@ -521,7 +521,11 @@ class DiagnosisTest {
   void archiveFailing_diagnosed_isAWarningDespiteADownload() {
     change(3, archive(7_200_000, 7_300_000, "error: 'the bucket is gone'"));
 
-    assertOnlyProblem(WARNING, "backup", "n3 cannot write to the archive: the bucket is gone. Every write older than 2 hours", "--archive");
+    assertOnlyProblem(
+        WARNING,
+        "backup",
+        "n3 cannot write to the archive: the bucket is gone. Every write older than 2 hours",
+        "--archive");
   }
 
   @Test
@@ -529,7 +533,8 @@ class DiagnosisTest {
     change(1, archive(500, 1000, "interval_millis: 1000"));
     change(2, "backups { base_interval_millis: 3600000 error: 'no credentials' }");
 
-    assertOnlyProblem(WARNING, "backup", "n2 cannot write to the archive: no credentials.", "--archive");
+    assertOnlyProblem(
+        WARNING, "backup", "n2 cannot write to the archive: no credentials.", "--archive");
   }
 
   @Test
@@ -563,7 +568,8 @@ class DiagnosisTest {
   }
 
   private static String archive(long ageMillis, long baseAgeMillis, String fields) {
-    return "backups { base_interval_millis: 3600000 restorable: true archive_age_millis: %d base_age_millis: %d %s }".formatted(ageMillis, baseAgeMillis, fields);
+    return "backups { base_interval_millis: 3600000 restorable: true archive_age_millis: %d base_age_millis: %d %s }"
+        .formatted(ageMillis, baseAgeMillis, fields);
   }
 
   @Test

@@ -3,7 +3,6 @@ import { toBase64 } from "../../../lib/bytes.js";
 import { num } from "../../../lib/format.js";
 import { session } from "../../../lib/session.js";
 import { Store } from "../../../lib/store.js";
-import { namespaceKey } from "./namespace.js";
 
 /** @import { ApiError } from "../../../lib/api.js" */
 /** @import { Bytes } from "../../../lib/bytes.js" */
@@ -104,8 +103,7 @@ export function writtenKeys({ reverted, restored, deleted }) {
 /** @param {Scope} scope */
 export function selectorOf(scope) {
   if ("namespace" in scope) {
-    const objects = `/registry/*/${scope.namespace}/*`;
-    return { keys: [toBase64(namespaceKey(scope.namespace))], globs: [toBase64(objects)] };
+    return { namespaces: [scope.namespace] };
   }
   return "key" in scope ? { keys: [toBase64(scope.key)] } : { prefixes: [toBase64(scope.prefix)] };
 }

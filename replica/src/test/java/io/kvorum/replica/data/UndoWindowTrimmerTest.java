@@ -1,4 +1,4 @@
-package io.kvorum.replica.maintenance;
+package io.kvorum.replica.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,7 +8,6 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
-import io.kvorum.replica.data.DiskSpace;
 import io.kvorum.replica.proto.peer.HealthReport.UndoWindow.Limit;
 import java.nio.file.Path;
 import java.time.Duration;

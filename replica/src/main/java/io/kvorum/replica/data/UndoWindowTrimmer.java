@@ -1,11 +1,10 @@
-package io.kvorum.replica.maintenance;
+package io.kvorum.replica.data;
 
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.mvcc.UndoWindow;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
-import io.kvorum.replica.data.DiskSpace;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.HealthReport.UndoWindow.Limit;
 import java.time.Duration;
