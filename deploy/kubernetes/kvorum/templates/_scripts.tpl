@@ -40,7 +40,6 @@ restore() {
   fi
   [[ $source == s3://* ]] || await "the backup $source" test -e "$source"
   if [[ ! -f $source ]]; then # an archive
-    export JDK_JAVA_OPTIONS="${JDK_JAVA_OPTIONS:-} -Djava.io.tmpdir=$PWD/recovery.tmp" # the root file system is read-only
     set --{{ include "kvorum.recoveryPoint" . }} "$@"
     {{- with .Values.recovery.identitySecret }}
     await "the entry 'identity' in the secret {{ . }}" test -e /etc/kvorum/archive/identity
