@@ -912,6 +912,7 @@
                     <ignored>io.grpc:grpc-netty</ignored>
                     <!-- Generates the benchmarks' certificates, through e2e. -->
                     <ignored>io.netty:netty-pkitesting</ignored>
+                    <ignoredUnusedDeclaredDependency>software.amazon.awssdk:sts</ignoredUnusedDeclaredDependency>
                   </ignoredUnusedDeclaredDependencies>
                 </configuration>
               </execution>

@@ -60,6 +60,7 @@ func TestPointAppliesOnlyToArchives(t *testing.T) {
 		flags  string
 	}{
 		{"s3://bucket/*", values{}, ""},
+		{"s3://bucket", values{"point": "4710+2"}, " --to-revision=4710+2"},
 		{"s3://bucket", values{"point": 2000004710.0}, " --to-revision=2000004710"},
 		{"s3://bucket", values{"point": "2026-03-01T14:05:00+01:00"}, " --to-time=2026-03-01T14:05:00+01:00"},
 		{directory, values{"point": "7", "incarnation": "blue-kvorum-1/00ab00ab00ab00ab.2"}, " --to-revision=7 --incarnation=blue-kvorum-1/00ab00ab00ab00ab.2"},

@@ -33,7 +33,7 @@
 {{- define "kvorum.recoveryPoint" -}}
 {{- with .Values.recovery }}
 {{- $point := kindIs "float64" .point | ternary (int64 .point) .point | toString }}
-{{- if regexMatch "^[0-9]+$" $point }} --to-revision={{ $point }}{{ else if ne $point "latest" }} --to-time={{ $point }}{{ end }}
+{{- if regexMatch "^[0-9]+([+][0-9]+)?$" $point }} --to-revision={{ $point }}{{ else if ne $point "latest" }} --to-time={{ $point }}{{ end }}
 {{- with .incarnation }} --incarnation={{ . }}{{ end }}
 {{- end }}
 {{- end }}

@@ -32,7 +32,7 @@
 {{- if not (and (kindIs "string" $recovery.incarnation) (regexMatch `^(([-a-z0-9]+/)?[0-9a-f]{16}(\.[0-9]+)?)?$` (toString $recovery.incarnation))) }}
 {{- fail "recovery.incarnation must be a string, as shown by kvorum snapshot list: use --set-string" }}
 {{- end }}
-{{- if not (regexMatch `^( --to-revision=[1-9][0-9]*| --to-time=[-0-9]{10}T[0-9:.]+(Z|[-+][0-9:]+))?( --incarnation=\S+)?$` (include "kvorum.recoveryPoint" .)) }}
+{{- if not (regexMatch `^( --to-revision=[1-9][0-9]*([+][0-9]+)?| --to-time=[-0-9]{10}T[0-9:.]+(Z|[-+][0-9:]+))?( --incarnation=\S+)?$` (include "kvorum.recoveryPoint" .)) }}
 {{- fail "recovery.point must be \"latest\", a revision, or a time such as 2026-03-01T14:05:00Z" }}
 {{- end }}
 {{- end }}

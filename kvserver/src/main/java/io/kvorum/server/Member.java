@@ -139,6 +139,7 @@ import java.util.function.Supplier;
 final class Member implements AutoCloseable {
   private static final long TICK_MILLIS = 100;
   private static final long SLOW_TICK_MILLIS = 1000;
+  private static final long ARCHIVE_FLUSH_SECONDS = 2;
 
   private final MemberHost host;
   private final MemberConfig config;
@@ -824,12 +825,21 @@ final class Member implements AutoCloseable {
                 () ->
                     (replica.isLeader() || !archive.isShared())
                         && !replica.clusterState().isCopying(),
+                replica::hasLeader,
                 replica.reads()::whenReady,
                 storage.tempDirectory(),
                 threads.pools().backups(),
                 InstantSource.system()));
     metrics.register(archiver);
     every(TICK_MILLIS, archiver::tick);
+    resources.add(() -> flushIfGraceful(archiver));
+  }
+
+  /// The other members may be stopping too, so that no successor archives the last writes.
+  private void flushIfGraceful(Archiver archiver) {
+    if (!resources.hasFailed() && shutdown == Shutdown.GRACEFUL) {
+      archiver.flush().completeOnTimeout(null, ARCHIVE_FLUSH_SECONDS, TimeUnit.SECONDS).join();
+    }
   }
 
   private Optional<CompactionPolicy> compactionPolicy() {

@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.kvorum.backup.archive.ArchiveProvider;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.ServerHooks;
 import io.kvorum.server.config.SettingValues;
@@ -42,7 +43,7 @@ class PublicApiTest {
                 type.isPrimitive()
                     || type.getName().startsWith("java.")
                     || isApi(type)
-                    || type.isEquivalentTo(SettingValues.class));
+                    || belongToAnyOf(SettingValues.class, ArchiveProvider.class).test(type));
   }
 
   @Test

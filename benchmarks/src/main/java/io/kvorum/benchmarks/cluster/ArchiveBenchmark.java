@@ -61,25 +61,37 @@ public final class ArchiveBenchmark {
       default -> throw new IllegalArgumentException("the argument must be loads or restore");
     }
     Directories.delete(benchmark.directory); // retained for debugging after a failure
-    var _ = Files.write(RunInfo.root().resolve("benchmarks/results/archive-" + part + ".md"), benchmark.lines);
+    var _ =
+        Files.write(
+            RunInfo.root().resolve("benchmarks/results/archive-" + part + ".md"), benchmark.lines);
     System.exit(0);
   }
 
   private void compareLoads() throws IOException, InterruptedException {
-    emit("One member with an encrypted archive in a directory on the same disk, relative to one without. Medians of the ratios of alternating rounds.\n");
-    emit("| load | fixed rate: p50 | fixed rate: CPU | full speed: throughput | full speed: CPU per operation |");
+    emit(
+        "One member with an encrypted archive in a directory on the same disk, relative to one without. Medians of the ratios of alternating rounds.\n");
+    emit(
+        "| load | fixed rate: p50 | fixed rate: CPU | full speed: throughput | full speed: CPU per operation |");
     emit("|---|---|---|---|---|");
     for (ReferenceLoad load : ReferenceLoad.values()) {
       Path root = directory.resolve(load.label());
       try (Cluster plain = Cluster.builder(root.resolve("plain")).size(1).flags(QUOTA).start();
-          Cluster archived = Cluster.builder(root.resolve("archived")).size(1).flags(QUOTA, recipients, "--archive=" + root.resolve("archive")).start()) {
+          Cluster archived =
+              Cluster.builder(root.resolve("archived"))
+                  .size(1)
+                  .flags(QUOTA, recipients, "--archive=" + root.resolve("archive"))
+                  .start()) {
         Pair pair = new Pair(load, plain.member(0), archived.member(0));
         pair.warmUp();
         Rounds fixed = pair.alternate(load.moderateRate(), 3);
         Rounds full = pair.alternate(0, 5);
-        emit("| %s | %.2f | %.2f | %.2f | %.2f |", load.label(),
-            fixed.ratio(result -> result.percentileMillis(50)), fixed.ratio(LoadResult::serverMicrosPerOperation),
-            full.ratio(LoadResult::operationsPerSecond), full.ratio(LoadResult::serverMicrosPerOperation));
+        emit(
+            "| %s | %.2f | %.2f | %.2f | %.2f |",
+            load.label(),
+            fixed.ratio(result -> result.percentileMillis(50)),
+            fixed.ratio(LoadResult::serverMicrosPerOperation),
+            full.ratio(LoadResult::operationsPerSecond),
+            full.ratio(LoadResult::serverMicrosPerOperation));
       }
       Directories.delete(root);
     }
@@ -106,17 +118,25 @@ public final class ArchiveBenchmark {
       return rounds;
     }
 
-    private LoadResult measure(ClusterMember member, int rate, Duration duration) throws IOException, InterruptedException {
-      LoadPlan plan = LoadPlan.closedLoop(List.of(member.endpoint()), ReferenceLoad.CONNECTIONS, load.inFlight())
-          .withServerPids(List.of(member.pid())).withDurations(Duration.ofSeconds(1), duration).withRate(rate);
+    private LoadResult measure(ClusterMember member, int rate, Duration duration)
+        throws IOException, InterruptedException {
+      LoadPlan plan =
+          LoadPlan.closedLoop(
+                  List.of(member.endpoint()), ReferenceLoad.CONNECTIONS, load.inFlight())
+              .withServerPids(List.of(member.pid()))
+              .withDurations(Duration.ofSeconds(1), duration)
+              .withRate(rate);
       return run(plan, load.workload(ReferenceLoad.CONNECTIONS * load.inFlight()));
     }
   }
 
   private record Rounds(List<LoadResult> plain, List<LoadResult> archived) {
     double ratio(ToDoubleFunction<LoadResult> metric) {
-      return Median.of(IntStream.range(0, plain.size())
-          .mapToObj(i -> metric.applyAsDouble(archived.get(i)) / metric.applyAsDouble(plain.get(i))).toList());
+      return Median.of(
+          IntStream.range(0, plain.size())
+              .mapToObj(
+                  i -> metric.applyAsDouble(archived.get(i)) / metric.applyAsDouble(plain.get(i)))
+              .toList());
     }
   }
 
@@ -126,9 +146,16 @@ public final class ArchiveBenchmark {
     String archive = "s3://" + S3Server.BUCKET;
     BenchmarkKeys keys = BenchmarkKeys.of((int) (1e9 / ValueGenerator.POD_BYTES));
     try (S3Server s3 = new S3Server(S3Server.PROGRAM.require(), directory.resolve("s3"));
-        Cluster cluster = Cluster.builder(directory.resolve("cluster")).size(1).command(s3.withEnvironment(ServerKind.KVORUM.command())).flags(QUOTA).start()) {
+        Cluster cluster =
+            Cluster.builder(directory.resolve("cluster"))
+                .size(1)
+                .command(s3.withEnvironment(ServerKind.KVORUM.command()))
+                .flags(QUOTA)
+                .start()) {
       ClusterMember member = cluster.member(0);
-      new BulkWriter("fill", member.endpoint(), ValueGenerator.pods()).withScatteredOrder().write(keys, keys.count(), PUTS_PER_TXN);
+      new BulkWriter("fill", member.endpoint(), ValueGenerator.pods())
+          .withScatteredOrder()
+          .write(keys, keys.count(), PUTS_PER_TXN);
       member.stop();
       member.addFlags("--archive=" + archive, recipients, "--archive-interval=100ms");
       member.start();
@@ -137,7 +164,10 @@ public final class ArchiveBenchmark {
         Thread.sleep(POLL_INTERVAL);
       }
       long base = member.status().getHeader().getRevision();
-      LoadPlan plan = LoadPlan.closedLoop(List.of(member.endpoint()), 4, 8).withDurations(Duration.ZERO, Duration.ofMinutes(1)).withRate(2000);
+      LoadPlan plan =
+          LoadPlan.closedLoop(List.of(member.endpoint()), 4, 8)
+              .withDurations(Duration.ZERO, Duration.ofMinutes(1))
+              .withRate(2000);
       var _ = run(plan, new PutWorkload(keys, ValueGenerator.pods()));
       long changes = member.status().getHeader().getRevision() - base;
       awaitArchived(member);
@@ -145,19 +175,29 @@ public final class ArchiveBenchmark {
       member.wipe();
 
       List<String> restore = s3.withEnvironment(ServerKind.restoreCommand());
-      restore.addAll(List.of(archive, "--identity=" + identity, "--name=" + member.name(), "--data-dir=" + member.dataDirectory(),
-          "--initial-advertise-peer-urls=" + member.peerUrl(), Cluster.initialClusterFlag(List.of(member))));
+      restore.addAll(
+          List.of(
+              archive,
+              "--identity=" + identity,
+              "--name=" + member.name(),
+              "--data-dir=" + member.dataDirectory(),
+              "--initial-advertise-peer-urls=" + member.peerUrl(),
+              Cluster.initialClusterFlag(List.of(member))));
       long startNanos = System.nanoTime();
       Processes.run(restore);
       long restoredNanos = System.nanoTime();
       cluster.start();
-      emit("An encrypted base with 1 GB of pods, and ten minutes of changes at 200 pods per second, in SeaweedFS on the same machine.\n");
+      emit(
+          "An encrypted base with 1 GB of pods, and ten minutes of changes at 200 pods per second, in SeaweedFS on the same machine.\n");
       emit("| revisions after the base | restore, s | until the first read, s |\n|---|---|---|");
-      emit("| %,d | %.1f | %.1f |", changes, (restoredNanos - startNanos) / 1e9, (System.nanoTime() - startNanos) / 1e9);
+      emit(
+          "| %,d | %.1f | %.1f |",
+          changes, (restoredNanos - startNanos) / 1e9, (System.nanoTime() - startNanos) / 1e9);
     }
   }
 
-  private static LoadResult run(LoadPlan plan, Workload workload) throws IOException, InterruptedException {
+  private static LoadResult run(LoadPlan plan, Workload workload)
+      throws IOException, InterruptedException {
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.none())) {
       LoadResult result = generator.run(workload);
       if (result.total().failed() > 0) {
@@ -170,7 +210,8 @@ public final class ArchiveBenchmark {
   /// Waits until every earlier write can be restored.
   private static void awaitArchived(ClusterMember member) throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    while (member.process().metric("kvorum_archive_age_seconds") >= (System.nanoTime() - startNanos) / 1e9) {
+    while (member.process().metric("kvorum_archive_age_seconds")
+        >= (System.nanoTime() - startNanos) / 1e9) {
       Thread.sleep(POLL_INTERVAL);
     }
   }

@@ -80,7 +80,7 @@ final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
 
   private long resolve(RevisionSelector selector) {
     try {
-      return archive.resolve(selector);
+      return archive.resolve(selector).revision();
     } catch (IOException e) {
       throw new CommandException(e);
     }
@@ -89,7 +89,10 @@ final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
   /// A rollback uses the store that its preview has restored.
   private BackupHistory restore(long one, long other) {
     try {
-      Timeline.Plan plan = archive.timeline().plan(Math.min(one, other), Math.max(one, other));
+      Timeline.Plan plan =
+          archive
+              .timeline()
+              .plan(Math.min(one, other), archive.timeline().endOf(Math.max(one, other)));
       if (!restoredPlan.equals(Optional.of(plan))) {
         close();
         context.warn(

@@ -78,11 +78,9 @@ public final class ArchiveOptions {
           "choose an incarnation with --incarnation: %s; `kvorum snapshot list` describes them"
               .formatted(String.join(", ", all.stream().map(Timeline::name).distinct().toList())));
     }
-    Timeline longest =
-        Collections.max(
-            selected,
-            Comparator.comparing((Timeline it) -> !it.bases().isEmpty())
-                .thenComparingLong(Timeline::lastRevision));
-    return new OpenArchive(new ArchiveReader(store, keys), longest);
+    return new OpenArchive(
+        new ArchiveReader(store, keys),
+        Collections.max(selected, Comparator.comparingLong(Timeline::lastRestorableRevision)),
+        all.stream().mapToLong(Timeline::lastRevision).max().orElseThrow());
   }
 }

@@ -34,8 +34,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
-import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.paginators.ListObjectsV2Iterable;
 import software.amazon.awssdk.utils.Md5Utils;
 import software.amazon.awssdk.utils.io.LengthAwareInputStream;
 
@@ -96,31 +96,36 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public List<Item> list(String directory, String startAfter) throws IOException {
+  public List<Item> list(String directory, String startAfter, int limit) throws IOException {
     var request = ListObjectsV2Request.builder().prefix(prefix + directory);
     if (startAfter.length() > directory.length()) {
       request.startAfter(prefix + startAfter);
     }
-    return listPages(request).stream()
-        .flatMap(page -> page.contents().stream())
-        .map(object -> new Item(object.key().substring(prefix.length()), object.size()))
-        .toList();
+    return call(
+        () ->
+            listPages(request).contents().stream()
+                .limit(limit)
+                .map(object -> new Item(object.key().substring(prefix.length()), object.size()))
+                .toList());
   }
 
   @Override
   public List<String> listDirectories() throws IOException {
-    return listPages(ListObjectsV2Request.builder().prefix(prefix).delimiter("/")).stream()
-        .flatMap(page -> page.commonPrefixes().stream())
-        .map(
-            directory ->
-                directory.prefix().substring(prefix.length(), directory.prefix().length() - 1))
-        .toList();
+    var request = ListObjectsV2Request.builder().prefix(prefix).delimiter("/");
+    return call(
+        () ->
+            listPages(request).commonPrefixes().stream()
+                .map(
+                    directory ->
+                        directory
+                            .prefix()
+                            .substring(prefix.length(), directory.prefix().length() - 1))
+                .toList());
   }
 
-  private List<ListObjectsV2Response> listPages(ListObjectsV2Request.Builder request)
-      throws IOException {
-    return call(
-        () -> client().listObjectsV2Paginator(request.bucket(bucket).build()).stream().toList());
+  /// The pages are requested as they are consumed.
+  private ListObjectsV2Iterable listPages(ListObjectsV2Request.Builder request) {
+    return client().listObjectsV2Paginator(request.bucket(bucket).build());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.archive.ArchiveReader;
 import io.kvorum.backup.archive.ArchiveRestore;
 import io.kvorum.backup.archive.Timeline;
+import io.kvorum.cli.archive.OpenArchive;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.raft.log.LogOptions;
@@ -13,21 +14,28 @@ import java.nio.file.Path;
 
 /// Restores one point of an archive, and reports the progress.
 final class ArchiveRestorer implements ArchiveReader.Listener {
-  private final ArchiveReader reader;
+  private final OpenArchive archive;
   private final Timeline.Plan plan;
   private final CommandContext context;
   private final RestoreProgress progress;
   private boolean hasWarned;
 
-  ArchiveRestorer(ArchiveReader reader, Timeline.Plan plan, CommandContext context) {
-    this.reader = reader;
-    this.plan = plan;
+  ArchiveRestorer(OpenArchive archive, Timeline.Point point, CommandContext context)
+      throws IOException {
+    this.archive = archive;
+    this.plan = archive.timeline().plan(point.revision(), point);
     this.context = context;
     this.progress = new RestoreProgress(plan.bytes(), System::nanoTime, context.host().err());
   }
 
   Timeline.Plan plan() {
     return plan;
+  }
+
+  /// Returns the bump that leads to the revisions that other incarnations have not used.
+  long bumpToUnusedRevisions() {
+    return ArchiveRestore.roundUp(archive.highestRevision())
+        - ArchiveRestore.roundUp(plan.timeline().lastRevision());
   }
 
   /// Creates a member, and returns its revision.
@@ -40,7 +48,7 @@ final class ArchiveRestorer implements ArchiveReader.Listener {
                 plan.timeline().directory(),
                 plan.base().revision(),
                 plan.segments().size()));
-    return new ArchiveRestore(reader, plan, revisionBump, target)
+    return new ArchiveRestore(archive.reader(), plan, revisionBump, target)
         .run(LogOptions.defaults(System::nanoTime), this);
   }
 

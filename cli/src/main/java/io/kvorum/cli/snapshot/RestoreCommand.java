@@ -121,10 +121,22 @@ final class RestoreCommand implements Callable<Integer> {
     long bump = bumpOr(DEFAULT_ARCHIVE_BUMP);
     BackupRestore.Target target = member.target();
     ArchiveRestorer archive = point.open(source, context);
-    if (point.revision().isEmpty() && target.bootstrap().members().size() > 1) {
+    if (!point.isExact() && target.bootstrap().members().size() > 1) {
       throw CommandException.badArguments(
-          "all members must restore the same point; run this on each of them with --to-revision %d instead"
-              .formatted(archive.plan().revision()));
+          "all members must restore the same point; run this on each of them with --to-revision %s instead"
+              .formatted(archive.plan().point()));
+    }
+    if (bump > 0 && bump <= archive.bumpToUnusedRevisions()) {
+      String problem =
+          "another incarnation has already used the revisions at which this cluster would start, so its clients would miss changes; restore every member with --bump-revision %d"
+              .formatted(archive.bumpToUnusedRevisions() + DEFAULT_ARCHIVE_BUMP);
+      if (revisionBump == null) {
+        throw CommandException.badArguments(
+            problem
+                + ", or, if that incarnation is this cluster, this member with --bump-revision "
+                + bump);
+      }
+      context.warn("Warning: " + problem);
     }
     report(target, archive.restore(target, bump), bump);
   }

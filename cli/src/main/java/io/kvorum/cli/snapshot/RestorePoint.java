@@ -1,5 +1,6 @@
 package io.kvorum.cli.snapshot;
 
+import io.kvorum.backup.archive.Timeline;
 import io.kvorum.cli.archive.ArchiveOptions;
 import io.kvorum.cli.archive.OpenArchive;
 import io.kvorum.cli.command.CommandContext;
@@ -8,12 +9,16 @@ import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.proto.admin.RevisionSelector;
 import java.io.IOException;
 import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// The options that select what to restore.
 final class RestorePoint {
+  private static final Pattern WITH_ADDENDA = Pattern.compile("(\\d{1,18})\\+(\\d{1,9})");
+
   @Option(
       names = "--to-revision",
       paramLabel = "<revision>",
@@ -46,19 +51,30 @@ final class RestorePoint {
     }
   }
 
-  /// Lists an archive, and resolves the point to a revision.
+  /// Lists an archive, and resolves the point.
   ArchiveRestorer open(String location, CommandContext context) throws IOException {
     if (time != null && (revision != null || time instanceof RevisionArgument.Revision)) {
       throw CommandException.badArguments(
           "give either a revision as --to-revision, or a time as --to-time");
     }
     OpenArchive opened = archive.open(location);
-    long resolved =
+    Timeline.Point point =
         revision != null
-            ? revision().orElseThrow()
+            ? parsePoint(revision)
             : opened.resolve(
                 time == null ? RevisionSelector.getDefaultInstance() : time.selector());
-    return new ArchiveRestorer(
-        opened.reader(), opened.timeline().plan(resolved, resolved), context);
+    return new ArchiveRestorer(opened, point, context);
+  }
+
+  /// Returns whether every member would restore the same point.
+  boolean isExact() {
+    return revision != null;
+  }
+
+  private Timeline.Point parsePoint(String text) {
+    Matcher point = WITH_ADDENDA.matcher(text);
+    return point.matches()
+        ? new Timeline.Point(Long.parseLong(point.group(1)), Integer.parseInt(point.group(2)))
+        : new Timeline.Point(revision().orElseThrow(), 0);
   }
 }

@@ -195,8 +195,10 @@ class BucketArchiveIT {
     assertThat(leader.process().awaitExit(Duration.ofMinutes(1))).isEqualTo(1);
     assertThat(leader.logFile()).content().contains("the backups in " + ARCHIVE);
 
+    String incarnation =
+        succeeded(snapshot("list", ARCHIVE)).replaceAll("(?s).*?([0-9a-f]{16}).*", "$1");
     String advice = failed(restore(cluster, leader, "--bump-revision=1000000000"));
-    String point = advice.replaceAll("(?s).*--to-revision (\\d+).*", "--to-revision=$1");
+    String point = advice.replaceAll("(?s).*--to-revision ([\\d+]+).*", "--to-revision=$1");
     for (ClusterMember member : cluster.members()) {
       succeeded(restore(cluster, member, point));
     }
@@ -225,6 +227,16 @@ class BucketArchiveIT {
         .until(() -> cluster.leader().process().metric("kvorum_backup_last_size_bytes") > 0);
     assertThat(failed(snapshot("verify", ARCHIVE, "--identity", identity)))
         .contains("--incarnation");
+    assertThat(
+            failed(
+                snapshot(
+                    "restore",
+                    ARCHIVE,
+                    "--incarnation",
+                    incarnation,
+                    "--data-dir",
+                    directory.resolve("again"))))
+        .contains("already used the revisions", "--bump-revision 2000000000");
   }
 
   private Result restore(Cluster cluster, ClusterMember member, String option) throws Exception {
@@ -439,6 +451,16 @@ class BucketArchiveIT {
             "--identity",
             identity));
     assertThat(readAll(member.kv()).getKvs(0).getValue()).isEqualTo(bytes("confidential"));
+  }
+
+  @Test
+  void stoppedWithinTheInterval_archive_hasTheLastWrite() throws Exception {
+    Cluster cluster = start(1, ARCHIVE, "--archive-interval=10m");
+    long revision = put(cluster.member(0), "key", bytes("v"));
+
+    cluster.stop();
+
+    assertThat(succeeded(snapshot("list", ARCHIVE))).contains(" to " + revision + " (");
   }
 
   @Test

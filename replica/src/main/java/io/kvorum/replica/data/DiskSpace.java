@@ -23,6 +23,11 @@ public record DiskSpace(long freeBytes, long reserveBytes, boolean isNearlyFull)
     return Math.min(LOG_RESERVE_BYTES + 2 * storeBytes, MAX_RESERVE_BYTES);
   }
 
+  /// Returns the free space that a store needs to keep both its reserve and its undo window.
+  public static long headroomBytes(long storeBytes) {
+    return dataReserveBytes(storeBytes) * 3 / 2;
+  }
+
   /// Returns the state after a new sample.
   ///
   /// @param wantedBytes the reserve, unless it exceeds a quarter of the file system

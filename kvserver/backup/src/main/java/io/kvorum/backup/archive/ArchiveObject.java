@@ -59,7 +59,8 @@ public sealed interface ArchiveObject {
   /// The revisions `(after, revision]`, of which there can be none.
   ///
   /// @param sequence one more than that of its predecessor
-  /// @param timeMillis the time of `revision`
+  /// @param timeMillis the time of `revision`, or, if it [is an addendum][#isAddendum], when it was
+  ///   written
   /// @param parent the [#id] of its predecessor, or [#NO_PARENT] if it starts a chain
   record Segment(
       long revision,
@@ -94,6 +95,11 @@ public sealed interface ArchiveObject {
     /// Returns what the names of the segments that end at `revision` start with.
     static String namePrefix(long revision) {
       return String.format(Locale.ROOT, "%s%019d", DIRECTORY, revision);
+    }
+
+    /// Returns whether it only adds changes of leases or users to its parent's revision.
+    boolean isAddendum() {
+      return after == revision && !parent.equals(NO_PARENT);
     }
 
     String id() {

@@ -18,6 +18,8 @@ public interface ArchiveProvider {
     return new DirectoryStore(Path.of(location));
   }
 
+  /// Returns the encryption to any of the keys.
+  ///
   /// @throws IllegalArgumentException if a key is invalid, with a message that does not repeat it
   default Encryption encryptTo(List<String> publicKeys) {
     throw new IllegalArgumentException("only the kvorum program supports encryption");

@@ -47,7 +47,7 @@ public final class ArchiveReader {
 
   /// Receives the progress of a restore.
   public interface Listener {
-    /// @param bytes how much of the [plan][Timeline.Plan#bytes] has been restored
+    /// Reports how many of the [plan's bytes][Timeline.Plan#bytes] have been restored.
     void onProgress(long bytes);
 
     void onWarning(String message);
@@ -67,28 +67,40 @@ public final class ArchiveReader {
     this.decryption = decryption;
   }
 
-  /// Returns the last archived revision that is not later than a time.
+  /// Returns the last archived point that is not later than a time.
   ///
   /// @throws ArchiveException if the archive does not cover that time
-  public long revisionAt(Timeline timeline, Instant time) throws IOException {
+  public Timeline.Point pointAt(Timeline timeline, Instant time) throws IOException {
+    long revision = revisionAt(timeline, time);
+    long addenda =
+        timeline.addendaTo(revision).stream()
+            .takeWhile(it -> it.timeMillis() <= time.toEpochMilli())
+            .count();
+    return new Timeline.Point(revision, (int) addenda);
+  }
+
+  private long revisionAt(Timeline timeline, Instant time) throws IOException {
     long millis = time.toEpochMilli();
     long revision = 0;
     for (Base base : timeline.bases()) {
       revision = base.timeMillis() <= millis ? base.revision() : revision;
     }
+    if (revision == 0) {
+      throw new ArchiveException("%s starts after %s".formatted(timeline.directory(), time));
+    }
     Optional<Segment> straddling = Optional.empty();
     for (Segment segment : timeline.segments()) {
+      if (segment.isAddendum() || segment.timeMillis() == 0) {
+        continue;
+      }
       if (segment.timeMillis() > millis) {
         straddling = straddling.or(() -> Optional.of(segment));
       } else if (straddling.isPresent()) {
         throw new ArchiveException(
             "the archive's times are out of order at %s; use a revision".formatted(time));
-      } else if (segment.timeMillis() > 0) {
+      } else {
         revision = Math.max(revision, segment.revision());
       }
-    }
-    if (revision == 0) {
-      throw new ArchiveException("%s starts after %s".formatted(timeline.directory(), time));
     }
     if (straddling.isEmpty() || straddling.get().revision() <= revision) {
       return revision;
@@ -134,7 +146,7 @@ public final class ArchiveReader {
       } catch (DamageException damage) {
         Timeline rest = plan.timeline().without(plan.base());
         try {
-          plan = rest.plan(Math.min(plan.base().revision(), plan.revision()), plan.revision());
+          plan = rest.plan(Math.min(plan.base().revision(), plan.revision()), plan.point());
         } catch (ArchiveException e) {
           throw new ArchiveException(damage.getMessage() + ", and without it, " + e.getMessage());
         }
@@ -215,9 +227,9 @@ public final class ArchiveReader {
           replayer.apply(segment, file);
           Files.delete(file);
         } catch (DamageException e) {
-          long lastGood =
-              segment.after() < segment.revision() ? segment.after() : segment.after() - 1;
-          throw lastGood < plan.base().revision() && segment.after() == segment.revision()
+          boolean isStart = segment.after() == segment.revision() && !segment.isAddendum();
+          long lastGood = isStart ? segment.after() - 1 : segment.after();
+          throw isStart && lastGood < plan.base().revision()
               ? new ArchiveException(String.valueOf(e.getMessage()))
               : new ArchiveException(
                   String.valueOf(e.getMessage()), Math.max(plan.base().revision(), lastGood));

@@ -24,6 +24,11 @@ public record ArchiveRestore(
   /// Members get the same revision even if the archive grows between their restores.
   private static final long ROUNDING = 1_000_000_000;
 
+  /// Returns the revision that a bump counts from, for a timeline that ends at `lastRevision`.
+  public static long roundUp(long lastRevision) {
+    return Math.ceilDiv(lastRevision, ROUNDING) * ROUNDING;
+  }
+
   /// Creates the member, which is durable on return. If this fails, no member is created.
   ///
   /// @return the store's current revision
@@ -46,8 +51,7 @@ public record ArchiveRestore(
       ApplyBatch batch = keys.newBatch();
       if (revisionBump > 0) {
         StoreRebase rebase = batch.rebase();
-        rebase.begin(
-            Math.ceilDiv(plan.timeline().lastRevision(), ROUNDING) * ROUNDING + revisionBump);
+        rebase.begin(roundUp(plan.timeline().lastRevision()) + revisionBump);
         rebase.finish();
       }
       ClusterState.bootstrap(

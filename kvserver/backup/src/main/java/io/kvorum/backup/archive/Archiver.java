@@ -56,6 +56,7 @@ public final class Archiver {
       new AtomicLong(); // changes when this member ceases to be the writer
   private volatile boolean hasProbed;
   private volatile long writerSinceMillis; // 0 while it is not
+  private volatile Optional<CompletableFuture<Void>> flushed = Optional.empty();
   private volatile Optional<Session> session = Optional.empty();
 
   /// Where and how often to archive.
@@ -92,6 +93,7 @@ public final class Archiver {
   /// The parts of a member that the archiver uses.
   ///
   /// @param isWriter whether this member is to write the archive now
+  /// @param hasLeader false if the member may be missing writes, because it is cut off
   /// @param tempDirectory a private directory that is emptied on every startup
   /// @param executor must be able to run two tasks at once
   public record Sources(
@@ -99,6 +101,7 @@ public final class Archiver {
       OnlineBackupSource backups,
       Incarnation incarnation,
       BooleanSupplier isWriter,
+      BooleanSupplier hasLeader,
       LinearizableReads.Barrier readBarrier,
       Path tempDirectory,
       Executor executor,
@@ -143,6 +146,12 @@ public final class Archiver {
     private volatile String error = "";
     private Duration retryDelay = RETRY_DELAY;
     private long loggedMillis;
+
+    void skipDelay() {
+      if (running.isDone() && error.isEmpty()) {
+        running = running.thenApply(delay -> Duration.ZERO);
+      }
+    }
 
     void runIfDue(long nowNanos, Duration maxRetryDelay, Step step) {
       // An unexpected exception resurfaces here, and stops the member.
@@ -218,11 +227,27 @@ public final class Archiver {
     Session writer = active.get();
     if (config.interval().isPositive()) {
       sources.store().undoWindow().hold(writer.position);
+      if (flushed.filter(future -> !future.isDone()).isPresent()) {
+        changes.skipDelay();
+      }
       changes.runIfDue(nowNanos, MAX_RETRY_DELAY, () -> writeSegment(writer));
     }
     if (needsBase(writer)) {
       bases.runIfDue(nowNanos, MAX_BASE_RETRY_DELAY, () -> writeBase(writer));
     }
+  }
+
+  /// Archives the changes so far without waiting for the interval. For a member that is stopping.
+  ///
+  /// @return completes when they are archived, or at once if this member is not archiving them. It
+  ///   does not complete while the archive fails
+  public CompletableFuture<Void> flush() {
+    if (active().isEmpty() || !config.interval().isPositive() || !changes.error.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> future = new CompletableFuture<>();
+    flushed = Optional.of(future);
+    return future;
   }
 
   /// Finds bad credentials, and loads the client's classes, before this member has to take over.
@@ -241,7 +266,11 @@ public final class Archiver {
       session.get().segments.close();
     }
     TimelineWriter timeline =
-        TimelineWriter.latest(config, sources.tempDirectory(), sources.incarnation().toString());
+        TimelineWriter.latest(
+            config,
+            sources.tempDirectory(),
+            sources.store()::sizeBytes,
+            sources.incarnation().toString());
     Timeline recent = timeline.listRecent();
     if (!catchUp()) {
       return RETRY_DELAY; // without a quorum, there is nothing new to archive
@@ -257,7 +286,10 @@ public final class Archiver {
 
     Optional<Segment> last = recent.segments().reversed().stream().findFirst();
     Session next =
-        new Session(forTenure, timeline, new SegmentWriter(timeline, sources.store(), last));
+        new Session(
+            forTenure,
+            timeline,
+            new SegmentWriter(timeline, sources.store(), sources.clock(), last));
     next.base = recent.bases().reversed().stream().findFirst();
     next.position = last.map(Segment::revision).orElse(Long.MAX_VALUE);
     boolean isConnected =
@@ -296,6 +328,7 @@ public final class Archiver {
     try (ReadTxn txn = sources.store().read()) {
       return archived.lastRevision() <= txn.currentRevision()
           && archived.segments().reversed().stream()
+              .filter(segment -> !segment.isAddendum())
               .limit(1)
               .allMatch(last -> SegmentWriter.timeOf(txn, last.revision()) == last.timeMillis());
     } catch (RevisionOutOfRangeException e) {
@@ -305,6 +338,11 @@ public final class Archiver {
 
   private Duration writeSegment(Session writer) throws IOException {
     long startMillis = sources.clock().millis();
+    Optional<CompletableFuture<Void>> awaited = flushed;
+    if (writer.base.isPresent() && writer.timeline.hasVanished()) {
+      tenure.incrementAndGet();
+      throw new IOException(config.store() + " has lost its contents; starting over");
+    }
     Optional<Segment> before = writer.segments.last();
     boolean isComplete = writer.segments.write();
     Optional<Segment> after = writer.segments.last();
@@ -312,20 +350,29 @@ public final class Archiver {
       writer.position = after.get().revision();
       if (after.get().parent().equals(Segment.NO_PARENT)) {
         writer.chainStart = after.get().after();
-        before.ifPresent(last -> reportGap(last, after.get()));
+        long archived =
+            Math.max(
+                before.map(Segment::revision).orElse(0L),
+                writer.base.map(Base::revision).orElse(0L));
+        if (archived != 0 && archived < writer.chainStart) {
+          reportGap(archived, writer.chainStart);
+        }
       }
     }
-    if (isComplete && writer.isChainUsable()) {
-      writer.restorableAsOfMillis = startMillis;
+    if (isComplete) {
+      awaited.ifPresent(future -> future.complete(null));
+      if (writer.isChainUsable() && sources.hasLeader().getAsBoolean()) {
+        writer.restorableAsOfMillis = startMillis;
+      }
     }
     return isComplete ? config.interval() : Duration.ZERO;
   }
 
-  private void reportGap(Segment last, Segment next) {
+  private void reportGap(long afterRevision, long beforeRevision) {
     gaps.incrementAndGet();
     log.atWarn()
-        .addKeyValue("after-revision", last.revision())
-        .addKeyValue("before-revision", next.after())
+        .addKeyValue("after-revision", afterRevision)
+        .addKeyValue("before-revision", beforeRevision)
         .log("the archive has a gap, because the history was dropped before it was archived");
   }
 
@@ -342,9 +389,9 @@ public final class Archiver {
   }
 
   private Duration writeBase(Session writer) throws IOException {
-    Base base =
-        writer.timeline.writeBase(sources.backups(), sources.store().sizeBytes(), sources.clock());
+    Base base = writer.timeline.writeBase(sources.backups(), sources.clock());
     writer.base = Optional.of(base);
+    writer.segments.onNewBase();
     log.atInfo()
         .addKeyValue("object", writer.timeline.directory() + "/" + base.name())
         .addKeyValue("bytes", base.content().bytes())

@@ -2,7 +2,6 @@ package io.kvorum.backup.archive;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.replica.data.DataDirectory;
@@ -10,35 +9,58 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /// An archive in a directory, which is created on demand. Only its owner can read the files.
 public record DirectoryStore(Path root) implements ObjectStore {
   @Override
-  public List<Item> list(String directory, String startAfter) throws IOException {
-    List<Item> items = new ArrayList<>();
-    Path path = root.resolve(directory);
-    for (Path entry :
-        FileOperations.isDirectory(path) ? FileOperations.list(path) : List.<Path>of()) {
-      String name = directory + entry.getFileName();
-      if (Files.isDirectory(entry)) {
-        items.addAll(isIgnored(entry) ? List.of() : list(name + "/", startAfter));
-      } else if (name.compareTo(startAfter) > 0) {
+  public List<Item> list(String directory, String startAfter, int limit) throws IOException {
+    NavigableMap<String, Item> items = new TreeMap<>();
+    if (FileOperations.isDirectory(root.resolve(directory))) {
+      collect(directory, startAfter, limit, items);
+    }
+    return List.copyOf(items.values());
+  }
+
+  private void collect(
+      String directory, String startAfter, int limit, NavigableMap<String, Item> items)
+      throws IOException {
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(root.resolve(directory))) {
+      for (Path entry : entries) {
+        String name = directory + entry.getFileName();
+        boolean isBefore = name.compareTo(startAfter) <= 0;
+        if ((isBefore && !startAfter.startsWith(name))
+            || (items.size() == limit && name.compareTo(items.lastKey()) > 0)) {
+          continue;
+        }
         try {
-          items.add(new Item(name, Files.size(entry)));
+          if (Files.isDirectory(entry)) {
+            if (!isIgnored(entry)) {
+              collect(name + "/", startAfter, limit, items);
+            }
+          } else if (!isBefore) {
+            items.put(name, new Item(name, Files.size(entry)));
+          }
         } catch (NoSuchFileException ignored) {
           // It has just expired.
         }
+        if (items.size() > limit) {
+          items.remove(items.lastKey());
+        }
       }
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
     }
-    return items;
   }
 
   private static boolean isIgnored(Path directory) {
@@ -61,10 +83,6 @@ public record DirectoryStore(Path root) implements ObjectStore {
     Path directory = requireNonNull(target.getParent());
     createDirectory(directory);
     Path part = directory.resolve("upload.part");
-    // The directory can share its disk with the Raft log.
-    if (FileOperations.usableBytes(directory) < OnlineBackupSource.RESERVED_BYTES / 2) {
-      throw new IOException("no space left in " + root);
-    }
     try {
       Files.move(file, part, StandardCopyOption.ATOMIC_MOVE);
     } catch (AtomicMoveNotSupportedException e) {

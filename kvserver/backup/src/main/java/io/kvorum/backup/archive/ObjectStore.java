@@ -1,5 +1,6 @@
 package io.kvorum.backup.archive;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -10,13 +11,43 @@ import java.util.Optional;
 /// Thread-safe. The methods block, and fail rather than wait indefinitely for a network. `toString`
 /// returns the location.
 public interface ObjectStore {
+  /// The number of objects that a scan holds in memory.
+  int PAGE_SIZE = 10_000;
+
   /// An object.
   record Item(String name, long bytes) {}
 
-  /// Returns the objects below `directory`, at any depth, whose names sort after `startAfter`.
+  /// Returns, in order, the first `limit` objects below `directory`, at any depth, whose names sort
+  /// after `startAfter`.
   ///
   /// @param directory empty, or ending with a slash
-  List<Item> list(String directory, String startAfter) throws IOException;
+  List<Item> list(String directory, String startAfter, int limit) throws IOException;
+
+  /// Receives the objects of a scan.
+  interface Visitor<T> {
+    /// Returns whether to continue.
+    boolean visit(T object) throws IOException;
+  }
+
+  /// Lists one page at a time, because a member's heap is too small for a week of segments.
+  ///
+  /// @return false if the visitor has ended the scan
+  @CanIgnoreReturnValue
+  default boolean scan(String directory, String startAfter, Visitor<Item> visitor)
+      throws IOException {
+    List<Item> page = list(directory, startAfter, PAGE_SIZE);
+    while (true) {
+      for (Item item : page) {
+        if (!visitor.visit(item)) {
+          return false;
+        }
+      }
+      if (page.size() < PAGE_SIZE) {
+        return true;
+      }
+      page = list(directory, page.getLast().name(), PAGE_SIZE);
+    }
+  }
 
   /// Returns the names of the subdirectories of the top level, without a slash.
   List<String> listDirectories() throws IOException;
@@ -25,6 +56,8 @@ public interface ObjectStore {
   /// gone.
   void put(String name, Path file) throws IOException;
 
+  /// Returns the contents of an object.
+  ///
   /// @throws java.nio.file.NoSuchFileException if there is no such object
   InputStream open(String name) throws IOException;
 

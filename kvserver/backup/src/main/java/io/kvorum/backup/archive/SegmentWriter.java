@@ -7,12 +7,16 @@ import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Extends a timeline's chain of segments. Calls must not overlap, but can come from any thread.
 final class SegmentWriter implements AutoCloseable {
   private final TimelineWriter timeline;
   private final MvccStore store;
+  private final InstantSource clock;
+  private final AtomicBoolean needsFullState = new AtomicBoolean();
   private Optional<Segment> last;
   private Optional<SegmentEncoder.Metadata> metadata = Optional.empty();
 
@@ -24,14 +28,22 @@ final class SegmentWriter implements AutoCloseable {
       ObjectOutput file, Segment segment, Optional<SegmentEncoder.Metadata> metadata) {}
 
   /// @param last the segment to continue from, which must be part of the store's history
-  SegmentWriter(TimelineWriter timeline, MvccStore store, Optional<Segment> last) {
+  SegmentWriter(
+      TimelineWriter timeline, MvccStore store, InstantSource clock, Optional<Segment> last) {
     this.timeline = timeline;
     this.store = store;
+    this.clock = clock;
     this.last = last;
   }
 
   Optional<Segment> last() {
     return last;
+  }
+
+  /// Makes the next state list all leases and users, because a base can have caught one that came
+  /// and went between two states. Unlike the other methods, it can be called at any time.
+  void onNewBase() {
+    needsFullState.set(true);
   }
 
   /// Uploads one segment, unless nothing has changed. If the history since the last one is gone,
@@ -80,6 +92,9 @@ final class SegmentWriter implements AutoCloseable {
   private Upload encode(ReadTxn txn) throws IOException {
     Optional<Segment> parent = last.filter(segment -> segment.revision() >= txn.retainedRevision());
     long after = parent.map(Segment::revision).orElse(txn.currentRevision());
+    if (needsFullState.getAndSet(false)) {
+      metadata = Optional.empty();
+    }
     ObjectOutput file = timeline.newSegmentFile();
     try {
       SegmentEncoder encoder = new SegmentEncoder(file.stream(), txn);
@@ -93,7 +108,9 @@ final class SegmentWriter implements AutoCloseable {
               revision,
               last.map(Segment::sequence).orElse(0L) + 1,
               after,
-              timeOf(txn, revision),
+              parent.isPresent() && after == revision
+                  ? Math.max(0, clock.millis())
+                  : timeOf(txn, revision),
               store.appliedTerm(),
               parent.map(Segment::id).orElse(Segment.NO_PARENT),
               file.finish());

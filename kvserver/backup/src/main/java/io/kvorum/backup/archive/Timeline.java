@@ -29,8 +29,22 @@ public final class Timeline {
   private final List<Segment> segments = new ArrayList<>();
   private final Map<String, Segment> segmentsById = new TreeMap<>();
 
+  /// A state that can be restored. Leases and users change without a revision.
+  ///
+  /// @param addenda how many of the [addenda][Segment#isAddendum] to `revision` it includes
+  public record Point(long revision, int addenda) {
+    @Override
+    public String toString() {
+      return addenda == 0 ? Long.toString(revision) : revision + "+" + addenda;
+    }
+  }
+
   /// The objects to restore, of which the segments can extend beyond both revisions.
-  public record Plan(Timeline timeline, Base base, List<Segment> segments, long revision) {
+  public record Plan(Timeline timeline, Base base, List<Segment> segments, Point point) {
+    public long revision() {
+      return point.revision();
+    }
+
     public long bytes() {
       return base.content().bytes() + segments.stream().mapToLong(it -> it.content().bytes()).sum();
     }
@@ -57,13 +71,17 @@ public final class Timeline {
   /// Lists the whole archive, and returns the timelines in order of their directories.
   public static List<Timeline> listAll(ObjectStore store) throws IOException {
     Map<String, List<ArchiveObject>> objects = new TreeMap<>();
-    for (ObjectStore.Item item : store.list("", "")) {
-      Matcher name = OBJECT.matcher(item.name());
-      if (name.matches()) {
-        ArchiveObject.parse(name.group(2), item.bytes())
-            .ifPresent(objects.computeIfAbsent(name.group(1), key -> new ArrayList<>())::add);
-      }
-    }
+    store.scan(
+        "",
+        "",
+        item -> {
+          Matcher name = OBJECT.matcher(item.name());
+          if (name.matches()) {
+            ArchiveObject.parse(name.group(2), item.bytes())
+                .ifPresent(objects.computeIfAbsent(name.group(1), key -> new ArrayList<>())::add);
+          }
+          return true;
+        });
     return objects.entrySet().stream()
         .filter(entry -> !entry.getValue().isEmpty())
         .map(entry -> new Timeline(entry.getKey(), entry.getValue()))
@@ -73,19 +91,13 @@ public final class Timeline {
   /// Returns whether any cluster has written to the store.
   public static boolean anyExists(ObjectStore store) throws IOException {
     return store.directory().isPresent()
-        ? !listAll(store).isEmpty()
+        ? !store.scan("", "", item -> !isObject(item))
         : store.listDirectories().stream().anyMatch(name -> name.matches("[0-9a-f]{16}.*"));
   }
 
-  /// Lists the objects of a timeline whose names start with `kind` and sort after `startAfter`.
-  static List<ArchiveObject> list(
-      ObjectStore store, String directory, String kind, String startAfter) throws IOException {
-    String prefix = directory + "/";
-    return store.list(prefix + kind, prefix + startAfter).stream()
-        .flatMap(
-            item ->
-                ArchiveObject.parse(item.name().substring(prefix.length()), item.bytes()).stream())
-        .toList();
+  private static boolean isObject(ObjectStore.Item item) {
+    Matcher name = OBJECT.matcher(item.name());
+    return name.matches() && ArchiveObject.parse(name.group(2), item.bytes()).isPresent();
   }
 
   public String directory() {
@@ -162,32 +174,65 @@ public final class Timeline {
                     && parent.sequence() + 1 == segment.sequence());
   }
 
-  /// Returns how to restore `revision` from the newest base that is not later than `from`.
+  /// Returns the highest revision that can be restored, or 0.
+  public long lastRestorableRevision() {
+    List<Span> spans = spans();
+    return spans.isEmpty() ? 0 : spans.getLast().last().revision();
+  }
+
+  /// Returns the point that has all addenda to a revision.
+  public Point endOf(long revision) {
+    return new Point(revision, addendaTo(revision).size());
+  }
+
+  List<Segment> addendaTo(long revision) {
+    return segments.stream().filter(it -> it.revision() == revision && it.isAddendum()).toList();
+  }
+
+  /// Returns how to restore `point` from the newest base that is not later than `from`.
   ///
   /// @throws ArchiveException if that is impossible
-  public Plan plan(long from, long revision) throws ArchiveException {
-    Optional<Base> newest =
-        bases.reversed().stream().filter(base -> base.revision() <= from).findFirst();
-    if (newest.isPresent()) {
-      Optional<List<Segment>> chain = findChain(newest.get().revision(), revision);
-      if (chain.isPresent() || newest.get().revision() == revision) {
-        return new Plan(this, newest.get(), chain.orElse(List.of()), revision);
+  public Plan plan(long from, Point point) throws ArchiveException {
+    long revision = point.revision();
+    Point end = endOf(revision);
+    if (point.addenda() > end.addenda()) {
+      throw new ArchiveException("%s has %s, but not %s".formatted(directory, end, point));
+    }
+    // A base at the revision itself can contain addenda that the point excludes.
+    List<Base> candidates = new ArrayList<>();
+    if (!point.equals(end)) {
+      newestBase(Math.min(from, revision - 1)).ifPresent(candidates::add);
+      bases.stream()
+          .filter(base -> base.revision() == revision && from == revision)
+          .limit(1)
+          .forEach(candidates::add);
+    }
+    newestBase(from).ifPresent(candidates::add);
+    for (Base base : candidates) {
+      Optional<List<Segment>> chain = findChain(base.revision(), point);
+      if (chain.isPresent() || base.revision() == revision) {
+        return new Plan(this, base, chain.orElse(List.of()), point);
       }
     }
     // A base also has the history since its last compaction, which only reading it can show.
     return bases.stream()
         .filter(base -> base.revision() > revision && from == revision)
         .findFirst()
-        .map(base -> new Plan(this, base, List.of(), revision))
+        .map(base -> new Plan(this, base, List.of(), point))
         .orElseThrow(() -> unreachable(revision));
   }
 
-  /// Prefers the chain that ends with the last segment at `revision`, because it has the most
-  /// changes to leases and users.
-  private Optional<List<Segment>> findChain(long baseRevision, long revision) {
+  private Optional<Base> newestBase(long maxRevision) {
+    return bases.reversed().stream().filter(base -> base.revision() <= maxRevision).findFirst();
+  }
+
+  private Optional<List<Segment>> findChain(long baseRevision, Point point) {
+    long revision = point.revision();
     List<Segment> ends =
-        new ArrayList<>(
-            segments.stream().filter(it -> it.revision() == revision).toList().reversed());
+        new ArrayList<>(addendaTo(revision).subList(0, point.addenda()).reversed());
+    segments.reversed().stream()
+        .filter(it -> it.revision() == revision && !it.isAddendum())
+        .forEach(ends::add);
     segments.stream()
         .filter(it -> it.after() < revision && revision < it.revision())
         .forEach(ends::add);

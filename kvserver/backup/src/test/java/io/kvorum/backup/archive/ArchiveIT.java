@@ -3,6 +3,7 @@ package io.kvorum.backup.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.kvorum.backup.archive.ArchiveObject.Base;
 import io.kvorum.backup.archive.ArchiveObject.Segment;
@@ -30,7 +31,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -85,6 +88,11 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
+    return restore(timeline().endOf(revision), read);
+  }
+
+  private <T> T restore(Timeline.Point point, Function<ReadTxn, T> read) throws IOException {
+    long revision = point.revision();
     Path scratch = Files.createTempDirectory(directory, "restored");
     var target =
         new ArchiveReader.Target(
@@ -92,7 +100,7 @@ class ArchiveIT implements ArchiveReader.Listener {
             StoreOptions.defaults().withNativeBudgetBytes(64L << 20),
             scratch,
             false);
-    MvccStore store = reader().restore(timeline().plan(revision, revision), target, this).store();
+    MvccStore store = reader().restore(timeline().plan(revision, point), target, this).store();
     try (ReadTxn txn = store.read()) {
       assertThat(txn.currentRevision()).isEqualTo(revision);
       return read.apply(txn);
@@ -121,6 +129,7 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   /// Writes one revision per segment, and returns the member.
+  @CanIgnoreReturnValue
   private ArchivedStore archiveRevisionsUpTo(long last) throws IOException {
     ArchivedStore member = open(1, SECOND, 24);
     while (member.put("k", "v") < last) {
@@ -150,7 +159,7 @@ class ArchiveIT implements ArchiveReader.Listener {
       change(member, random);
       model.put(member.store.currentRevision(), keys(member));
       switch (random.nextInt(60)) {
-        case 0 -> bucket.fault = Fault.values()[random.nextInt(3)];
+        case 0 -> bucket.fault = List.of(Fault.values()).get(random.nextInt(3));
         case 1, 2 -> bucket.fault = Fault.NONE;
         case 3 -> member.isLeader = false;
         case 4, 5, 6 -> member.isLeader = true;
@@ -230,14 +239,109 @@ class ArchiveIT implements ArchiveReader.Listener {
     assertThat(timeline().segments().getLast().after())
         .as("both are in one segment")
         .isLessThan(revision);
-    assertThat(reader().revisionAt(timeline(), time.plusMillis(9))).isEqualTo(revision);
-    assertThat(reader().revisionAt(timeline(), time.plusMillis(10))).isEqualTo(revision + 1);
+    assertThat(reader().pointAt(timeline(), time.plusMillis(9)).revision()).isEqualTo(revision);
+    assertThat(reader().pointAt(timeline(), time.plusMillis(10)).revision())
+        .isEqualTo(revision + 1);
     Optional<RevisionMetadata> metadata = restore(revision, txn -> txn.metadata(revision));
     assertThat(metadata)
         .contains(
             new RevisionMetadata(time.toEpochMilli(), "alice", RevisionMetadata.Cause.REQUEST));
-    assertThatThrownBy(() -> reader().revisionAt(timeline(), ArchivedStore.START))
+    assertThatThrownBy(() -> reader().pointAt(timeline(), ArchivedStore.START))
         .hasMessageContaining("starts after");
+  }
+
+  @Test
+  void userDeletedWithoutARevision_restoredToAnEarlierTime_stillExists() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.apply(batch -> batch.putAuth(bytes("alice"), bytes("user")));
+    member.run(2);
+    Instant whileSheExisted = member.now();
+    member.run(2);
+    member.apply(batch -> batch.removeAuth(bytes("alice")));
+    member.run(70);
+
+    assertThat(timeline().bases().getLast().revision()).isEqualTo(3);
+    Timeline.Point point = reader().pointAt(timeline(), whileSheExisted);
+    assertThat(point).hasToString("3+1");
+    assertThat(users(point)).containsExactly(bytes("alice"));
+    assertThat(users(new Timeline.Point(3, 0))).isEmpty();
+    assertThat(users(timeline().endOf(3))).isEmpty();
+    assertThatThrownBy(() -> users(new Timeline.Point(3, 3)))
+        .hasMessageContaining("3+2, but not 3+3");
+  }
+
+  private Set<ByteString> users(Timeline.Point point) throws IOException {
+    return restore(point, txn -> txn.authRecords().keySet());
+  }
+
+  @Test
+  void newWriter_findsABaseAheadOfTheSegments_continuesTheChain() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(70);
+    long base = timeline().bases().getLast().revision();
+    member.isLeader = false;
+    member.run(1);
+    for (Segment segment : timeline().segments()) {
+      if (segment.revision() >= base) {
+        Files.delete(fileOf(segment));
+      }
+    }
+
+    member.isLeader = true;
+    member.run(3);
+
+    assertThat(timeline().spans()).hasSize(1);
+    assertThat(keysAt(70)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void flush_beforeTheIntervalHasPassed_archivesTheLastWrite() throws IOException {
+    ArchivedStore member = open(1, Duration.ofSeconds(30), 24);
+    long last = member.put("k", "v");
+
+    CompletableFuture<Void> flushed = member.archiver.flush();
+    member.run(1);
+
+    assertThat(flushed).isCompleted();
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void memberCutOff_status_doesNotClaimToBeCurrent() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+
+    member.hasLeader = false;
+    member.run(10);
+
+    assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
+  }
+
+  @Test
+  void directoryDeleted_archiver_reportsItAndStartsOver() throws IOException {
+    ArchivedStore member =
+        new ArchivedStore(directory.resolve("member"), bucket.files, 1, SECOND, 24);
+    opened.add(member);
+    long last = member.put("k", "v");
+    member.run(3);
+
+    FileOperations.deleteTree(bucket.files.root());
+    member.run(5);
+
+    assertThat(member.archiver.failures()).isOne();
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void directory_listedInPages_yieldsEveryObjectOnceAndInOrder() throws IOException {
+    List<String> names = List.of("a.2/x", "a/b/1", "a/b/2", "a/c", "a0", "b/1", "b/2");
+    for (String name : names) {
+      bucket.files.put(name, Files.createTempFile(directory, "", ""));
+    }
+
+    for (int i = 0; i < names.size(); i++) {
+      assertThat(bucket.files.list("", i == 0 ? "" : names.get(i - 1), 2))
+          .extracting(ObjectStore.Item::name)
+          .isEqualTo(names.subList(i, Math.min(i + 2, names.size())));
+    }
   }
 
   @Test
@@ -300,14 +404,14 @@ class ArchiveIT implements ArchiveReader.Listener {
   void retention_exceeded_deletesOnlyWhatItsOwnNewerBasesReplace() throws IOException {
     open(2, SECOND, 1).put("other", "incarnation");
     opened.getLast().run(1);
-    List<ObjectStore.Item> others = bucket.list("", "");
+    List<ObjectStore.Item> others = bucket.list("", "", 1000);
     ArchivedStore member = open(1, SECOND, 2);
     for (int i = 0; i < 40; i++) {
       member.put("k", "v");
       member.run(5);
     }
 
-    assertThat(bucket.list("", "")).containsAll(others);
+    assertThat(bucket.list("", "", 1000)).containsAll(others);
     assertThat(timeline().bases()).hasSize(2);
     long oldest = timeline().bases().getFirst().revision();
     assertThat(timeline().segments()).allMatch(it -> it.revision() >= oldest);
@@ -332,7 +436,7 @@ class ArchiveIT implements ArchiveReader.Listener {
   void volumesRolledBack_archiving_startsAnotherTimeline(int writesBeforeItNotices)
       throws IOException {
     archiveRevisionsUpTo(10);
-    List<ObjectStore.Item> real = bucket.list("", "");
+    List<ObjectStore.Item> real = bucket.list("", "", 1000);
     bucket.fault = Fault.UNREACHABLE;
     ArchivedStore rolledBack = open(1, SECOND, 1);
     IntStream.range(0, writesBeforeItNotices).forEach(i -> rolledBack.put("k", "diverged"));
@@ -340,7 +444,7 @@ class ArchiveIT implements ArchiveReader.Listener {
 
     rolledBack.run(130);
 
-    assertThat(bucket.list(timeline().directory() + "/", "")).isEqualTo(real);
+    assertThat(bucket.list(timeline().directory() + "/", "", 1000)).isEqualTo(real);
     assertThat(Timeline.listAll(bucket))
         .extracting(Timeline::name)
         .containsExactly("0000000000000001", "0000000000000001.2");

@@ -31,9 +31,9 @@ final class ArchivedStore implements AutoCloseable {
   static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
   final MvccStore store;
-  final Bucket bucket;
-  Archiver archiver;
+  final Archiver archiver;
   boolean isLeader = true;
+  boolean hasLeader = true;
   Duration elapsed = Duration.ZERO;
   private final Path temp;
 
@@ -62,8 +62,8 @@ final class ArchivedStore implements AutoCloseable {
     }
 
     @Override
-    public List<Item> list(String directory, String startAfter) throws IOException {
-      return request().list(directory, startAfter);
+    public List<Item> list(String directory, String startAfter, int limit) throws IOException {
+      return request().list(directory, startAfter, limit);
     }
 
     @Override
@@ -92,9 +92,8 @@ final class ArchivedStore implements AutoCloseable {
     }
   }
 
-  ArchivedStore(Path directory, Bucket bucket, long incarnation, Duration interval, int keep)
+  ArchivedStore(Path directory, ObjectStore bucket, long incarnation, Duration interval, int keep)
       throws IOException {
-    this.bucket = bucket;
     temp = Files.createDirectories(directory.resolve("tmp"));
     store =
         MvccStore.open(
@@ -121,6 +120,7 @@ final class ArchivedStore implements AutoCloseable {
             new OnlineBackupSource(store, temp),
             incarnation,
             () -> isLeader,
+            () -> hasLeader,
             (loop, requirement, callback) -> callback.onReadReady(),
             temp,
             Runnable::run,
