@@ -912,7 +912,8 @@
                     <ignored>io.grpc:grpc-netty</ignored>
                     <!-- Generates the benchmarks' certificates, through e2e. -->
                     <ignored>io.netty:netty-pkitesting</ignored>
-                    <ignoredUnusedDeclaredDependency>software.amazon.awssdk:sts</ignoredUnusedDeclaredDependency>
+                    <!-- Loaded at run time by the credential chain for S3. -->
+                    <ignored>software.amazon.awssdk:sts</ignored>
                   </ignoredUnusedDeclaredDependencies>
                 </configuration>
               </execution>

@@ -4,6 +4,7 @@ import static io.kvorum.common.PortReservations.loopbackPort;
 
 import io.kvorum.e2e.proxy.TcpProxy;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -70,7 +71,7 @@ public final class S3Server implements AutoCloseable {
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile()));
-    proxy = TcpProxy.start(new InetSocketAddress("127.0.0.1", port));
+    proxy = TcpProxy.start(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     try (HttpClient http = HttpClient.newHttpClient()) {
       var createBucket =
           HttpRequest.newBuilder(

@@ -329,7 +329,7 @@ class BucketArchiveIT {
           RpcClient client = RpcClient.of(server.endpoints())) {
         assertThat(client.kv().get(Get.prefix("key")).join().getKvsList())
             .as("revision %d", point)
-            .containsExactlyInAnyOrderElementsOf(model.get(point).values());
+            .containsExactlyInAnyOrderElementsOf(model.getOrDefault(point, Map.of()).values());
       }
       Directories.delete(data);
     }
