@@ -131,13 +131,6 @@
           <version>${project.version}</version>
           <type>test-jar</type>
         </dependency>
-        <dependency>
-          <groupId>io.kvorum</groupId>
-          <artifactId>kvorum-replica</artifactId>
-          <scope>test</scope>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-        </dependency>
       </dependencies>
     </profile>
   </profiles>

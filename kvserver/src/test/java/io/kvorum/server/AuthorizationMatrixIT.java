@@ -138,7 +138,8 @@ class AuthorizationMatrixIT {
     WRITE("writer", "other-writer"),
     READ_AND_WRITE("owner", "plain"),
     TO_BE_SHOWN("reader", "owner"),
-    ROOT("deputy", "owner");
+    ROOT("deputy", "owner"),
+    READ_AS_ROOT("deputy", "owner");
 
     /// The user who has only this permission.
     final String permittedUser;
@@ -210,7 +211,7 @@ class AuthorizationMatrixIT {
     /// As in etcd, only KV requests check the token's auth revision.
     private boolean checksAuthRevision() {
       return switch (requirement) {
-        case READ, READ_SOME, WRITE, READ_AND_WRITE -> true;
+        case READ, READ_SOME, WRITE, READ_AND_WRITE, READ_AS_ROOT -> true;
         case NO_FALSE_TOKEN -> KVGrpc.SERVICE_NAME.equals(method.getServiceName());
         case NOTHING, USER, TO_BE_SHOWN, ROOT -> false;
       };
