@@ -60,10 +60,12 @@ abstract class CorruptFileScenarios {
     this.snapshotErrorPattern = snapshotErrorPattern;
   }
 
-  /// Starts a member that has compacted its log and has none of the corrupt blocks cached.
+  /// Starts a member that has compacted its log and has none of the corrupt blocks cached. Without
+  /// an undo window, it does not read them by itself.
   @BeforeEach
   void startCorrupted() throws IOException {
-    try (ServerProcess intact = ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1");
+    try (ServerProcess intact =
+            ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1", "--undo-window=0");
         RpcClient client = RpcClient.of(intact.endpoint())) {
       // Compacting two overlapping files leaves one that RocksDB does not rewrite on its own.
       fillBlocksAndDefragment(client, "a", "n");

@@ -5,9 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
-import io.kvorum.client.core.Get;
-import io.kvorum.client.core.RpcClient;
-import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.S3Server;
@@ -26,7 +23,6 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.KeyValue;
-import io.kvorum.server.KvorumServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -194,6 +191,7 @@ class BucketArchiveIT {
     leader.start();
     assertThat(leader.process().awaitExit(Duration.ofMinutes(1))).isEqualTo(1);
     assertThat(leader.logFile()).content().contains("the backups in " + ARCHIVE);
+    leader.wipe();
 
     String incarnation =
         succeeded(snapshot("list", ARCHIVE)).replaceAll("(?s).*?([0-9a-f]{16}).*", "$1");
@@ -256,6 +254,7 @@ class BucketArchiveIT {
   }
 
   @Test
+  @Tag("soak")
   void compactionsElectionsAndOutages_randomRevisionsRestored_equalTheModel() throws Exception {
     SplittableRandom random = new SplittableRandom(Seeds.current());
     Cluster cluster =
@@ -312,26 +311,16 @@ class BucketArchiveIT {
     assertThat(succeeded(snapshot("list", ARCHIVE)))
         .contains(", encrypted", " to " + revision + " (")
         .doesNotContain("gap");
-    for (int i = Integer.getInteger("kvorum.restores", 3); i > 0; i--) {
+    for (int i = Integer.getInteger("kvorum.restores", 10); i > 0; i--) {
       long point = random.nextLong(2, revision + 1);
-      Path data = directory.resolve("restored");
-      succeeded(
-          snapshot(
-              "restore",
-              ARCHIVE,
-              "--identity",
-              identity,
-              "--to-revision",
-              point,
-              "--data-dir",
-              data));
-      try (KvorumServer server = KvorumServer.builder().dataDir(data).ephemeralPorts().start();
-          RpcClient client = RpcClient.of(server.endpoints())) {
-        assertThat(client.kv().get(Get.prefix("key")).join().getKvsList())
+      try (Cluster restored = Cluster.builder(directory.resolve("restored" + i)).size(1).build()) {
+        succeeded(restore(restored, restored.member(0), "--to-revision=" + point));
+        restored.start();
+        assertThat(readAll(restored.member(0).kv()).getKvsList())
             .as("revision %d", point)
             .containsExactlyInAnyOrderElementsOf(model.getOrDefault(point, Map.of()).values());
+        restored.member(0).wipe();
       }
-      Directories.delete(data);
     }
   }
 
