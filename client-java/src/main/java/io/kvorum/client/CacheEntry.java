@@ -19,11 +19,15 @@ final class CacheEntry<K, V> {
     this.stored = stored;
   }
 
+  io.kvorum.proto.mvcc.KeyValue stored() {
+    return stored;
+  }
+
   long modRevision() {
     return stored.getModRevision();
   }
 
-  /// Returns the key-value, or empty if a codec rejects it.
+  /// Returns the key-value, or empty if the key cannot be decoded.
   Optional<KeyValue<K, V>> decode() {
     if (decoded == null && !undecodable) {
       try {

@@ -28,11 +28,16 @@ final class CacheSubscription<K, V> implements Subscription {
       @Nullable CacheEntry<K, V> before,
       @Nullable CacheEntry<K, V> after,
       long revision) {
-    /// Runs the codecs. A version that cannot be decoded counts as absent.
+    /// Runs the codecs, and returns empty if the key cannot be decoded.
     Optional<WatchEvent<K, V>> toEvent() {
-      return decode(after)
-          .<WatchEvent<K, V>>map(WatchEvent.Updated::new)
-          .or(() -> decode(before).map(old -> new WatchEvent.Deleted<>(old.key(), revision)));
+      Optional<KeyValue<K, V>> previous = decode(before);
+      Optional<KeyValue<K, V>> current = decode(after);
+      return current
+          .or(() -> previous)
+          .map(
+              any ->
+                  new WatchEvent<>(
+                      any.key(), revision, previous.orElse(null), current.orElse(null)));
     }
 
     private Optional<KeyValue<K, V>> decode(@Nullable CacheEntry<K, V> entry) {
@@ -79,20 +84,18 @@ final class CacheSubscription<K, V> implements Subscription {
   }
 
   private void deliver() {
-    try {
-      for (int i = 0; i < MAX_BATCH_CHANGES; i++) {
-        Change<K, V> change = poll();
-        if (change == null) {
-          return;
-        }
-        change.toEvent().filter(event -> !termination.hasEnded()).ifPresent(listener);
+    for (int i = 0; i < MAX_BATCH_CHANGES; i++) {
+      Change<K, V> change = poll();
+      if (change == null) {
+        return;
       }
-      callbacks.execute(this::deliver);
-    } catch (Throwable e) { // an Error, too, must reach the owner
-      if (termination.end(Failures.listenerFailed(e))) {
-        log.log(Level.WARNING, "a cache listener threw an exception, and was unsubscribed", e);
+      try {
+        change.toEvent().filter(event -> !termination.hasEnded()).ifPresent(listener);
+      } catch (Throwable e) { // an Error, too, must not stop the delivery
+        log.log(Level.WARNING, "a cache listener failed on " + change.key().toStringUtf8(), e);
       }
     }
+    callbacks.execute(this::deliver);
   }
 
   /// Takes the oldest change, or ends the delivery and returns null.

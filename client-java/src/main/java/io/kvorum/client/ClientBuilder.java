@@ -17,10 +17,18 @@ public final class ClientBuilder {
   private final RpcClient.Builder rpc;
   private Duration timeout = Duration.ofSeconds(10);
   private Duration sessionTtl = Duration.ofSeconds(10);
+  private Keyspace<String, String> keyspace = Keyspace.ROOT;
   private @Nullable Executor executor;
 
   ClientBuilder(String endpoints) {
     rpc = RpcClient.builder(Endpoint.splitList(endpoints).toArray(String[]::new));
+  }
+
+  /// Sets a prefix for all keys, locks, semaphores, and elections, such as `billing/`. Default:
+  /// none.
+  public ClientBuilder namespace(String prefix) {
+    this.keyspace = Keyspace.ROOT.nested(prefix);
+    return this;
   }
 
   /// Sets the timeout of each call, including its retries. Default: 10 s. A server takes up to 7 s
@@ -143,6 +151,7 @@ public final class ClientBuilder {
                 .trackWatchProgress()
                 .build(),
             new CallbackExecutor(executor));
-    return new DefaultKvorumClient(runtime, new SharedSession(runtime, sessionTtl), timeout);
+    return new DefaultKvorumClient(
+        runtime, new SharedSession(runtime, sessionTtl), keyspace, timeout);
   }
 }

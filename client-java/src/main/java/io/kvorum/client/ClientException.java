@@ -31,8 +31,8 @@ public class ClientException extends RuntimeException {
     INVALID_ARGUMENT,
     /// The request or response exceeds a size limit, or a transaction has too many operations.
     TOO_LARGE,
-    /// The store has exceeded its quota. etcd, unlike Kvorum, can apply the write that crosses the
-    /// quota and still reject it, in which case the outcome is wrong.
+    /// The store has exceeded its quota. A write has the outcome `UNKNOWN`, because etcd, unlike
+    /// Kvorum, can store it and still report this error.
     NO_SPACE,
     /// The revision has been compacted; see [CompactedException].
     COMPACTED,
@@ -46,7 +46,7 @@ public class ClientException extends RuntimeException {
     CONFLICT,
     /// A [Codec] threw the exception that is the cause.
     CODEC_FAILED,
-    /// A listener or task threw the exception that is the cause.
+    /// A watch's listener threw the exception that is the cause.
     CALLBACK_FAILED,
     /// Any other failure of the server.
     INTERNAL

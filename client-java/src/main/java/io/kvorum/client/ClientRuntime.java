@@ -32,6 +32,7 @@ final class ClientRuntime {
   private final RpcClient rpc;
   private final CallbackExecutor callbacks;
   private final DurablePermitTracker durablePermits;
+  private final TtlLeases ttlLeases = new TtlLeases();
   private final Set<Resource> resources = new LinkedHashSet<>(); // guarded by itself
   private volatile boolean closed;
 
@@ -52,6 +53,10 @@ final class ClientRuntime {
 
   DurablePermitTracker durablePermits() {
     return durablePermits;
+  }
+
+  TtlLeases ttlLeases() {
+    return ttlLeases;
   }
 
   boolean isClosed() {
@@ -149,6 +154,39 @@ final class ClientRuntime {
     } catch (ExecutionException | TimeoutException e) {
       // The caller cannot act on this, and an unconfirmed lease expires by itself.
     }
+  }
+
+  /// Revokes a lease, and retries for as long as the connections are open. Letting it expire is not
+  /// enough, because a new Raft leader restarts its TTL.
+  ///
+  /// @return completes normally when there is nothing left to retry
+  CompletableFuture<?> revoke(long leaseId, Duration timeout) {
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    revoke(leaseId, timeout, 0, ended);
+    return ended;
+  }
+
+  private void revoke(
+      long leaseId, Duration timeout, int failures, CompletableFuture<Boolean> ended) {
+    var unused =
+        rpc.lease()
+            .withTimeout(timeout)
+            .revoke(leaseId)
+            .whenComplete(
+                (response, error) -> {
+                  if (error != null && canRetryRevoke(Failures.translate(error))) {
+                    rpc.retryLater(
+                        failures + 1, () -> revoke(leaseId, timeout, failures + 1, ended));
+                  } else {
+                    ended.complete(true);
+                  }
+                });
+  }
+
+  private boolean canRetryRevoke(ClientException failure) {
+    return Failures.isTransient(failure)
+        && failure.reason() != Reason.LEASE_LOST
+        && !rpc.isClosed();
   }
 
   /// Ends the resources, and then closes the connections.

@@ -1,7 +1,8 @@
 package io.kvorum.client;
 
 /// Converts keys or values to and from bytes. Implementations must be thread-safe. An exception
-/// fails the call with the reason `CODEC_FAILED`.
+/// fails the call with the reason `CODEC_FAILED`. If it comes from decoding the value of a
+/// [KeyValue], it fails only [KeyValue#value].
 ///
 /// ```java
 /// Codec<Job> jobs = Codec.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, Job.class));

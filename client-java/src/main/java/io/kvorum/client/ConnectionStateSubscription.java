@@ -54,8 +54,7 @@ final class ConnectionStateSubscription implements Subscription {
     }
     try {
       listener.accept(state);
-    } catch (Throwable e) { // an Error, too, must reach the owner
-      termination.end(Failures.listenerFailed(e));
+    } catch (Throwable e) { // an Error, too, must not stop the delivery
       log.log(Level.WARNING, "a connection state listener threw an exception", e);
     }
     if (state == ConnectionState.CLOSED) {

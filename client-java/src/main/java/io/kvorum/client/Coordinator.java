@@ -2,9 +2,12 @@ package io.kvorum.client;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.KvClient;
 import io.kvorum.client.core.coordination.Contender;
 import io.kvorum.client.core.coordination.LockHandle;
 import io.kvorum.client.core.coordination.PermitHandle;
+import io.kvorum.client.core.coordination.QueuedKey;
+import io.kvorum.proto.etcd.RangeResponse;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -22,8 +25,28 @@ record Coordinator(ClientRuntime runtime, SharedSession session, Duration timeou
     return acquire(contender, Deadline.after(wait)).map(this::permit);
   }
 
-  DefaultPermit permit(PermitHandle handle) {
-    return new DefaultPermit(runtime, handle, timeout);
+  Permit permit(PermitHandle handle) {
+    return new DefaultPermit(runtime, handle, timeout, handle::release);
+  }
+
+  /// Returns the value of the first contender in a queue.
+  Optional<String> leader(Contender contender) {
+    runtime.checkOpen();
+    KvClient kv = runtime.rpc().kv().withTimeout(timeout);
+    for (long limit = 1; ; limit *= 2) {
+      RangeResponse oldest =
+          runtime.await(
+              kv.get(QueuedKey.firstKeyRequest(contender.name()).limit(limit)),
+              Outcome.NOT_APPLIED);
+      Optional<String> leader =
+          oldest.getKvsList().stream()
+              .filter(stored -> contender.contendsWith(stored.getKey()))
+              .findFirst()
+              .map(stored -> stored.getValue().toStringUtf8());
+      if (leader.isPresent() || !oldest.getMore()) {
+        return leader;
+      }
+    }
   }
 
   /// Returns the acquired handle, or empty if others are still ahead at `waitDeadline`. The cluster
@@ -55,14 +78,29 @@ record Coordinator(ClientRuntime runtime, SharedSession session, Duration timeou
       throw e;
     }
     try {
-      return Optional.of(
-          runtime.await(handle.acquired(), waitDeadline.remaining(), Outcome.NOT_APPLIED));
+      return awaitFront(handle, waitDeadline) ? Optional.of(handle) : Optional.empty();
     } catch (ClientException e) {
-      ClientRuntime.awaitRelease(handle.release(), timeout);
       if (e.reason() == Reason.TIMEOUT) {
+        handle.close();
         return Optional.empty();
       }
+      ClientRuntime.awaitRelease(handle.release(), timeout);
       throw e;
     }
+  }
+
+  /// Returns true if the handle has been acquired, and false if it has left the queue.
+  private boolean awaitFront(LockHandle handle, Deadline waitDeadline) {
+    try {
+      runtime.await(handle.acquired().copy(), waitDeadline.remaining(), Outcome.NOT_APPLIED);
+      return true;
+    } catch (ClientException e) {
+      if (e.reason() != Reason.TIMEOUT) {
+        throw e;
+      }
+    }
+    boolean isAcquired = runtime.await(handle.stopWaiting(), timeout, Outcome.NOT_APPLIED);
+    runtime.checkOpen();
+    return isAcquired;
   }
 }

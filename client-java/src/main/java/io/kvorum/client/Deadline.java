@@ -14,6 +14,10 @@ record Deadline(long nanos) {
     return new Deadline(System.nanoTime() + delayNanos);
   }
 
+  static Deadline never() {
+    return after(Duration.ofNanos(MAX_DELAY_NANOS));
+  }
+
   boolean hasPassed() {
     return System.nanoTime() - nanos >= 0;
   }

@@ -8,6 +8,7 @@ import io.kvorum.client.CacheSubscription.Change;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.KeyRange;
+import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.Event;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The implementation of [Cache]. A [Reflector] updates it on the core's threads, without codecs or
@@ -117,9 +119,12 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
       copiedRevision = revision;
       copy = new ArrayList<>(entries.values());
     }
-    return new Contents<>(
+    return new Copy<>(
         copiedRevision, copy.stream().flatMap(entry -> entry.decode().stream()).toList());
   }
+
+  private record Copy<K, V>(long revision, List<KeyValue<K, V>> keyValues)
+      implements Contents<K, V> {}
 
   @Override
   public Subscription subscribe(Consumer<WatchEvent<K, V>> listener) {
@@ -149,7 +154,7 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
       for (var stored : listed) {
         missing.remove(stored.getKey());
         CacheEntry<K, V> cached = entries.get(stored.getKey());
-        if (cached == null || cached.modRevision() != stored.getModRevision()) {
+        if (cached == null || !cached.stored().equals(stored)) { // a restore reuses revisions
           changes.add(put(stored));
         }
       }
@@ -157,6 +162,26 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
       revision = listRevision;
     }
     subscriptions.forEach(subscription -> subscription.enqueue(changes));
+  }
+
+  long revision() {
+    synchronized (entries) {
+      return revision;
+    }
+  }
+
+  /// Returns a test of whether a read of the newest key at the current [#revision] agrees with the
+  /// current contents. Keys that were written together are equally new.
+  Predicate<RangeResponse> fingerprint() {
+    int count = entries.size();
+    long newestRevision =
+        entries.values().stream().mapToLong(CacheEntry::modRevision).max().orElse(0);
+    List<io.kvorum.proto.mvcc.KeyValue> newest =
+        entries.values().stream()
+            .filter(entry -> entry.modRevision() == newestRevision)
+            .map(CacheEntry::stored)
+            .toList();
+    return response -> response.getCount() == count && newest.containsAll(response.getKvsList());
   }
 
   /// Applies the events of one or more whole revisions.

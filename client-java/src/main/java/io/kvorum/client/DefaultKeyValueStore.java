@@ -2,11 +2,8 @@ package io.kvorum.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KvClient;
-import io.kvorum.client.core.LeaseClient;
-import io.kvorum.client.core.Put;
 import io.kvorum.client.core.WatchSpec;
 import java.time.Duration;
 import java.util.Optional;
@@ -65,21 +62,6 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public long put(K key, V value, Duration ttl) {
-    Put put = writer.encode(key, value);
-    LeaseClient leases = runtime.rpc().lease().withTimeout(timeout);
-    long lease = DefaultLease.grant(runtime, leases, ttl).getID();
-    try {
-      return writer.put(put.lease(lease)).execute();
-    } catch (ClientException e) {
-      if (e.outcome() == Outcome.NOT_APPLIED) {
-        var unused = leases.revoke(lease); // failing that, it expires
-      }
-      throw e;
-    }
-  }
-
-  @Override
   public boolean putIfAbsent(K key, V value) {
     return writer.putIfAbsent(key, value).execute();
   }
@@ -135,26 +117,46 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public Subscription register(K key, V value, Duration ttl) {
-    return new Registration(runtime, writer.encode(key, value), fence, ttl, timeout).start();
+  public ConditionalTransaction<K, V> txn() {
+    return new DefaultConditionalTransaction<>(writer, timeout);
   }
 
   @Override
-  public Subscription watch(K prefix, WatchListener<K, V> listener) {
+  public Registration<V> register(K key, V value, Duration ttl) {
+    return new DefaultRegistration<>(writer, keyspace.encodeKey(key), ttl, timeout).start(value);
+  }
+
+  @Override
+  public Subscription watch(K key, WatchListener<K, V> listener) {
+    return startWatch(WatchSpec.of(keyspace.keyRange(key)), listener);
+  }
+
+  @Override
+  public Subscription watch(K key, long fromRevision, WatchListener<K, V> listener) {
+    return startWatch(WatchSpec.of(keyspace.keyRange(key)).from(fromRevision), listener);
+  }
+
+  @Override
+  public Subscription watchPrefix(K prefix, WatchListener<K, V> listener) {
     return startWatch(WatchSpec.of(keyspace.prefixRange(prefix)), listener);
   }
 
   @Override
-  public Subscription watch(K prefix, long fromRevision, WatchListener<K, V> listener) {
+  public Subscription watchPrefix(K prefix, long fromRevision, WatchListener<K, V> listener) {
     return startWatch(WatchSpec.of(keyspace.prefixRange(prefix)).from(fromRevision), listener);
   }
 
   private Subscription startWatch(WatchSpec spec, WatchListener<K, V> listener) {
-    return new WatchSubscription<>(runtime, keyspace, listener).start(spec, timeout);
+    return new WatchSubscription<>(runtime, keyspace, spec, timeout, listener).start();
   }
 
   @Override
-  public Cache<K, V> cache(K prefix) {
+  public Cache<K, V> cache(K key) {
+    return new DefaultCache<>(runtime, keyspace).start(keyspace.keyRange(key), timeout);
+  }
+
+  @Override
+  public Cache<K, V> cachePrefix(K prefix) {
     return new DefaultCache<>(runtime, keyspace).start(keyspace.prefixRange(prefix), timeout);
   }
 }

@@ -11,29 +11,24 @@ import java.util.function.Consumer;
 final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
     implements KvorumClient {
   private final SharedSession session;
-  private final boolean isView;
 
-  DefaultKvorumClient(ClientRuntime runtime, SharedSession session, Duration timeout) {
-    super(runtime, Keyspace.ROOT, timeout, Fence.NONE);
+  DefaultKvorumClient(
+      ClientRuntime runtime,
+      SharedSession session,
+      Keyspace<String, String> keyspace,
+      Duration timeout) {
+    super(runtime, keyspace, timeout, Fence.NONE);
     this.session = session;
-    this.isView = false;
-  }
-
-  private DefaultKvorumClient(
-      DefaultKvorumClient parent, Keyspace<String, String> keyspace, Duration timeout) {
-    super(parent.runtime, keyspace, timeout, Fence.NONE);
-    this.session = parent.session;
-    this.isView = true;
   }
 
   @Override
   public KvorumClient namespace(String prefix) {
-    return new DefaultKvorumClient(this, keyspace.nested(prefix), timeout);
+    return new DefaultKvorumClient(runtime, session, keyspace.nested(prefix), timeout);
   }
 
   @Override
   public KvorumClient withTimeout(Duration timeout) {
-    return new DefaultKvorumClient(this, keyspace, timeout);
+    return new DefaultKvorumClient(runtime, session, keyspace, timeout);
   }
 
   @Override
@@ -49,15 +44,17 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
 
   @Override
   public void close() {
-    if (!isView) {
-      runtime.close();
-    }
+    runtime.close();
   }
 
   @Override
   public Optional<Permit> tryLock(String name, Duration wait) {
-    Contender contender = Contender.exclusive(keyspace.encodeKey(name), ByteString.EMPTY);
-    return coordinator().tryAcquire(contender, wait);
+    return coordinator().tryAcquire(exclusive(name, ""), wait);
+  }
+
+  @Override
+  public DistributedLock lock(String name) {
+    return new DefaultLock(coordinator(), exclusive(name, ""));
   }
 
   @Override
@@ -67,13 +64,29 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
   }
 
   @Override
-  public void lead(String name, String value, LeaderTask task) {
-    new Election(coordinator(), keyspace.encodeKey(name)).lead(value, task);
+  public Leadership lead(String name, String value, LeaderTask task) {
+    Objects.requireNonNull(task, "task");
+    return startCampaign(name, value, (leadership, revoked) -> task.run(leadership));
+  }
+
+  @Override
+  public Leadership campaign(String name, String value, LeadershipListener listener) {
+    return startCampaign(
+        name, value, Campaign.notifying(Objects.requireNonNull(listener, "listener")));
+  }
+
+  private Leadership startCampaign(String name, String value, Campaign.Work work) {
+    return new Campaign(coordinator(), exclusive(name, value), work).start();
   }
 
   @Override
   public Optional<String> leader(String name) {
-    return new Election(coordinator(), keyspace.encodeKey(name)).leader();
+    return coordinator().leader(exclusive(name, ""));
+  }
+
+  private Contender exclusive(String name, String value) {
+    return Contender.exclusive(keyspace.encodeKey(name), ByteString.copyFromUtf8(value))
+        .ignoringOtherKeys();
   }
 
   private Coordinator coordinator() {

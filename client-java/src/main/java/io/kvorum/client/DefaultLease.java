@@ -106,14 +106,11 @@ final class DefaultLease implements Lease, ClientRuntime.Resource {
     keepAlive.close();
     var unused =
         runtime
-            .rpc()
-            .lease()
-            .withTimeout(timeout)
-            .revoke(id())
-            .whenComplete(
-                (response, failure) -> {
+            .revoke(id(), timeout)
+            .thenRun(
+                () -> {
                   runtime.unregister(this);
-                  revoked.complete(failure == null);
+                  revoked.complete(true);
                 });
     return true;
   }

@@ -3,16 +3,25 @@ package io.kvorum.client;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.core.coordination.PermitHandle;
 import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /// The implementation of [Permit].
 final class DefaultPermit implements Permit {
   private final ClientRuntime runtime;
   private final PermitHandle handle;
   private final Duration timeout;
-  private volatile boolean wasReleased;
+  private final Supplier<CompletableFuture<?>> release;
 
-  DefaultPermit(ClientRuntime runtime, PermitHandle handle, Duration timeout) {
+  /// @param release starts the release, and returns what [#close] waits for
+  DefaultPermit(
+      ClientRuntime runtime,
+      PermitHandle handle,
+      Duration timeout,
+      Supplier<CompletableFuture<?>> release) {
+    this.release = release;
     this.runtime = runtime;
     this.handle = handle;
     this.timeout = timeout;
@@ -33,9 +42,9 @@ final class DefaultPermit implements Permit {
     return handle.isHeld();
   }
 
-  /// Whether the permit was closed before it was lost.
-  boolean wasReleased() {
-    return wasReleased;
+  @Override
+  public OptionalLong leaseId() {
+    return handle.lease();
   }
 
   @Override
@@ -52,10 +61,7 @@ final class DefaultPermit implements Permit {
 
   @Override
   public void close() {
-    if (handle.isHeld()) {
-      wasReleased = true;
-    }
-    ClientRuntime.awaitRelease(handle.release(), timeout);
+    ClientRuntime.awaitRelease(release.get(), timeout);
   }
 
   @Override

@@ -57,7 +57,7 @@ final class Failures {
     return switch (message) {
       case "etcdserver: mvcc: required revision has been compacted" -> Reason.COMPACTED;
       case "etcdserver: mvcc: required revision is a future revision" -> Reason.FUTURE_REVISION;
-      case "etcdserver: mvcc: database space exceeded" -> Reason.NO_SPACE;
+      case RpcException.NO_SPACE -> Reason.NO_SPACE;
       case "etcdserver: requested lease not found" -> Reason.LEASE_LOST;
       case "etcdserver: request is too large", "etcdserver: too many operations in txn request" ->
           Reason.TOO_LARGE;
@@ -129,6 +129,20 @@ final class Failures {
         .filter(last -> failure.reason() == Reason.TIMEOUT)
         .map(last -> withOutcome(last, failure.outcome()))
         .orElse(failure);
+  }
+
+  /// Returns an equal exception with the caller's stack trace.
+  static ClientException copyOf(ClientException failure) {
+    return new ClientException(
+        failure.reason(),
+        failure.outcome(),
+        String.valueOf(failure.getMessage()),
+        failure.getCause());
+  }
+
+  static ClientException permitLost() {
+    return new ClientException(
+        Reason.PERMIT_LOST, Outcome.NOT_APPLIED, "the permit is no longer held", null);
   }
 
   static ClientException listenerFailed(Throwable thrown) {

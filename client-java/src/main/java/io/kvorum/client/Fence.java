@@ -1,8 +1,6 @@
 package io.kvorum.client;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.ClientException.Outcome;
-import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.Guard;
 import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Op;
@@ -44,8 +42,7 @@ record Fence(List<Guard> guards) {
   /// @throws ClientException with the reason `PERMIT_LOST` if it was not executed
   static ResponseOp unwrap(TxnResponse response) {
     if (!response.getSucceeded()) {
-      throw new ClientException(
-          Reason.PERMIT_LOST, Outcome.NOT_APPLIED, "the permit is no longer held", null);
+      throw Failures.permitLost();
     }
     return response.getResponses(0);
   }

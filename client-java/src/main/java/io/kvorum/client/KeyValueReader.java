@@ -14,9 +14,9 @@ public interface KeyValueReader<K, V> {
   /// Returns the number of keys that start with `prefix`.
   long count(K prefix);
 
-  /// Returns the keys that start with `prefix`. This call reads the first page.
+  /// Returns the keys that start with `prefix`.
   Scan<K, V> scan(K prefix);
 
-  /// Returns the keys in `[from, to)`. This call reads the first page.
+  /// Returns the keys in `[from, to)`.
   Scan<K, V> scan(K from, K to);
 }

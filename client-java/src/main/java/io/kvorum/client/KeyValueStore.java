@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +19,42 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Sets a key that is deleted when `lease` ends, and returns the revision of the write.
   long put(K key, V value, Lease lease);
 
-  /// Sets a key that is deleted after `ttl`, and returns the revision of the write. The TTL is
-  /// rounded up to whole seconds and to the server's minimum. Each call grants a lease of its own.
-  long put(K key, V value, Duration ttl);
+  /// Sets a key that is deleted after `ttl`, and returns the revision of the write.
+  ///
+  /// Keys that expire at about the same time share a lease, so a key can outlive its TTL by 5%, but
+  /// by at least one and at most 60 seconds. That sum is rounded up to whole seconds and to the
+  /// server's minimum. Revoking the lease deletes all of those keys.
+  default long put(K key, V value, Duration ttl) {
+    return txn().then(branch -> branch.put(key, value, ttl)).commit().revision();
+  }
 
   /// Creates a key, and returns false if it already exists.
   boolean putIfAbsent(K key, V value);
+
+  /// Creates a key that [expires][#put(Object, Object, Duration)] after `ttl`, and returns false if
+  /// it already exists.
+  default boolean putIfAbsent(K key, V value, Duration ttl) {
+    return txn().ifAbsent(key).then(branch -> branch.put(key, value, ttl)).commit().succeeded();
+  }
+
+  /// Like [#put(Object, Object)], if the key's [KeyValue#modRevision] is `modRevision`. That of a
+  /// missing key is 0.
+  ///
+  /// @return the revision of the write, or empty if the key has changed
+  default OptionalLong putIfUnchanged(K key, V value, long modRevision) {
+    ConditionalTransaction.Result<K, V> result =
+        txn().ifUnchanged(key, modRevision).then(branch -> branch.put(key, value)).commit();
+    return result.succeeded() ? OptionalLong.of(result.revision()) : OptionalLong.empty();
+  }
+
+  /// Deletes a key if its [KeyValue#modRevision] is `modRevision`, and returns false if it is not.
+  default boolean deleteIfUnchanged(K key, long modRevision) {
+    return txn()
+        .ifUnchanged(key, modRevision)
+        .then(branch -> branch.delete(key))
+        .commit()
+        .succeeded();
+  }
 
   /// Deletes a key, and returns false if it did not exist.
   boolean delete(K key);
@@ -34,6 +65,9 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Atomically replaces a value with the result of `function`, like [java.util.Map#compute]: null
   /// stands for a key that does not exist. The key keeps its lease. On a conflict, the function is
   /// called again until the timeout, so it must have no side effects.
+  ///
+  /// If the result encodes to the stored bytes, nothing is written, so there is no event and no
+  /// [fence][#fencedBy] is checked.
   ///
   /// @return the new value
   @Nullable V update(K key, UnaryOperator<@Nullable V> function);
@@ -47,28 +81,42 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// [fenced][#fencedBy] view.
   <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function);
 
+  /// Starts an if-then-else transaction, which takes one request and is never run again.
+  ConditionalTransaction<K, V> txn();
+
   /// Sets a key that exists for as long as this client is running and can reach the cluster. If its
-  /// lease expires or the key is deleted, the client creates it again as soon as it can. If someone
-  /// else overwrites the key, it is theirs until it is deleted. Requires permission to read the
-  /// key.
+  /// lease expires or the key is deleted, the client creates it again as soon as it can. Requires
+  /// permission to read the key.
+  ///
+  /// Change the value with [Registration#update]. The registration also adopts a value that it sees
+  /// someone else write, and attaches the key to its lease again if that write detached it. If the
+  /// key is attached to another lease, as by another registration, it is theirs until it is
+  /// deleted.
   ///
   /// Returns once the key exists. If this method throws, the registration has been closed.
   ///
   /// @param ttl how long the key outlives an unresponsive client, rounded up to whole seconds
-  /// @return a handle whose `close` deletes the key, and waits for that except in a callback
-  Subscription register(K key, V value, Duration ttl);
+  Registration<V> register(K key, V value, Duration ttl);
 
-  /// Watches the keys that start with `prefix`. Every change made after this method returns is
-  /// delivered exactly once and in order, across reconnects, and none made before it was called. If
-  /// this method throws, the listener is never called.
-  Subscription watch(K prefix, WatchListener<K, V> listener);
+  /// Watches one key. Every change made after this method returns is delivered exactly once and in
+  /// order, across reconnects, and none made before it was called. If this method throws, the
+  /// listener is never called.
+  Subscription watch(K key, WatchListener<K, V> listener);
 
   /// Like [#watch(Object, WatchListener)], starting at `fromRevision`, inclusive.
-  Subscription watch(K prefix, long fromRevision, WatchListener<K, V> listener);
+  Subscription watch(K key, long fromRevision, WatchListener<K, V> listener);
 
-  /// Starts to maintain a local copy of the keys that start with `prefix`. Does not block; see
-  /// [Cache#awaitSynced].
-  Cache<K, V> cache(K prefix);
+  /// Like [#watch(Object, WatchListener)], for the keys that start with `prefix`.
+  Subscription watchPrefix(K prefix, WatchListener<K, V> listener);
+
+  /// Like [#watchPrefix(Object, WatchListener)], starting at `fromRevision`, inclusive.
+  Subscription watchPrefix(K prefix, long fromRevision, WatchListener<K, V> listener);
+
+  /// Starts to maintain a local copy of one key. Does not block; see [Cache#awaitSynced].
+  Cache<K, V> cache(K key);
+
+  /// Like [#cache], for the keys that start with `prefix`.
+  Cache<K, V> cachePrefix(K prefix);
 
   /// Returns a view of the keys as of a past revision. Its reads throw [CompactedException] if that
   /// revision has been compacted.

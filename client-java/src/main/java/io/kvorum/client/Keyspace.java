@@ -42,6 +42,10 @@ record Keyspace<K, V>(ByteString namespace, Codec<K> keys, Codec<V> values) {
     return namespace.concat(encode(keys, prefix, "key"));
   }
 
+  KeyRange keyRange(K key) {
+    return KeyRange.key(encodeKey(key));
+  }
+
   /// Returns the range of the keys that start with `prefix`.
   KeyRange prefixRange(K prefix) {
     return KeyRange.prefix(encodePrefix(prefix));
@@ -73,10 +77,20 @@ record Keyspace<K, V>(ByteString namespace, Codec<K> keys, Codec<V> values) {
     return decode(values, value, "the value of", storedKey);
   }
 
+  /// Fails only if the key cannot be decoded. [KeyValue#value] reports a failure of the value.
   KeyValue<K, V> decode(io.kvorum.proto.mvcc.KeyValue stored) {
+    K key = decodeKey(stored.getKey());
+    V value = null;
+    ClientException failure = null;
+    try {
+      value = decodeValue(stored.getKey(), stored.getValue());
+    } catch (ClientException e) {
+      failure = e;
+    }
     return new KeyValue<>(
-        decodeKey(stored.getKey()),
-        decodeValue(stored.getKey(), stored.getValue()),
+        key,
+        value,
+        failure,
         stored.getCreateRevision(),
         stored.getModRevision(),
         stored.getVersion(),

@@ -36,7 +36,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   ///
   /// @param endpoints a comma-separated list of `host`, `host:port`, `http://host:port`,
   ///   `https://host:port`, or `unix://path`. The default port is 2379. An endpoint without a
-  ///   scheme uses TLS if any TLS setting is present
+  ///   scheme uses TLS if any TLS setting is present. Each address of a host counts as a member
   static ClientBuilder builder(String endpoints) {
     return new ClientBuilder(endpoints);
   }
@@ -47,10 +47,10 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   }
 
   /// Returns a view in which all keys, locks, semaphores, and elections have `prefix` prepended.
-  /// The view shares this client's connections, and closing it has no effect.
+  /// The view shares this client's connections, so closing it closes the client.
   KvorumClient namespace(String prefix);
 
-  /// Returns a view with a different timeout for each call. Closing the view has no effect.
+  /// Returns a view with a different timeout for each call. Closing it closes the client.
   @Override
   KvorumClient withTimeout(Duration timeout);
 
@@ -61,11 +61,6 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
 
   /// Returns a view whose keys and values are converted by the given codecs.
   <K, V> KeyValueStore<K, V> store(Codec<K> keys, Codec<V> values);
-
-  /// Shorthand for `store(values).cache(prefix)`.
-  default <V> Cache<String, V> cache(String prefix, Codec<V> values) {
-    return store(values).cache(prefix);
-  }
 
   /// Grants a lease, and keeps it alive until it is closed.
   ///
@@ -84,38 +79,40 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// A request to join the queue that got no response might still arrive later. The client keeps a
   /// watch on that key until its session ends, and deletes the key if it appears.
   ///
-  /// @param name every key that starts with the name and a slash counts as a contender, so no data
-  ///   and no other lock, semaphore, or election may use that prefix
+  /// @param name the queue is kept under the name and a slash. Other keys there are ignored, unless
+  ///   the rest of their name is a hexadecimal number
   /// @param wait zero acquires the lock only if it is free
-  /// @return empty if the lock is still held by someone else after `wait`
+  /// @return empty if someone else holds the lock after `wait`, or is about to
   Optional<Permit> tryLock(String name, Duration wait);
+
+  /// Returns a reentrant view of the lock that [#tryLock] acquires. Does not contact the cluster.
+  DistributedLock lock(String name);
 
   /// Returns a fair semaphore. All of its users must specify the same number of permits.
   ///
   /// @throws IllegalArgumentException if `permits` is not positive
   DistributedSemaphore semaphore(String name, int permits);
 
-  /// Campaigns in an election, and runs `task` on a thread of its own while this client is the
-  /// leader. If leadership is lost, this method interrupts the task, waits for it to exit, and
-  /// campaigns again, for as long as it takes. It resigns before it returns or throws.
+  /// Campaigns in an election, and runs `task` on a daemon thread of its own during each term. Does
+  /// not block.
   ///
-  /// A campaign that fails is retried with backoff if the failure can heal, as after an outage, an
-  /// exceeded quota, or an internal error. A TLS failure is retried only if the client has
-  /// connected before.
+  /// When a term ends, the task is interrupted. The candidate campaigns again only after the task
+  /// has exited, and logs a warning if that takes more than three seconds. Another candidate can
+  /// lead meanwhile, so the task must [fence][KeyValueStore#fencedBy] its writes.
   ///
-  /// Returns when the task returns while it is still the leader. To stop earlier, interrupt the
-  /// calling thread or close the client. The election interoperates with `etcdctl elect` and Go's
-  /// `concurrency.Election`.
+  /// If the task returns during its term, the candidate resigns and is [done][Leadership#done]. If
+  /// it throws, that is logged, and the candidate resigns and campaigns again after a backoff.
   ///
-  /// @param value what [#leader] returns while this client leads, such as its address
-  /// @throws ClientException with the reason `CALLBACK_FAILED` if the task throws while it is the
-  ///   leader, `INTERRUPTED` or `CLOSED` if it was stopped, or that of a permanent rejection such
-  ///   as `PERMISSION_DENIED`
-  void lead(String name, String value, LeaderTask task);
+  /// @param name the name of the queue, as for [#tryLock]
+  /// @param value what [#leader] returns while this candidate leads, such as its address
+  Leadership lead(String name, String value, LeaderTask task);
 
-  /// Like [#lead(String, String, LeaderTask)], with an empty value.
-  default void lead(String name, LeaderTask task) {
-    lead(name, "", task);
+  /// Like [#lead], but tells `listener` about each term instead of running a task.
+  Leadership campaign(String name, String value, LeadershipListener listener);
+
+  /// Like [#lead], without a task. Ask the handle whether it [leads][Leadership#isLeader].
+  default Leadership campaign(String name, String value) {
+    return campaign(name, value, new LeadershipListener() {});
   }
 
   /// Returns the value of an election's current leader, or empty if there is none.
@@ -125,7 +122,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   ConnectionState connectionState();
 
   /// Calls `listener` with the current state, and then with every change. After `CLOSED`, the
-  /// subscription ends with that reason.
+  /// subscription ends with that reason. If the listener throws, that is only logged.
   Subscription onConnectionState(Consumer<ConnectionState> listener);
 
   /// Releases this client's locks, leases, and registrations, ends its watches and caches, and
@@ -133,8 +130,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// the releases, except when it is called from a callback. Subsequent calls have no effect.
   ///
   /// A leader's task is interrupted, and has three seconds to exit before the leadership and the
-  /// client's other permits are released. To wait longer, first interrupt the thread that called
-  /// [#lead], and join it.
+  /// client's other permits are released. To wait longer, first close the [Leadership].
   @Override
   void close();
 }

@@ -15,7 +15,7 @@ public interface Lease extends AutoCloseable {
   CompletionStage<ClientException> lost();
 
   /// Revokes the lease, and waits up to the call timeout for the cluster to confirm that, except in
-  /// a callback. If the cluster is unreachable, the lease expires instead.
+  /// a callback. The client keeps retrying in the background if necessary.
   @Override
   void close();
 }

@@ -117,10 +117,16 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
   @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
     Optional<V> current = get(key);
     V updated = function.apply(current.orElse(null));
-    if (updated != null) {
-      write(key, updated, current.isPresent() ? Put::keepLease : UnaryOperator.identity());
-    } else if (current.isPresent()) {
-      delete(key);
+    if (updated == null) {
+      current.ifPresent(value -> delete(key));
+    } else if (current.isEmpty()) {
+      put(key, updated);
+    } else {
+      ByteString storedKey = encodeKey(key);
+      ByteString value = keyspace.encodeValue(updated);
+      if (!value.equals(reads.computeIfAbsent(storedKey, this::read).getKvs(0).getValue())) {
+        writes.put(storedKey, Put.of(storedKey, value).keepLease());
+      }
     }
     return updated;
   }

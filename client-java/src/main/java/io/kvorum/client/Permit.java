@@ -1,5 +1,6 @@
 package io.kvorum.client;
 
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /// A held lock, semaphore permit, or leadership. It is lost if the cluster does not hear from the
@@ -15,6 +16,10 @@ public interface Permit extends AutoCloseable {
   /// The key that exists while the permit is held, including any namespace. Its create revision is
   /// the fencing token.
   Bytes key();
+
+  /// The lease of the session that holds the permit, or empty if the permit is durable. All of a
+  /// client's permits share it.
+  OptionalLong leaseId();
 
   /// Whether the permit is held, as far as the client can tell. This becomes false before the
   /// cluster expires the session.

@@ -1,5 +1,8 @@
 package io.kvorum.client;
 
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KeyRange;
@@ -8,16 +11,20 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.client.core.Watcher;
+import io.kvorum.proto.etcd.RangeRequest.SortOrder;
+import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.Event;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a [DefaultCache] up to date, like the reflector of a Kubernetes informer. It lists a range
-/// at one revision, watches it from the next, and starts over if that revision is compacted.
+/// at one revision, watches it from the next, and starts over if that revision is compacted or the
+/// cluster has a different history after a reconnect.
 ///
 /// State is confined to the cache's serial executor, which borrows the core's threads.
 final class Reflector {
@@ -125,13 +132,19 @@ final class Reflector {
 
   private final class Observer implements WatchObserver {
     /// Needed because `onCreated` comes from a future, which can be overtaken by the callbacks.
-    private boolean disconnected;
+    private int disconnects;
+
+    private boolean unverified;
 
     void onCreated() {
-      if (!disconnected) {
-        failures = 0;
-        cache.onSynced();
+      if (disconnects == 0) {
+        onSynced();
       }
+    }
+
+    private void onSynced() {
+      failures = 0;
+      cache.onSynced();
     }
 
     @Override
@@ -146,19 +159,59 @@ final class Reflector {
 
     @Override
     public void onDisconnect(RpcException cause) {
-      disconnected = true;
+      disconnects++;
       cache.onUnsynced(runtime.translate(cause));
     }
 
+    /// A cluster that was restored or replaced accepts the watch as if nothing had happened.
     @Override
     public void onReconnect() {
-      disconnected = false;
-      onCreated();
+      if (unverified) { // events from the previous connection might have spoiled the fingerprint
+        startOver(historyChanged());
+        return;
+      }
+      unverified = true;
+      int connection = disconnects;
+      Predicate<RangeResponse> matchesCache = cache.fingerprint();
+      Get newest =
+          Get.of(range)
+              .revision(cache.revision())
+              .sorted(SortTarget.MOD, SortOrder.DESCEND)
+              .limit(1);
+      var unused =
+          kv.get(newest)
+              .whenCompleteAsync(
+                  (response, error) -> {
+                    if (connection != disconnects || stopped) {
+                      return;
+                    }
+                    if (error == null && matchesCache.test(response)) {
+                      unverified = false;
+                      onSynced();
+                    } else {
+                      startOver(error == null ? historyChanged() : runtime.translate(error));
+                    }
+                  },
+                  serial);
+    }
+
+    private void startOver(ClientException cause) {
+      disconnects++;
+      requireNonNull(watcher).close();
+      listLater(cause);
+    }
+
+    private ClientException historyChanged() {
+      return new ClientException(
+          Reason.FUTURE_REVISION,
+          Outcome.NOT_APPLIED,
+          "the cluster might have a different history",
+          null);
     }
 
     @Override
     public void onError(RpcException reason) {
-      disconnected = true;
+      disconnects++;
       onWatchFailure(runtime.translate(reason));
     }
   }

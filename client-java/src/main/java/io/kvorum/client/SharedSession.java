@@ -17,16 +17,22 @@ import org.jspecify.annotations.Nullable;
 final class SharedSession implements ClientRuntime.Resource {
   /// How long closing the client waits for leaders' tasks to exit. The rest of the client's grace
   /// period is left for revoking the lease.
-  private static final Duration TASK_EXIT_TIMEOUT = Duration.ofSeconds(3);
+  static final Duration TASK_EXIT_TIMEOUT = Duration.ofSeconds(3);
 
   private final ClientRuntime runtime;
   private final Duration ttl;
   private final Map<Thread, CompletableFuture<?>> taskExits = new ConcurrentHashMap<>();
+  private final Map<DefaultLock.Owner, DefaultLock.Hold> lockHolds = new ConcurrentHashMap<>();
   private @Nullable CompletableFuture<Session> current; // guarded by this; null before first use
 
   SharedSession(ClientRuntime runtime, Duration ttl) {
     this.runtime = runtime;
     this.ttl = ttl;
+  }
+
+  /// The reentrant locks that threads have locked. They outlast a lost session.
+  Map<DefaultLock.Owner, DefaultLock.Hold> lockHolds() {
+    return lockHolds;
   }
 
   /// Returns the session, waiting up to `timeout` for it to open.
@@ -46,7 +52,7 @@ final class SharedSession implements ClientRuntime.Resource {
     }
     if (previous != null) {
       // A late keep-alive response must not revive a session that nobody would close.
-      var unused = previous.thenCompose(Session::closeAsync);
+      var unused = previous.thenAccept(this::discard);
     }
     // The opener lets the call itself time out, because its failure names the cause.
     return runtime.await(session.copy(), Outcome.NOT_APPLIED);
@@ -61,7 +67,19 @@ final class SharedSession implements ClientRuntime.Resource {
     return rpc.lease()
         .withTimeout(timeout)
         .grantAndKeepAlive(ttl)
-        .thenApply(keepAlive -> new Session(rpc, keepAlive));
+        .thenApply(
+            keepAlive -> {
+              Session session = new Session(rpc, keepAlive);
+              var unused = keepAlive.lost().thenRun(() -> discard(session));
+              return session;
+            });
+  }
+
+  /// The cluster can still have a session that the client has given up, and its keys would block
+  /// everyone, including the next session.
+  private void discard(Session session) {
+    var unused =
+        session.closeAsync().thenCompose(confirmed -> runtime.revoke(session.lease(), ttl));
   }
 
   /// Makes closing the client keep the session until a leader's task has exited, so that the next

@@ -40,11 +40,11 @@ record StoreReader<K, V>(
   }
 
   private Scan<K, V> scanRange(KeyRange range) {
-    return new PagedScan<>(this, options.apply(Get.of(range)));
+    return new PagedScan<>(this, options.apply(Get.of(range)), Long.MAX_VALUE);
   }
 
   StoreCall<?, Optional<KeyValue<K, V>>> getCall(K key) {
-    Get get = options.apply(Get.of(KeyRange.key(keyspace.encodeKey(key))));
+    Get get = options.apply(Get.of(keyspace.keyRange(key)));
     return StoreCall.read(
         runtime,
         () -> kv.get(get),

@@ -37,7 +37,7 @@ record StoreWriter<K, V>(ClientRuntime runtime, KvClient kv, Keyspace<K, V> keys
   }
 
   StoreCall<?, Boolean> delete(K key) {
-    return delete(KeyRange.key(keyspace.encodeKey(key)), response -> response.getDeleted() > 0);
+    return delete(keyspace.keyRange(key), response -> response.getDeleted() > 0);
   }
 
   StoreCall<?, Long> deletePrefix(K prefix) {
@@ -54,10 +54,22 @@ record StoreWriter<K, V>(ClientRuntime runtime, KvClient kv, Keyspace<K, V> keys
 
   /// Returns a call that yields whether the guards of `txn` held.
   StoreCall<?, Boolean> commit(Txn txn) {
+    return txn(txn, TxnResponse::getSucceeded);
+  }
+
+  <T> StoreCall<?, T> txn(Txn txn, Function<TxnResponse, T> decode) {
     if (fence.isEmpty()) {
-      return StoreCall.write(runtime, () -> kv.txn(txn), TxnResponse::getSucceeded);
+      return StoreCall.write(runtime, () -> kv.txn(txn), decode);
     }
-    return fenced(txn, response -> response.getResponseTxn().getSucceeded());
+    // The header of a nested transaction is empty.
+    return StoreCall.write(
+        runtime,
+        () -> kv.txn(fence.around(txn)),
+        outer ->
+            decode.apply(
+                Fence.unwrap(outer).getResponseTxn().toBuilder()
+                    .setHeader(outer.getHeader())
+                    .build()));
   }
 
   private <T> StoreCall<?, T> fenced(Op write, Function<ResponseOp, T> decode) {

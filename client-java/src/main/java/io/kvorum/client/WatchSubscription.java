@@ -3,6 +3,7 @@ package io.kvorum.client;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.client.ClientException.Outcome;
+import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.RpcException;
@@ -24,22 +25,34 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
 
   private final ClientRuntime runtime;
   private final Keyspace<K, V> keyspace;
+  private final WatchSpec spec;
+  private final Duration timeout;
   private final WatchListener<K, V> listener;
   private final Termination termination;
 
   /// Changes up to this revision precede the watch. Written before the first callback.
   private long skippedRevision;
 
-  WatchSubscription(ClientRuntime runtime, Keyspace<K, V> keyspace, WatchListener<K, V> listener) {
+  /// The highest revision that the cluster is known to have reached.
+  private long seenRevision;
+
+  WatchSubscription(
+      ClientRuntime runtime,
+      Keyspace<K, V> keyspace,
+      WatchSpec spec,
+      Duration timeout,
+      WatchListener<K, V> listener) {
     this.runtime = runtime;
     this.keyspace = keyspace;
+    this.spec = spec.withPrevKv();
+    this.timeout = timeout;
     this.listener = requireNonNull(listener, "listener");
     this.termination = new Termination(runtime.callbacks());
   }
 
   /// Starts the watch, and waits until the server has created it. Callbacks are held back until
   /// then, so that a failure is either thrown or passed to the listener, but never both.
-  Subscription start(WatchSpec spec, Duration timeout) {
+  Subscription start() {
     runtime.checkOpen();
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     Executor onceStarted =
@@ -49,9 +62,9 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
     Watcher watcher = runtime.rpc().watch().watch(spec, this, onceStarted);
     termination.onEnd(failure -> watcher.close());
     try {
-      runtime.await(watcher.created(), timeout, Outcome.NOT_APPLIED);
+      seenRevision = runtime.await(watcher.created(), timeout, Outcome.NOT_APPLIED);
       if (spec.request().getStartRevision() == 0) {
-        skippedRevision = clusterRevision(spec, timeout);
+        skippedRevision = clusterRevision();
       }
     } catch (ClientException e) {
       close();
@@ -63,7 +76,7 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
 
   /// A watch starts at its member's revision, which can lag behind a write that another member has
   /// acknowledged. A linearizable read cannot. It reads a key that the watch has permission for.
-  private long clusterRevision(WatchSpec spec, Duration timeout) {
+  private long clusterRevision() {
     Get get = Get.of(KeyRange.key(spec.request().getKey())).countOnly();
     return runtime
         .await(runtime.rpc().kv().withTimeout(timeout).get(get), Outcome.NOT_APPLIED)
@@ -72,7 +85,34 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
   }
 
   @Override
+  public void onProgress(long revision) {
+    seenRevision = Math.max(seenRevision, revision);
+  }
+
+  /// A cluster that was restored accepts the watch, and skips all changes below its revision.
+  @Override
+  public void onReconnect() {
+    while (!termination.hasEnded()) {
+      try {
+        long revision = clusterRevision();
+        if (revision < seenRevision) {
+          String message =
+              "the cluster has gone back from revision " + seenRevision + " to " + revision;
+          fail(new ClientException(Reason.FUTURE_REVISION, Outcome.NOT_APPLIED, message, null));
+        }
+        return;
+      } catch (ClientException e) {
+        if (e.reason() != Reason.UNAVAILABLE && e.reason() != Reason.TIMEOUT) {
+          log.log(Level.DEBUG, "cannot check the revision of a resumed watch", e);
+          return;
+        }
+      }
+    }
+  }
+
+  @Override
   public void onEvents(List<Event> events) {
+    onProgress(events.get(events.size() - 1).getKv().getModRevision());
     List<WatchEvent<K, V>> decoded;
     try {
       decoded =
@@ -94,10 +134,13 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
   }
 
   private WatchEvent<K, V> decode(Event event) {
-    return event.getType() == Event.EventType.DELETE
-        ? new WatchEvent.Deleted<>(
-            keyspace.decodeKey(event.getKv().getKey()), event.getKv().getModRevision())
-        : new WatchEvent.Updated<>(keyspace.decode(event.getKv()));
+    KeyValue<K, V> current =
+        event.getType() == Event.EventType.DELETE ? null : keyspace.decode(event.getKv());
+    return new WatchEvent<>(
+        current == null ? keyspace.decodeKey(event.getKv().getKey()) : current.key(),
+        event.getKv().getModRevision(),
+        event.hasPrevKv() ? keyspace.decode(event.getPrevKv()) : null,
+        current);
   }
 
   @Override

@@ -8,10 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import java.io.IOException;
+import java.net.URI;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 
 class CacheContractIT {
   private final RecordingListener<String> listener = new RecordingListener<>();
@@ -21,7 +24,7 @@ class CacheContractIT {
     client.put("a/2", "two");
     client.put("a/1", "one");
     client.put("b/1", "other");
-    Cache<String, String> cache = client.cache("a/");
+    Cache<String, String> cache = client.cachePrefix("a/");
     cache.awaitSynced(TIMEOUT);
     cache.subscribe(listener);
     listener.awaitEvents("a/1=one", "a/2=two");
@@ -44,7 +47,7 @@ class CacheContractIT {
     }
     KvorumClient client = namespace.connect(builder -> builder.maxResponseBytes(50_000));
 
-    Cache<String, String> cache = client.namespace(namespace.prefix()).cache("");
+    Cache<String, String> cache = client.namespace(namespace.prefix()).cachePrefix("");
     cache.awaitSynced(TIMEOUT);
 
     assertThat(cache.contents().keyValues()).containsExactlyElementsOf(namespace.client().scan(""));
@@ -53,7 +56,7 @@ class CacheContractIT {
   @ContractTest
   void revisionExceedsTheResponseLimit_cache_listsAgain(TestNamespace namespace) {
     KvorumClient client = namespace.connect(builder -> builder.maxResponseBytes(50_000));
-    Cache<String, String> cache = client.namespace(namespace.prefix()).cache("");
+    Cache<String, String> cache = client.namespace(namespace.prefix()).cachePrefix("");
     cache.awaitSynced(TIMEOUT);
 
     namespace
@@ -68,20 +71,21 @@ class CacheContractIT {
   }
 
   @ContractTest
-  void value_cannotBeDecoded_countsAsAbsent(KvorumClient client) {
+  void value_cannotBeDecoded_isNotADeletion(KvorumClient client) {
     RecordingListener<Long> numbers = new RecordingListener<>();
-    client.put("bad", "x");
     client.put("k", "17");
-    Cache<String, Long> cache = client.cache("", Codec.<Long>text(Object::toString, Long::valueOf));
+    Cache<String, Long> cache =
+        client.store(Codec.<Long>text(Object::toString, Long::valueOf)).cachePrefix("");
     cache.subscribe(numbers);
     numbers.awaitEvents("k=17");
 
-    client.delete("bad");
     client.put("k", "seventeen");
 
-    numbers.awaitEvents("k=17", "-k");
-    assertThat(cache.get("k")).isEmpty();
-    assertThat(cache.contents().keyValues()).isEmpty();
+    eventually().until(() -> numbers.events.size() == 2);
+    WatchEvent<String, Long> event = numbers.events.get(1);
+    assertThat(event.current()).isPresent().isEqualTo(cache.get("k"));
+    assertThat(event.previous().map(KeyValue::value)).contains(17L);
+    assertFails(Reason.CODEC_FAILED, Outcome.NOT_APPLIED, event.current().orElseThrow()::value);
   }
 
   @ContractTest
@@ -93,7 +97,7 @@ class CacheContractIT {
     CompletableFuture<Boolean> resume = new CompletableFuture<>();
     try {
       client.put("known", "0");
-      Cache<String, String> cache = client.cache("");
+      Cache<String, String> cache = client.cachePrefix("");
       cache.subscribe(listener.andThen(event -> resume.join()));
       listener.awaitEvents("known=0");
 
@@ -117,26 +121,30 @@ class CacheContractIT {
   }
 
   @ContractTest
-  void subscriber_throws_endsOnlyItsSubscription(KvorumClient client) {
-    Cache<String, String> cache = client.cache("");
-    Subscription failing =
-        cache.subscribe(
-            event -> {
-              throw new AssertionError("bug");
-            });
-    cache.subscribe(listener);
+  void subscriber_throws_isLoggedAndReceivesLaterChanges(
+      KvorumClient client, TestNamespace namespace) {
+    try (RecordingLog log = new RecordingLog(namespace.prefix())) {
+      client
+          .cachePrefix("")
+          .subscribe(
+              listener.andThen(
+                  event -> {
+                    throw new AssertionError("bug");
+                  }));
 
-    client.put("k", "1");
-    assertFails(Reason.CALLBACK_FAILED, Outcome.NOT_APPLIED, () -> awaitDone(failing));
-    client.put("l", "2");
+      client.put("k", "1");
+      listener.awaitEvents("k=1");
+      client.put("l", "2");
 
-    listener.awaitEvents("k=1", "l=2");
+      listener.awaitEvents("k=1", "l=2");
+      assertThat(log.warnings).isNotEmpty();
+    }
   }
 
   @ContractTest
   void cache_isClosed_endsItsSubscriptionsAndKeepsItsContents(KvorumClient client) {
     client.put("k", "v");
-    Cache<String, String> cache = client.cache("");
+    Cache<String, String> cache = client.cachePrefix("");
     cache.awaitSynced(TIMEOUT);
     Subscription subscription = cache.subscribe(listener);
 
@@ -153,7 +161,7 @@ class CacheContractIT {
   @ContractTest
   void client_isClosed_failsTheCacheAndItsSubscriptions(TestNamespace namespace) {
     KvorumClient client = namespace.connect();
-    Cache<String, String> cache = client.cache(namespace.prefix());
+    Cache<String, String> cache = client.cachePrefix(namespace.prefix());
     Subscription subscription = cache.subscribe(listener);
 
     client.close();
@@ -161,5 +169,63 @@ class CacheContractIT {
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> awaitDone(cache));
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> awaitDone(subscription));
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> cache.awaitSynced(TIMEOUT));
+  }
+
+  @ContractTest
+  void cluster_comesBackEmpty_cacheFollowsAndWatchFails(TestNamespace namespace)
+      throws IOException {
+    TcpProxy proxy = namespace.startProxy(namespace.endpoint());
+    KvorumClient client = namespace.connect(proxy.endpoint());
+    RecordingListener<String> watcher = new RecordingListener<>();
+    client.put("old", "0");
+    client.put("old", "1");
+    client.cachePrefix("").subscribe(listener);
+    client.watchPrefix("", watcher);
+    listener.awaitEvents("old=1");
+    URI empty = namespace.startServer(0);
+
+    proxy.switchTo(empty);
+
+    listener.awaitEvents("old=1", "-old");
+    assertThat(watcher.awaitError().reason()).isEqualTo(Reason.FUTURE_REVISION);
+    namespace.connect(empty).put("new", "2");
+    listener.awaitEvents("old=1", "-old", "new=2");
+  }
+
+  /// The restored cluster has passed the cache's revision, and reused it for another value.
+  @ContractTest
+  void cluster_comesBackWithAnotherHistory_cacheFollows(TestNamespace namespace)
+      throws IOException {
+    URI original = namespace.startServer(0);
+    URI restored = namespace.startServer(0);
+    long revision = namespace.connect(original).put("k", "lost");
+    assertThat(namespace.connect(restored).put("k", "restored")).isEqualTo(revision);
+    namespace.connect(restored).put("unrelated", "v");
+    TcpProxy proxy = namespace.startProxy(original);
+    namespace.connect(proxy.endpoint()).cache("k").subscribe(listener);
+    listener.awaitEvents("k=lost");
+
+    proxy.switchTo(restored);
+
+    listener.awaitEvents("k=lost", "k=restored");
+  }
+
+  @ContractTest
+  void sameCluster_cacheReconnects_readsOnlyOneKey(TestNamespace namespace) throws IOException {
+    TcpProxy proxy = namespace.startProxy(namespace.endpoint());
+    AtomicInteger reads = new AtomicInteger();
+    CallListener counter =
+        (method, latency, failure) -> reads.addAndGet(method.endsWith("Range") ? 1 : 0);
+    ScanContractIT.fill(namespace.client(), 3, "v");
+    Cache<String, String> cache =
+        namespace
+            .connect(proxy.endpoint(), builder -> builder.callListener(counter))
+            .cachePrefix(namespace.prefix());
+    cache.awaitSynced(TIMEOUT);
+
+    proxy.switchTo(namespace.endpoint());
+
+    eventually().until(() -> reads.get() >= 2 && cache.isSynced());
+    assertThat(reads).as("the listing and the check").hasValue(2);
   }
 }

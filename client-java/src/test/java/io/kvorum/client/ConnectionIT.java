@@ -120,16 +120,17 @@ class ConnectionIT {
   }
 
   @Test
-  void connectionStateListener_throws_endsItsSubscription(Kvorum kvorum) {
+  void connectionStateListener_throws_receivesLaterStates(Kvorum kvorum) {
+    List<ConnectionState> states = new CopyOnWriteArrayList<>();
     try (KvorumClient client = builder(kvorum).build()) {
-      Subscription subscription =
-          client.onConnectionState(
-              state -> {
-                throw new AssertionError("no");
-              });
-
-      assertFails(Reason.CALLBACK_FAILED, Outcome.NOT_APPLIED, () -> awaitDone(subscription));
+      client.onConnectionState(
+          state -> {
+            states.add(state);
+            throw new AssertionError("no");
+          });
     }
+
+    eventually().until(() -> states.contains(ConnectionState.CLOSED));
   }
 
   @Test

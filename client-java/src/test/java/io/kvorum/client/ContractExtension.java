@@ -2,10 +2,8 @@ package io.kvorum.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.embedded.Kvorum;
-import java.net.URI;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.Extension;
@@ -29,24 +27,11 @@ final class ContractExtension implements TestTemplateInvocationContextProvider {
   public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(
       ExtensionContext context) {
     return Stream.of(
-        new Invocation("Kvorum", ContractExtension::kvorum),
-        new Invocation("etcd", ContractExtension::etcd));
+        new Invocation("Kvorum", TestServer::startKvorum),
+        new Invocation("etcd", EtcdProcess::start));
   }
 
-  private static URI kvorum(ExtensionContext.Store servers) {
-    return servers
-        .computeIfAbsent("Kvorum", key -> Kvorum.start(), Kvorum.class)
-        .endpoints()
-        .get(0);
-  }
-
-  private static URI etcd(ExtensionContext.Store servers) {
-    return servers
-        .computeIfAbsent("etcd", key -> EtcdProcess.start(), EtcdProcess.class)
-        .endpoint();
-  }
-
-  private record Invocation(String name, Function<ExtensionContext.Store, URI> server)
+  private record Invocation(String name, LongFunction<TestServer> starter)
       implements TestTemplateInvocationContext, ParameterResolver, BeforeEachCallback {
     @Override
     public String getDisplayName(int invocationIndex) {
@@ -60,8 +45,14 @@ final class ContractExtension implements TestTemplateInvocationContextProvider {
 
     @Override
     public void beforeEach(ExtensionContext context) {
-      URI endpoint = server.apply(context.getRoot().getStore(STORE));
-      context.getStore(STORE).put(TestNamespace.class, new TestNamespace(endpoint));
+      TestServer shared =
+          context
+              .getRoot()
+              .getStore(STORE)
+              .computeIfAbsent(name, key -> starter.apply(0), TestServer.class);
+      context
+          .getStore(STORE)
+          .put(TestNamespace.class, new TestNamespace(shared.endpoint(), starter));
     }
 
     @Override

@@ -1,21 +1,22 @@
 package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.RecordingListener.eventually;
 import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 
 /// Locks, semaphores, and elections behave the same on Kvorum and on etcd.
@@ -193,83 +194,119 @@ class CoordinationContractIT {
     awaitQueueLength(1);
   }
 
+  /// If a poller left the queue whenever it had seen an older key, all of them could fail because
+  /// of keys that are on their way out.
   @ContractTest
-  void twoCandidates_leaderInterrupted_resignsAndTheOtherLeads() throws Exception {
-    assertThat(other.leader("queue")).isEmpty();
-    CountDownLatch leading = new CountDownLatch(1);
-    LeaderTask waitForever =
-        leadership -> {
-          leading.countDown();
-          new CountDownLatch(1).await();
-        };
-    var first = Background.run(() -> client.lead("queue", "first", waitForever));
-    leading.await();
-    List<Optional<String>> seen = new CopyOnWriteArrayList<>();
-    var second =
-        Background.run(
-            () -> other.lead("queue", "second", leadership -> seen.add(other.leader("queue"))));
-    awaitQueueLength(2);
-    assertThat(other.leader("queue")).contains("first");
+  void manyPollers_lockReleasedMeanwhile_oneOfThemAcquiresIt() {
+    for (int round = 0; round < 10; round++) {
+      Permit held = other.tryLock("queue", ZERO).orElseThrow();
+      AtomicInteger attempts = new AtomicInteger();
+      CompletableFuture<Permit> winner = new CompletableFuture<>();
+      AtomicBoolean isFree = new AtomicBoolean();
+      Runnable poller =
+          () -> {
+            // Each poller makes one attempt that starts after the release.
+            boolean isLast = false;
+            while (!isLast && !winner.isDone()) {
+              isLast = isFree.get();
+              attempts.incrementAndGet();
+              client.tryLock("queue", ZERO).ifPresent(winner::complete);
+            }
+          };
+      List<Background<Boolean>> pollers =
+          Stream.generate(() -> Background.run(poller)).limit(16).toList();
+      eventually().until(() -> attempts.get() >= 32);
 
-    first.thread().interrupt();
+      held.close();
+      isFree.set(true);
 
-    assertFails(Reason.INTERRUPTED, Outcome.NOT_APPLIED, first::join);
-    second.join();
-    assertThat(seen).containsExactly(Optional.of("second"));
-    assertThat(other.leader("queue")).isEmpty();
+      pollers.forEach(Background::join);
+      assertThat(winner).as("round %d", round).isDone();
+      winner.join().close();
+    }
   }
 
   @ContractTest
-  void leader_taskThrows_resignsAndReportsTheCause() {
-    IOException cause = new IOException("disk full");
-    LeaderTask task =
-        leadership -> {
-          throw cause;
-        };
+  void dataUnderTheName_nextContenders_ignoreIt() {
+    Permit first = client.tryLock("queue", ZERO).orElseThrow();
+    client.put("queue/last-run", "monday");
+    client.put("queue/status", "ok", Duration.ofHours(1));
+    assertThat(client.tryLock("queue/nested", ZERO)).isPresent();
+    assertThat(other.tryLock("queue", ZERO)).isEmpty();
 
-    assertThatThrownBy(() -> client.lead("queue", task))
-        .hasFieldOrPropertyWithValue("reason", Reason.CALLBACK_FAILED)
-        .cause()
-        .isSameAs(cause);
+    first.close();
 
     assertThat(other.leader("queue")).isEmpty();
+    eventually().until(other.campaign("queue", "second")::isLeader);
+    assertThat(client.leader("queue")).contains("second");
+    assertThat(client.tryLock("queue", ZERO)).isEmpty();
   }
 
   @ContractTest
-  void leader_fencedWriteFails_campaignsAgain() {
-    AtomicInteger terms = new AtomicInteger();
+  void dataNamedLikeALease_contenderWaitsForIt_logsItsKey() {
+    client.put("queue/17", "data");
 
-    client.lead(
-        "queue",
-        leadership -> {
-          if (terms.incrementAndGet() == 1) {
-            other.deletePrefix("queue/");
-          }
-          client.fencedBy(leadership).put("term", terms.toString());
-        });
+    try (RecordingLog log = new RecordingLog(namespace.prefix() + "queue/17")) {
+      Leadership candidate = client.campaign("queue", "");
 
-    assertThat(other.get("term").orElseThrow().value()).isEqualTo("2");
+      eventually().until(() -> !log.warnings.isEmpty());
+      client.delete("queue/17");
+      eventually().until(candidate::isLeader);
+    }
   }
 
   @ContractTest
-  void leader_clientClosed_interruptsTheTaskAndWaitsForIt() throws Exception {
-    CountDownLatch leading = new CountDownLatch(1);
-    CountDownLatch exited = new CountDownLatch(1);
-    LeaderTask task =
-        leadership -> {
-          try {
-            leading.countDown();
-            new CountDownLatch(1).await();
-          } finally {
-            exited.countDown();
-          }
-        };
-    var leader = Background.run(() -> client.lead("queue", task));
-    leading.await();
+  void lockView_reentered_isReleasedByTheLastUnlock() {
+    DistributedLock lock = client.lock("queue");
+    assertThat(lock.tryLock()).isTrue();
+    long token = lock.permit().fencingToken();
 
-    owner.close();
+    assertThat(client.lock("queue").tryLock()).isTrue();
+    assertThat(lock.permit().fencingToken()).isEqualTo(token);
+    assertThat(Background.call(lock::tryLock).join()).isFalse();
+    assertThatThrownBy(Background.run(lock::unlock)::join)
+        .hasCauseInstanceOf(IllegalMonitorStateException.class);
+    lock.unlock();
+    assertThat(lock.isHeldByCurrentThread()).isTrue();
+    assertThat(other.tryLock("queue", ZERO)).isEmpty();
+    lock.unlock();
 
-    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, leader::join);
-    assertThat(exited.getCount()).isZero();
+    assertThat(lock.isHeldByCurrentThread()).isFalse();
+    assertThatThrownBy(lock::permit).isInstanceOf(IllegalMonitorStateException.class);
+    assertThat(other.tryLock("queue", ZERO)).isPresent();
+  }
+
+  @ContractTest
+  void lockView_lost_failsReentryAndUnlockAndCanBeLockedAgain() {
+    DistributedLock lock = client.lock("queue");
+    assertThat(lock.tryLock()).isTrue();
+
+    other.deletePrefix("queue/");
+
+    eventually().pollInSameThread().until(() -> !lock.isHeldByCurrentThread());
+    assertFails(Reason.PERMIT_LOST, Outcome.NOT_APPLIED, lock::tryLock);
+    assertFails(Reason.PERMIT_LOST, Outcome.NOT_APPLIED, lock::unlock);
+    assertThat(lock.tryLock()).isTrue();
+  }
+
+  @ContractTest
+  void lockViewWaiters_interrupted_onlyTheInterruptibleOneGivesUp() {
+    Permit held = other.tryLock("queue", ZERO).orElseThrow();
+    DistributedLock lock = client.lock("queue");
+    var interruptible = Background.call(() -> catchThrowable(lock::lockInterruptibly));
+    var uninterruptible =
+        Background.call(
+            () -> {
+              lock.lock();
+              return Thread.interrupted() && lock.isHeldByCurrentThread();
+            });
+    awaitQueueLength(3);
+
+    interruptible.thread().interrupt();
+    uninterruptible.thread().interrupt();
+
+    assertThat(interruptible.join()).isInstanceOf(InterruptedException.class);
+    held.close();
+    assertThat(uninterruptible.join()).isTrue();
   }
 }

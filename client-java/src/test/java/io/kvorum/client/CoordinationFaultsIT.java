@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.RecordingListener.awaitDone;
 import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -206,7 +207,7 @@ class CoordinationFaultsIT {
           }
         };
     try (KvorumClient candidate = newClient(Duration.ofSeconds(1))) {
-      Background.run(() -> candidate.lead("queue", task));
+      candidate.lead("queue", "", task);
       Permit first = terms.take();
 
       try (Fault ignored = kvorum.leader().blockClients()) {
@@ -251,14 +252,16 @@ class CoordinationFaultsIT {
                 (method, latency, failure) ->
                     failure.ifPresent(reason -> rejections.incrementAndGet()))
             .build()) {
-      Background<Boolean> leader;
+      Leadership leader;
 
       try (Fault ignored = kvorum.raiseNoSpace()) {
-        leader = Background.run(() -> candidate.lead("queue", leadership -> {}));
-        await().atMost(LONG).until(() -> rejections.get() >= 2 || leader.result().isDone());
+        leader = candidate.lead("queue", "", leadership -> {});
+        await()
+            .atMost(LONG)
+            .until(() -> rejections.get() >= 2 || leader.done().toCompletableFuture().isDone());
       }
 
-      assertThat(leader.join()).isTrue();
+      awaitDone(leader);
     }
   }
 
@@ -275,7 +278,7 @@ class CoordinationFaultsIT {
             heldDuringCleanup.complete(other.leader("queue").isPresent() && leadership.isHeld());
           }
         };
-    Background.run(() -> client.lead("queue", task));
+    client.lead("queue", "", task);
     leading.await();
 
     client.close();
@@ -292,12 +295,12 @@ class CoordinationFaultsIT {
           leading.countDown();
           leadership.lost().toCompletableFuture().join();
         };
-    var leader = Background.run(() -> client.lead("queue", task));
+    var leader = client.lead("queue", "", task);
     leading.await();
 
     client.close();
 
-    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, leader::join);
+    awaitDone(leader);
     awaitQueueLength(0);
   }
 }

@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// A single-member etcd cluster on free loopback ports, with a temporary data directory.
-final class EtcdProcess implements AutoCloseable {
+final class EtcdProcess implements TestServer {
   private final Process process;
   private final Path directory;
   private final URI endpoint;
 
-  private EtcdProcess(Path binary) throws IOException {
+  private EtcdProcess(Path binary, long quotaBytes) throws IOException {
     directory = Files.createTempDirectory("etcd-");
     String peerUrl;
     try (ServerSocket client = freePort();
@@ -37,6 +37,7 @@ final class EtcdProcess implements AutoCloseable {
                 "--listen-peer-urls=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=default=" + peerUrl,
+                "--quota-backend-bytes=" + quotaBytes,
                 "--unsafe-no-fsync")
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("log").toFile())
@@ -57,9 +58,11 @@ final class EtcdProcess implements AutoCloseable {
   }
 
   /// Starts etcd, and returns once it serves reads. Skips the test if etcd has not been built.
-  static EtcdProcess start() {
+  ///
+  /// @param quotaBytes 0 for the default
+  static EtcdProcess start(long quotaBytes) {
     try {
-      EtcdProcess etcd = new EtcdProcess(requireBinary());
+      EtcdProcess etcd = new EtcdProcess(requireBinary(), quotaBytes);
       try (KvorumClient client =
           KvorumClient.builder(List.of(etcd.endpoint)).timeout(Duration.ofSeconds(60)).build()) {
         client.get("ready");
@@ -78,7 +81,8 @@ final class EtcdProcess implements AutoCloseable {
     return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 
-  URI endpoint() {
+  @Override
+  public URI endpoint() {
     return endpoint;
   }
 

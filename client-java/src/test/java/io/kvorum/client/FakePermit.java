@@ -1,5 +1,6 @@
 package io.kvorum.client;
 
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -9,6 +10,11 @@ record FakePermit(Bytes key, long fencingToken, Runnable release) implements Per
   static Permit acquire(KvorumClient client, String namespace, String name) {
     long revision = client.put(name, "");
     return new FakePermit(Bytes.utf8(namespace + name), revision, () -> client.delete(name));
+  }
+
+  @Override
+  public OptionalLong leaseId() {
+    return OptionalLong.empty();
   }
 
   /// Always true, like the permit of a process that has been paused.

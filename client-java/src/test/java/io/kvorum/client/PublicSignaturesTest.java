@@ -39,8 +39,13 @@ class PublicSignaturesTest {
                         .anyMatch(name -> !name.matches("javax?\\..*") && !apiNames.contains(name)))
             .toList();
 
-    assertThat(api).contains(KvorumClient.class, WatchEvent.Updated.class);
+    assertThat(api).contains(KvorumClient.class, Cache.Contents.class);
     assertThat(leaks).isEmpty();
+  }
+
+  @Test
+  void apiTypes_mayGrow_areNotRecords() throws Exception {
+    assertThat(apiTypes()).noneMatch(Class::isRecord);
   }
 
   /// Returns the public types of the API package, without its subpackages.

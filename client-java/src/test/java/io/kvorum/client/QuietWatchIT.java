@@ -28,7 +28,7 @@ class QuietWatchIT {
 
   @Test
   void etcd_compactionAndReconnect_watchResumes() throws IOException {
-    try (EtcdProcess etcd = EtcdProcess.start()) {
+    try (EtcdProcess etcd = EtcdProcess.start(0)) {
       assertResumes(etcd.endpoint());
     }
   }
@@ -38,8 +38,9 @@ class QuietWatchIT {
     try (Proxy proxy = new Proxy(server);
         KvorumClient client = KvorumClient.builder(proxy.endpoint()).timeout(TIMEOUT).build();
         RpcClient writer = RpcClient.builder(List.of(server)).callTimeout(TIMEOUT).build()) {
-      client.watch("quiet", listener);
-      Cache<String, String> progress = client.cache("quiet"); // shares the watch's notifications
+      client.watchPrefix("quiet", listener);
+      Cache<String, String> progress =
+          client.cachePrefix("quiet"); // shares the watch's notifications
       progress.awaitSynced(TIMEOUT);
       writer.kv().put("busy", "1").join();
       long revision = writer.kv().put("busy", "2").join().getHeader().getRevision();

@@ -57,8 +57,6 @@ class RecordingListener<V> implements WatchListener<String, V>, Consumer<WatchEv
   }
 
   private static String format(WatchEvent<String, ?> event) {
-    return event instanceof WatchEvent.Updated<String, ?> updated
-        ? event.key() + "=" + updated.keyValue().value()
-        : "-" + event.key();
+    return event.current().map(kv -> kv.key() + "=" + kv.value()).orElse("-" + event.key());
   }
 }

@@ -91,4 +91,66 @@ class RegistrationContractIT {
         Outcome.NOT_APPLIED,
         () -> client.register("k", "v".repeat(1_600_000), TTL));
   }
+
+  @ContractTest
+  void updatedValue_leaseLost_comesBack(KvorumClient client) {
+    Registration<String> registration = client.register("k", "old", TTL);
+    registration.update("new");
+    assertThat(client.get("k").map(KeyValue::value)).contains("new");
+
+    revoke(client, registration);
+
+    assertThat(awaitKey(client).value()).isEqualTo("new");
+  }
+
+  @ContractTest
+  void valueChangedThroughTheStore_keyDeleted_comesBackWithIt(KvorumClient client) {
+    client.register("k", "old", TTL);
+    client.update("k", value -> "new");
+
+    client.delete("k");
+
+    assertThat(awaitKey(client).value()).isEqualTo("new");
+  }
+
+  @ContractTest
+  void plainPut_detachesTheKey_isAttachedAgainWithItsValue(KvorumClient client) {
+    Registration<String> registration = client.register("k", "old", TTL);
+
+    client.put("k", "new");
+
+    eventually().until(() -> awaitKey(client).leaseId().isPresent());
+    revoke(client, registration);
+    assertThat(awaitKey(client).value()).isEqualTo("new");
+  }
+
+  @ContractTest
+  void plainPut_registrationClosedAtOnce_deletesTheKey(KvorumClient client) {
+    Registration<String> registration = client.register("k", "old", TTL);
+    client.put("k", "new");
+
+    registration.close();
+
+    assertThat(client.get("k")).isEmpty();
+    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> registration.update("late"));
+  }
+
+  @ContractTest
+  void update_isRejected_keepsThePreviousValue(KvorumClient client) {
+    Registration<String> registration = client.register("k", "old", TTL);
+
+    assertFails(
+        Reason.TOO_LARGE, Outcome.NOT_APPLIED, () -> registration.update("v".repeat(1_600_000)));
+
+    client.delete("k");
+    assertThat(awaitKey(client).value()).isEqualTo("old");
+  }
+
+  private static void revoke(KvorumClient client, Registration<?> registration) {
+    ((DefaultKvorumClient) client).runtime.rpc().lease().revoke(registration.leaseId()).join();
+  }
+
+  private static KeyValue<String, String> awaitKey(KvorumClient client) {
+    return eventually().until(() -> client.get("k"), Optional::isPresent).orElseThrow();
+  }
 }

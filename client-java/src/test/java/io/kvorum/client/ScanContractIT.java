@@ -3,9 +3,11 @@ package io.kvorum.client;
 import static io.kvorum.client.ClientAssertions.assertFails;
 import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.ClientException.Reason;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
@@ -35,6 +37,7 @@ class ScanContractIT {
     List<String> keys = fill(client, 500, "old");
 
     Scan<String, String> scan = client.scan("");
+    assertThat(scan.revision()).isPositive();
     long overwritten = client.put("1300", "new");
     client.put("2000", "new");
     client.delete("1400");
@@ -88,8 +91,8 @@ class ScanContractIT {
   }
 
   @ContractTest
-  void undecodableValue_next_throwsAndSkipsIt(KvorumClient client) {
-    client.store(HEX).put("a", "ff");
+  void undecodableKey_next_throwsAndSkipsIt(KvorumClient client) {
+    client.store(HEX, Codec.string()).put("61ff", "v");
     client.put("b", "v");
     Iterator<KeyValue<String, String>> keys = client.scan("").iterator();
 
@@ -97,5 +100,44 @@ class ScanContractIT {
 
     assertThat(keys.next().key()).isEqualTo("b");
     assertThatThrownBy(keys::next).isInstanceOf(NoSuchElementException.class);
+  }
+
+  @ContractTest
+  void severalPages_reversedOrLimited_returnsThoseKeys(KvorumClient client) {
+    List<String> keys = fill(client, 300, "v");
+    List<String> descending = keys.stream().sorted(Comparator.reverseOrder()).toList();
+    Scan<String, String> scan = client.scan("");
+
+    assertThat(scan.reversed()).extracting(KeyValue::key).isEqualTo(descending);
+    assertThat(scan.limit(130).keys()).isEqualTo(keys.subList(0, 130));
+    assertThat(scan.limit(200).reversed().keys()).isEqualTo(descending.subList(0, 200));
+    assertThat(scan.reversed().reversed().limit(1).limit(7).keys()).containsExactly(keys.get(0));
+    assertThat(client.scan("1001", "1003").reversed().keys()).containsExactly("1002", "1001");
+    assertThatIllegalArgumentException().isThrownBy(() -> scan.limit(0));
+  }
+
+  @ContractTest
+  void valueExceedsTheResponseLimit_keysOrLimit_doNotTransferIt(TestNamespace namespace) {
+    namespace.client().put("a", "small");
+    namespace.client().put("b", "x".repeat(11_000));
+    Scan<String, String> scan =
+        namespace
+            .connect(builder -> builder.maxResponseBytes(10_000).namespace(namespace.prefix()))
+            .scan("");
+
+    assertThat(scan.keys()).containsExactly("a", "b");
+    assertThat(scan.limit(1)).extracting(KeyValue::value).containsExactly("small");
+  }
+
+  @ContractTest
+  void usedScan_derived_keepsItsRevision(KvorumClient client) {
+    client.put("a", "v");
+    Scan<String, String> scan = client.scan("");
+    long revision = scan.revision();
+
+    client.put("b", "v");
+
+    assertThat(scan.reversed().revision()).isEqualTo(revision);
+    assertThat(scan.keys()).containsExactly("a");
   }
 }

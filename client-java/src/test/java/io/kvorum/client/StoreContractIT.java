@@ -2,6 +2,8 @@ package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
 import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
+import static io.kvorum.client.RecordingListener.eventually;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
@@ -11,11 +13,15 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.client.ClientException.Reason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 class StoreContractIT {
   @ContractTest
@@ -90,10 +96,11 @@ class StoreContractIT {
     client.put("word", "seventeen");
 
     assertThat(numbers.get("number").orElseThrow().value()).isEqualTo(17);
-    assertThatThrownBy(() -> numbers.get("word"))
+    assertThatThrownBy(numbers.get("word").orElseThrow()::value)
         .hasMessageContaining("word")
         .hasCauseInstanceOf(NumberFormatException.class);
-    assertFails(Reason.CODEC_FAILED, NOT_APPLIED, numbers.async().get("word")::join);
+    assertFails(
+        Reason.CODEC_FAILED, NOT_APPLIED, numbers.async().get("word").join().orElseThrow()::value);
     assertFails(Reason.CODEC_FAILED, NOT_APPLIED, () -> client.put("k", "\uD800"));
   }
 
@@ -161,14 +168,86 @@ class StoreContractIT {
   }
 
   @ContractTest
-  void ttl_put_attachesALeaseOfItsOwn(KvorumClient client) {
-    client.put("a", "v", Duration.ofHours(1));
-    client.put("b", "v", Duration.ofHours(1));
+  void ttl_manyPuts_shareFewLeases(TestNamespace namespace) {
+    AtomicInteger grants = new AtomicInteger();
+    KvorumClient client =
+        namespace.connect(
+            builder ->
+                builder
+                    .namespace(namespace.prefix())
+                    .callListener(
+                        (method, latency, failure) ->
+                            grants.addAndGet(method.endsWith("LeaseGrant") ? 1 : 0)));
 
-    assertThat(client.scan(""))
-        .extracting(KeyValue::leaseId)
-        .doesNotContain(OptionalLong.empty())
-        .doesNotHaveDuplicates();
+    for (int i = 0; i < 50; i++) {
+      client.put("k", "v", Duration.ofHours(1).minusMillis(i));
+      assertThat(client.putIfAbsent("k", "other", Duration.ofHours(1))).isFalse();
+    }
+
+    assertThat(grants).as("one per minute at most").hasValueBetween(1, 10);
+  }
+
+  @ContractTest
+  void differentTtls_put_eachKeyExpiresAfterItsOwn(KvorumClient client) {
+    client.put("long", "v", Duration.ofHours(1));
+    assertThat(client.putIfAbsent("short", "v", Duration.ofMillis(1))).isTrue();
+    client.put("also long", "v", Duration.ofHours(1));
+
+    eventually().until(() -> client.get("short").isEmpty());
+
+    assertThat(client.scan("").keys()).containsExactly("also long", "long");
+  }
+
+  @ContractTest
+  void sharedLeaseRevoked_putWithTtl_grantsAnother(KvorumClient client) {
+    client.put("a", "v", Duration.ofHours(1));
+    long revoked = client.get("a").orElseThrow().leaseId().orElseThrow();
+    ((DefaultKvorumClient) client).runtime.rpc().lease().revoke(revoked).join();
+
+    long revision = client.put("b", "v", Duration.ofHours(1));
+
+    assertThat(client.get("b").orElseThrow().modRevision()).isEqualTo(revision);
+    assertThat(client.get("b").orElseThrow().leaseId().orElseThrow()).isNotEqualTo(revoked);
+  }
+
+  @ContractTest
+  void builderNamespace_keysAndLocks_haveThePrefix(KvorumClient client, TestNamespace namespace) {
+    client.put("k", "v");
+    Permit lock = client.tryLock("lock", Duration.ZERO).orElseThrow();
+
+    assertThat(namespace.connect().get(namespace.prefix() + "k")).isPresent();
+    assertThat(lock.key().toString()).startsWith(namespace.prefix() + "lock/");
+  }
+
+  /// etcd checks its quota again when it applies a write, stores the write anyway, and reports the
+  /// error. Concurrent writes pass the first check together.
+  @ContractTest
+  void concurrentPuts_exceedTheQuota_noStoredKeyIsReportedAsNotApplied(TestNamespace namespace) {
+    KvorumClient client = namespace.connect(namespace.startServer(2 << 20));
+    String value = "x".repeat(50_000);
+    Map<String, ClientException> failures = new ConcurrentHashMap<>();
+
+    IntStream.range(0, 32)
+        .mapToObj(
+            writer ->
+                Background.run(
+                    () -> {
+                      for (int i = 0; ; i++) {
+                        String key = writer + "/" + i;
+                        try {
+                          client.put(key, value);
+                        } catch (ClientException e) {
+                          failures.put(key, e);
+                          return;
+                        }
+                      }
+                    }))
+        .toList()
+        .forEach(Background::join);
+
+    assertThat(failures.values()).extracting(ClientException::reason).containsOnly(Reason.NO_SPACE);
+    assertThat(client.scan("").keys().filter(failures::containsKey))
+        .noneMatch(key -> requireNonNull(failures.get(key)).outcome() == NOT_APPLIED);
   }
 
   @ContractTest
@@ -188,14 +267,14 @@ class StoreContractIT {
   }
 
   @ContractTest
-  void openLease_clientCloses_isRevokedAndLost(KvorumClient observer, TestNamespace namespace) {
+  void openLease_viewClosesTheClient_isRevokedAndLost(
+      KvorumClient observer, TestNamespace namespace) {
     KvorumClient client = namespace.connect();
     KvorumClient view = client.namespace(namespace.prefix());
     Lease lease = view.openLease(Duration.ofHours(1));
-    view.close(); // has no effect
     view.put("k", "v", lease);
 
-    client.close();
+    view.close();
 
     await().atMost(Duration.ofMinutes(1)).until(() -> observer.get("k").isEmpty());
     assertThat(lease.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.CLOSED);

@@ -95,6 +95,7 @@ class StoreFaultsIT {
   void compactionDuringScan_nextPage_throwsCompacted() {
     ScanContractIT.fill(client, 200, "v");
     Scan<String, String> scan = client.scan("");
+    assertThat(scan.revision()).isPositive();
 
     client.put("later", "v");
     kvorum.compact();
@@ -148,8 +149,8 @@ class StoreFaultsIT {
 
     kvorum.raiseNoSpace();
 
-    assertFails(Reason.NO_SPACE, NOT_APPLIED, () -> client.put("k", "new"));
-    assertFails(Reason.NO_SPACE, NOT_APPLIED, () -> client.update("k", value -> "new"));
+    assertFails(Reason.NO_SPACE, UNKNOWN, () -> client.put("k", "new"));
+    assertFails(Reason.NO_SPACE, UNKNOWN, () -> client.update("k", value -> "new"));
     assertFails(Reason.NO_SPACE, NOT_APPLIED, () -> client.openLease(MINUTE));
     assertThat(client.delete("k")).isTrue();
   }

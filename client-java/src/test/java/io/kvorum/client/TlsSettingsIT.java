@@ -2,6 +2,7 @@ package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
 import static io.kvorum.client.RecordingListener.TIMEOUT;
+import static io.kvorum.client.RecordingListener.awaitDone;
 import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -52,7 +53,8 @@ class TlsSettingsIT {
   private static void assertRejectsServer(ClientBuilder builder) {
     try (KvorumClient client = builder.build()) {
       assertFails(Reason.TLS_FAILED, Outcome.NOT_APPLIED, () -> client.put("k", "v"));
-      assertFails(Reason.TLS_FAILED, Outcome.NOT_APPLIED, () -> client.lead("e", leadership -> {}));
+      assertFails(
+          Reason.TLS_FAILED, Outcome.NOT_APPLIED, () -> awaitDone(client.campaign("e", "")));
     }
   }
 
@@ -96,17 +98,16 @@ class TlsSettingsIT {
         builder(kvorum).sslContext(kvorum.sslContext()).callListener(listener).build()) {
       client.put("k", "v");
       member.stop();
-      Background<Boolean> leader;
+      Leadership leader;
 
       try (Kvorum impostor = Kvorum.builder().tls().clientUrl(member.endpoint()).start()) {
-        leader =
-            Background.run(
-                () -> client.withTimeout(Duration.ofMillis(500)).lead("e", leadership -> {}));
-        eventually().until(() -> tlsFailures.get() >= 2 || leader.result().isDone());
+        leader = client.withTimeout(Duration.ofMillis(500)).lead("e", "", leadership -> {});
+        eventually()
+            .until(() -> tlsFailures.get() >= 2 || leader.done().toCompletableFuture().isDone());
       }
       member.restart();
 
-      assertThat(leader.join()).isTrue();
+      awaitDone(leader);
     }
   }
 

@@ -3,9 +3,11 @@ package io.kvorum.client;
 import static io.kvorum.client.ClientAssertions.assertFails;
 import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -164,5 +166,70 @@ class TransactionContractIT {
                   IntStream.range(0, 129).forEach(i -> txn.put("k" + i, "v"));
                   return "done";
                 }));
+  }
+
+  @ContractTest
+  void update_valueIsUnchanged_writesNothing(KvorumClient client) {
+    long revision = client.put("k", "v");
+
+    assertThat(client.update("k", value -> "v")).isEqualTo("v");
+
+    assertThat(client.get("k").orElseThrow().modRevision()).isEqualTo(revision);
+  }
+
+  @ContractTest
+  void staleRevision_conditionalWrites_haveNoEffect(KvorumClient client) {
+    long first = client.putIfUnchanged("k", "1", 0).orElseThrow();
+    long second = client.putIfUnchanged("k", "2", first).orElseThrow();
+
+    assertThat(client.putIfUnchanged("k", "3", first)).isEmpty();
+    assertThat(client.deleteIfUnchanged("k", first)).isFalse();
+
+    assertThat(client.get("k").orElseThrow().value()).isEqualTo("2");
+    assertThat(client.deleteIfUnchanged("k", second)).isTrue();
+    assertThat(client.get("k")).isEmpty();
+  }
+
+  @ContractTest
+  void txn_committedTwice_runsEachBranchOnce(KvorumClient client) {
+    client.put("state", "new");
+    client.put("old/1", "v");
+    Lease lease = client.openLease(Duration.ofHours(1));
+    ConditionalTransaction<String, String> txn =
+        client
+            .txn()
+            .ifValue("state", "new")
+            .ifAbsent("owner")
+            .then(branch -> branch.put("owner", "alice", lease).deletePrefix("old/").get("owner"))
+            .otherwise(branch -> branch.delete("state").get("missing"));
+
+    ConditionalTransaction.Result<String, String> first = txn.commit();
+    ConditionalTransaction.Result<String, String> second = txn.commit();
+
+    assertThat(first.succeeded()).isTrue();
+    assertThat(first.get("owner").orElseThrow().modRevision()).isEqualTo(first.revision());
+    assertThat(first.get("owner").orElseThrow().leaseId()).hasValue(lease.id());
+    assertThat(second.succeeded()).isFalse();
+    assertThat(second.get("missing")).isEmpty();
+    assertThatIllegalArgumentException().isThrownBy(() -> second.get("owner"));
+    assertThat(client.scan("").keys()).containsExactly("owner");
+    assertThat(client.txn().ifPresent("owner").commit().succeeded()).isTrue();
+    assertThat(client.txn().ifPresent("state").commit().succeeded()).isFalse();
+    assertThat(client.txn().ifValue("owner", "bob").commit().succeeded()).isFalse();
+  }
+
+  @ContractTest
+  void fencedTxn_permitLost_runsNeitherBranch(KvorumClient client) {
+    Permit permit = client.tryLock("lock", Duration.ZERO).orElseThrow();
+    KeyValueStore<String, String> fenced = client.fencedBy(permit);
+    long revision = fenced.putIfUnchanged("k", "v", 0).orElseThrow();
+
+    permit.close();
+
+    assertFails(
+        Reason.PERMIT_LOST,
+        Outcome.NOT_APPLIED,
+        fenced.txn().ifAbsent("k").otherwise(branch -> branch.delete("k"))::commit);
+    assertThat(client.get("k").orElseThrow().modRevision()).isEqualTo(revision);
   }
 }

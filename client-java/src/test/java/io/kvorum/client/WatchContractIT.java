@@ -21,7 +21,7 @@ class WatchContractIT {
   @ContractTest
   void watch_keysChange_deliversLaterChangesOfThePrefixInOrder(KvorumClient client) {
     client.put("a/0", "before");
-    client.watch("a/", listener);
+    client.watchPrefix("a/", listener);
 
     long revision = client.put("a/1", "x");
     client.put("b/1", "other");
@@ -67,19 +67,47 @@ class WatchContractIT {
   }
 
   @ContractTest
-  void value_cannotBeDecoded_endsTheWatch(KvorumClient client) {
+  void value_cannotBeDecoded_failsOnlyThatValue(KvorumClient client) {
     RecordingListener<Long> numbers = new RecordingListener<>();
     client.store(Codec.<Long>text(Object::toString, Long::valueOf)).watch("k", numbers);
 
     client.put("k", "seventeen");
+    client.put("k", "17");
 
-    assertThat(numbers.awaitError().reason()).isEqualTo(Reason.CODEC_FAILED);
+    eventually().until(() -> numbers.events.size() == 2);
+    assertFails(
+        Reason.CODEC_FAILED,
+        Outcome.NOT_APPLIED,
+        numbers.events.get(0).current().orElseThrow()::value);
+    assertThat(numbers.events.get(1).current().map(KeyValue::value)).contains(17L);
+  }
+
+  @ContractTest
+  void oneKey_watchedAndCached_deliversItsChangesWithPreviousValues(KvorumClient client) {
+    RecordingListener<String> subscriber = new RecordingListener<>();
+    client.put("cfg/db2", "other");
+    client.watch("cfg/db", listener);
+    client.cache("cfg/db").subscribe(subscriber);
+
+    client.put("cfg/db", "a");
+    subscriber.awaitEvents("cfg/db=a");
+    client.put("cfg/db2", "changed");
+    client.put("cfg/db", "b");
+    subscriber.awaitEvents("cfg/db=a", "cfg/db=b");
+    client.delete("cfg/db");
+
+    for (RecordingListener<String> each : List.of(listener, subscriber)) {
+      each.awaitEvents("cfg/db=a", "cfg/db=b", "-cfg/db");
+      assertThat(each.events)
+          .map(event -> event.previous().map(KeyValue::value).orElse("none"))
+          .containsExactly("none", "a", "b");
+    }
   }
 
   @ContractTest
   void client_isClosed_tellsTheListener(TestNamespace namespace) {
     KvorumClient client = namespace.connect();
-    Subscription watch = client.watch(namespace.prefix(), listener);
+    Subscription watch = client.watchPrefix(namespace.prefix(), listener);
 
     client.close();
 
@@ -117,7 +145,7 @@ class WatchContractIT {
             public void onEvents(List<WatchEvent<String, String>> batch) {
               client.watch("other", listener);
               client.register("registered", "here", TIMEOUT);
-              Cache<String, String> cache = client.cache("");
+              Cache<String, String> cache = client.cachePrefix("");
               cache.awaitSynced(TIMEOUT);
               owner.close();
               seen.complete(cache.get("registered").orElseThrow().value());

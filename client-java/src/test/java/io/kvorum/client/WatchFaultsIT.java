@@ -40,7 +40,7 @@ class WatchFaultsIT {
 
   @Test
   void watch_reconnects_missesAndRepeatsNothing() {
-    client.watch("k", listener);
+    client.watchPrefix("k", listener);
     write("k", "1");
     listener.awaitEvents("k=1");
 
@@ -52,8 +52,8 @@ class WatchFaultsIT {
 
   @Test
   void quietWatch_reconnectsAfterACompaction_continues(Kvorum kvorum) {
-    client.watch("quiet", listener);
-    Cache<String, String> sameStream = client.cache("quiet");
+    client.watchPrefix("quiet", listener);
+    Cache<String, String> sameStream = client.cachePrefix("quiet");
     sameStream.awaitSynced(TIMEOUT);
     write("busy", "1");
     write("busy", "2");
@@ -74,7 +74,7 @@ class WatchFaultsIT {
     kvorum.compact();
     client.get("k"); // makes the member apply the compaction
 
-    client.watch("k", revision, listener);
+    client.watchPrefix("k", revision, listener);
 
     assertThat(listener.awaitError()).isInstanceOf(CompactedException.class);
   }
@@ -82,7 +82,7 @@ class WatchFaultsIT {
   @Test
   void cache_missesACompactedHistory_relistsAndReportsTheDifferences(Kvorum kvorum) {
     List.of("changed", "deleted", "same").forEach(key -> write(key, "1"));
-    Cache<String, String> cache = client.cache("");
+    Cache<String, String> cache = client.cachePrefix("");
     cache.subscribe(listener);
     cache.awaitSynced(TIMEOUT);
     listener.awaitEvents("changed=1", "deleted=1", "same=1");
@@ -113,12 +113,12 @@ class WatchFaultsIT {
     String address = down.endpoint().getAuthority();
     try (KvorumClient lonely = KvorumClient.connect(List.of(down.endpoint()))) {
       KvorumClient hasty = lonely.withTimeout(Duration.ofMillis(200));
-      Cache<String, String> cache = lonely.withTimeout(Duration.ofSeconds(1)).cache("");
+      Cache<String, String> cache = lonely.withTimeout(Duration.ofSeconds(1)).cachePrefix("");
 
       // On a slow machine, the first attempts can time out before the connection is refused.
       List<ThrowingCallable> calls =
           List.of(
-              () -> hasty.watch("k", listener),
+              () -> hasty.watchPrefix("k", listener),
               () -> hasty.register("r", "v", TIMEOUT),
               () -> cache.awaitSynced(Duration.ofMillis(10)));
       for (ThrowingCallable call : calls) {

@@ -29,7 +29,7 @@ class WatchStartIT {
         RecordingListener<String> listener = new RecordingListener<>();
         long before = put(writer, key);
 
-        client.watch(key + "/", listener);
+        client.watchPrefix(key + "/", listener);
         put(writer, key);
 
         eventually().until(() -> !listener.events.isEmpty());

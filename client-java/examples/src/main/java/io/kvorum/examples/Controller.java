@@ -9,16 +9,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 /// A controller that keeps `apps/NAME/status` in line with `apps/NAME/spec`. Run several copies:
 /// one leads, and the others stand by. The argument is a comma-separated list of endpoints.
 public class Controller {
-  public static void main(String[] args) {
+  public static void main(String[] args) throws Exception {
     try (KvorumClient client = KvorumClient.connect(args[0])) {
-      client.lead("controller", leadership -> reconcile(client, leadership));
+      var candidate = client.lead("controller", "", leadership -> reconcile(client, leadership));
+      candidate.done().toCompletableFuture().get();
     }
   }
 
   /// Runs until it is interrupted, which happens when leadership is lost.
   static void reconcile(KvorumClient client, Permit leadership) throws InterruptedException {
     var queue = new LinkedBlockingQueue<String>();
-    try (Cache<String, String> apps = client.cache("apps/")) {
+    try (Cache<String, String> apps = client.cachePrefix("apps/")) {
       // Watching the statuses too repairs those that are stale or have lost their spec.
       apps.subscribe(event -> queue.add(event.key().replaceFirst("[^/]*$", "")));
       while (true) {

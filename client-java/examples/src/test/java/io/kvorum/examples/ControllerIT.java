@@ -49,7 +49,11 @@ class ControllerIT {
   }
 
   private Future<?> startController() {
-    return processes.submit(() -> Controller.main(new String[] {endpoints}));
+    return processes.submit(
+        () -> {
+          Controller.main(new String[] {endpoints});
+          return true;
+        });
   }
 
   private void awaitStatuses(Map<String, String> expected) {
@@ -110,6 +114,19 @@ class ControllerIT {
     }
 
     awaitStatuses(Map.of("web", "running v1"));
+  }
+
+  @Test
+  void controller_statusIsCurrent_doesNotRewriteIt() {
+    client.put("apps/web/spec", "v1");
+    var _ = startController();
+    awaitStatuses(Map.of("web", "running v1"));
+
+    // The event for the first status is ahead of the one for the last spec in the work queue.
+    client.put("apps/db/spec", "v2");
+    awaitStatuses(Map.of("web", "running v1", "db", "running v2"));
+
+    assertThat(client.get("apps/web/status").orElseThrow().version()).isEqualTo(1);
   }
 
   @Test

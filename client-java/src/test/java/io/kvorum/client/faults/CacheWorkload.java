@@ -40,7 +40,7 @@ final class CacheWorkload implements Workload {
 
   /// Opens a cache, and returns a worker that records its contents.
   Worker sampler(KvorumClient client) {
-    Cache<String, String> cache = client.cache(PREFIX);
+    Cache<String, String> cache = client.cachePrefix(PREFIX);
     caches.add(cache);
     return random -> samples.add(cache.contents());
   }

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 
-/// Runs caches, a semaphore, and updates on three clients under [RandomFaults], and then checks the
-/// guarantee of each [Workload].
+/// Runs caches, a semaphore, an election, a lock, updates, and registrations on three clients under
+/// [RandomFaults], and then checks the guarantee of each [Workload].
 ///
 /// `-Dkvorum.client.seconds` sets the minimum duration, up to 1200. `-Dkvorum.seed` selects the
 /// faults and the operations, but not their interleaving.
@@ -43,7 +43,12 @@ class ClientUnderFaultsIT {
 
   private final CacheWorkload caches = new CacheWorkload();
   private final List<Workload> workloads =
-      List.of(caches, new SemaphoreWorkload(), new UpdateWorkload());
+      List.of(
+          caches,
+          new SemaphoreWorkload(),
+          new ExclusionWorkload(),
+          new UpdateWorkload(),
+          new RegistrationWorkload());
   private final List<KvorumClient> clients = new ArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final Map<Reason, Integer> failures = new ConcurrentSkipListMap<>();

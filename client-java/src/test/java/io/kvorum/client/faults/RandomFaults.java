@@ -110,11 +110,17 @@ final class RandomFaults {
     }
   }
 
-  /// Expires the lease that is closest to the front of the semaphore's queue, if there is one.
+  /// Expires the lease that is closest to the front of a queue, or the oldest registration's, if
+  /// there is one.
   private boolean expireOldestLease() {
+    List<String> prefixes =
+        List.of(
+            SemaphoreWorkload.NAME + "/",
+            ExclusionWorkload.NAME + "/",
+            RegistrationWorkload.PREFIX);
     try {
       kvorum.expireLease(
-          client.scan(SemaphoreWorkload.NAME + "/").stream()
+          client.scan(prefixes.get(random.nextInt(prefixes.size()))).stream()
               .sorted(Comparator.comparingLong(KeyValue::createRevision))
               .flatMapToLong(key -> key.leaseId().stream())
               .findFirst()

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.KvorumClient;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -25,19 +26,34 @@ final class UpdateWorkload implements Workload {
 
   @Override
   public List<Worker> workers(KvorumClient client) {
-    return List.of(random -> append(client));
+    return List.of(random -> append(client, random.nextBoolean()));
   }
 
-  private void append(KvorumClient client) {
+  private void append(KvorumClient client, boolean usesRevision) {
     long id = ids.incrementAndGet();
     try {
-      client.update("lists/" + id / IDS_PER_LIST, list -> list == null ? "" + id : list + " " + id);
+      String key = "lists/" + id / IDS_PER_LIST;
+      if (!usesRevision) {
+        client.update(key, list -> list == null ? "" + id : list + " " + id);
+      } else if (!appendIfUnchanged(client, key, id)) {
+        outcomes.put(id, Outcome.NOT_APPLIED);
+        return;
+      }
       outcomes.put(id, Outcome.APPLIED);
       acknowledged.incrementAndGet();
     } catch (ClientException e) {
       outcomes.put(id, e.outcome());
       throw e;
     }
+  }
+
+  private static boolean appendIfUnchanged(KvorumClient client, String key, long id) {
+    return client
+        .get(key)
+        .map(
+            list ->
+                client.putIfUnchanged(key, list.value() + " " + id, list.modRevision()).isPresent())
+        .orElseGet(() -> client.putIfAbsent(key, "" + id, Duration.ofDays(1)));
   }
 
   @Override

@@ -129,7 +129,7 @@ class LockInteropIT {
           elected.complete(leadership);
           resign.await();
         };
-    Thread.startVirtualThread(() -> client.lead("office", "kvorum", task));
+    client.lead("office", "kvorum", task);
     awaitWaiters("office", 2);
     Process third = etcdctl.startReadable(List.of("elect", "office", "third"));
     awaitWaiters("office", 3);

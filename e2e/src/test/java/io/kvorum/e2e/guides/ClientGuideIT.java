@@ -7,12 +7,17 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.client.Cache;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.Codec;
+import io.kvorum.client.ConditionalTransaction;
+import io.kvorum.client.DistributedLock;
 import io.kvorum.client.DistributedSemaphore;
 import io.kvorum.client.KeyValue;
 import io.kvorum.client.KeyValueStore;
 import io.kvorum.client.KvorumClient;
+import io.kvorum.client.Leadership;
+import io.kvorum.client.LeadershipListener;
 import io.kvorum.client.Lease;
 import io.kvorum.client.Permit;
+import io.kvorum.client.Registration;
 import io.kvorum.client.Scan;
 import io.kvorum.client.Subscription;
 import io.kvorum.client.WatchEvent;
@@ -173,7 +178,7 @@ class ClientGuideIT {
   void cache() {
     client.put("config/color", "green");
 
-    try (Cache<String, String> config = client.cache("config/")) {
+    try (Cache<String, String> config = client.cachePrefix("config/")) {
       config.awaitSynced(Duration.ofMinutes(1));
       String color = config.get("config/color").map(KeyValue::value).orElse("blue");
 
@@ -189,7 +194,7 @@ class ClientGuideIT {
     List<WatchEvent<String, String>> auditLog = new CopyOnWriteArrayList<>();
 
     Subscription watch =
-        client.watch(
+        client.watchPrefix(
             "orders/",
             new WatchListener<>() {
               @Override
@@ -228,7 +233,7 @@ class ClientGuideIT {
     Scan<String, String> snapshot = client.scan("config/");
     snapshot.forEach(keyValue -> load(keyValue));
 
-    Subscription watch = client.watch("config/", snapshot.revision() + 1, listener);
+    Subscription watch = client.watchPrefix("config/", snapshot.revision() + 1, listener);
     client.put("config/size", "large");
 
     await().atMost(TIMEOUT).until(() -> calls.size() == 2);
@@ -238,9 +243,10 @@ class ClientGuideIT {
 
   @Test
   void register() {
-    try (Subscription registration =
+    try (Registration<String> registration =
         client.register("services/api/1", "10.0.0.7:8080", Duration.ofSeconds(10))) {
       serve();
+      registration.update("draining");
     }
 
     assertThat(calls).containsExactly("serve [services/api/1]");
@@ -307,12 +313,88 @@ class ClientGuideIT {
 
   @Test
   void election() {
-    client.lead(
-        "scheduler",
-        "10.0.0.7:8080", // what client.leader("scheduler") returns meanwhile
-        leadership -> schedule(client.fencedBy(leadership)));
+    Leadership candidate =
+        client.lead(
+            "scheduler",
+            "10.0.0.7:8080", // what client.leader("scheduler") returns meanwhile
+            leadership -> schedule(client.fencedBy(leadership)));
 
+    assertThat(candidate.done()).succeedsWithin(TIMEOUT);
     assertThat(value("scheduled by")).contains("10.0.0.7:8080");
+  }
+
+  @Test
+  void campaign() {
+    Leadership candidate =
+        client.campaign(
+            "importer",
+            "10.0.0.7:8080",
+            new LeadershipListener() {
+              @Override
+              public void onElected(Permit leadership) {
+                startImporting();
+              }
+
+              @Override
+              public void onRevoked() {
+                stopImporting();
+              }
+            });
+    await().atMost(TIMEOUT).until(() -> !calls.isEmpty());
+    candidate.close();
+
+    assertThat(calls).containsExactly("start importing", "stop importing");
+  }
+
+  @Test
+  void reentrantLock() {
+    DistributedLock lock = client.lock("reports");
+    lock.lock();
+    try {
+      client.fencedBy(lock.permit()).put("report", "done");
+    } finally {
+      lock.unlock();
+    }
+
+    assertThat(value("report")).contains("done");
+  }
+
+  @Test
+  void scanOptions() {
+    List.of("1", "2", "3").forEach(number -> client.put("releases/" + number, ""));
+
+    List<String> latest = client.scan("releases/").reversed().limit(2).keys().toList();
+
+    assertThat(latest).containsExactly("releases/3", "releases/2");
+  }
+
+  @Test
+  void conditionalWrite() {
+    client.put("pages/home", "draft");
+
+    KeyValue<String, String> page = client.get("pages/home").orElseThrow();
+    if (client.putIfUnchanged("pages/home", edit(page.value()), page.modRevision()).isEmpty()) {
+      reportConflict();
+    }
+
+    assertThat(calls).containsExactly("conflict");
+    assertThat(value("pages/home")).contains("edited by someone else");
+  }
+
+  @Test
+  void ifThenElse() {
+    client.put("owner", "bob");
+
+    ConditionalTransaction.Result<String, String> result =
+        client
+            .txn()
+            .ifAbsent("owner")
+            .then(branch -> branch.put("owner", "alice").delete("vacancy"))
+            .otherwise(branch -> branch.get("owner"))
+            .commit();
+    String owner = result.succeeded() ? "alice" : result.get("owner").orElseThrow().value();
+
+    assertThat(owner).isEqualTo("bob");
   }
 
   @Test
@@ -392,6 +474,23 @@ class ClientGuideIT {
 
   private void upload(String file, long fencingToken) {
     calls.add("upload " + file + " " + fencingToken);
+  }
+
+  private String edit(String text) {
+    client.put("pages/home", "edited by someone else");
+    return text + ", edited";
+  }
+
+  private void reportConflict() {
+    calls.add("conflict");
+  }
+
+  private void startImporting() {
+    calls.add("start importing");
+  }
+
+  private void stopImporting() {
+    calls.add("stop importing");
   }
 
   private void export() {

@@ -4,12 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -35,10 +38,16 @@ public final class Endpoint {
 
   private final SocketAddress address; // never resolved
   private final boolean usesTls;
+  private final Optional<InetAddress> pinned; // the only address of the host to connect to
 
   private Endpoint(SocketAddress address, boolean usesTls) {
+    this(address, usesTls, Optional.empty());
+  }
+
+  private Endpoint(SocketAddress address, boolean usesTls, Optional<InetAddress> pinned) {
     this.address = address;
     this.usesTls = usesTls;
+    this.pinned = pinned;
   }
 
   /// Parses an endpoint.
@@ -98,6 +107,20 @@ public final class Endpoint {
     return usesTls;
   }
 
+  /// Returns an endpoint for each of the host's addresses, or just this one unless it has several
+  /// in the same family. They keep the host name for TLS. Blocks for the lookup.
+  List<Endpoint> perAddress() throws UnknownHostException {
+    if (!(address instanceof InetSocketAddress host)) {
+      return List.of(this);
+    }
+    List<InetAddress> addresses =
+        Stream.of(InetAddress.getAllByName(host.getHostString())).distinct().toList();
+    long families = addresses.stream().map(InetAddress::getClass).distinct().count();
+    return addresses.size() == families
+        ? List.of(this)
+        : addresses.stream().map(ip -> new Endpoint(address, usesTls, Optional.of(ip))).toList();
+  }
+
   /// Creates a channel without TLS, for a gRPC service other than the etcd API. The caller must
   /// shut it down.
   public ManagedChannel newPlaintextChannel() {
@@ -110,7 +133,7 @@ public final class Endpoint {
       // An IPv6 zone is only meaningful on the local host.
       String authority = hostAndPort(inetAddress).replaceFirst("%.*]", "]");
       return NettyChannelBuilder.forTarget("dns:///" + URLEncoder.encode(authority, UTF_8))
-          .nameResolverFactory(EndpointResolver.factory(authority, inetAddress));
+          .nameResolverFactory(EndpointResolver.factory(authority, inetAddress, pinned));
     }
     return DomainSockets.channelBuilder((UnixDomainSocketAddress) address);
   }
@@ -123,19 +146,22 @@ public final class Endpoint {
   public boolean equals(@Nullable Object other) {
     return other instanceof Endpoint that
         && address.equals(that.address)
-        && usesTls == that.usesTls;
+        && usesTls == that.usesTls
+        && pinned.equals(that.pinned);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(address, usesTls);
+    return Objects.hash(address, usesTls, pinned);
   }
 
-  /// Returns the endpoint as a URL with only a scheme and an address.
+  /// Returns the endpoint as a URL with only a scheme and an address, followed by any pinned one.
   @Override
   public String toString() {
     return address instanceof InetSocketAddress inetAddress
-        ? (usesTls ? "https://" : "http://") + hostAndPort(inetAddress)
+        ? (usesTls ? "https://" : "http://")
+            + hostAndPort(inetAddress)
+            + pinned.map(ip -> " (" + ip.getHostAddress() + ")").orElse("")
         : (usesTls ? "unixs://" : "unix://") + address;
   }
 }

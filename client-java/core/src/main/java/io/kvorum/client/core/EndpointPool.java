@@ -4,8 +4,10 @@ import io.grpc.Status;
 import io.kvorum.client.core.MemberConnection.Health;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,7 +17,6 @@ import java.util.concurrent.atomic.AtomicReference;
 /// There is always a *current* connection, which changes only when it fails. Without load
 /// balancing, it is initially the first, and all calls use it.
 final class EndpointPool implements AutoCloseable {
-  private final List<Endpoint> configured;
   private final Connector connector;
   private final boolean balancesLoad;
   private final AtomicReference<MemberConnection> current;
@@ -24,9 +25,14 @@ final class EndpointPool implements AutoCloseable {
   private volatile boolean hasSucceeded;
   private volatile boolean closed;
 
+  // Guarded by this object's lock.
+  private final Map<Endpoint, List<Endpoint>> addressesOfConfigured = new LinkedHashMap<>();
+  private final List<MemberConnection> draining = new ArrayList<>(); // removed, but still in use
+  private List<Endpoint> discovered = List.of();
+
   /// @param balancesLoad requires a [HealthChecker], which finds the members that have recovered
   EndpointPool(List<Endpoint> endpoints, Connector connector, boolean balancesLoad) {
-    this.configured = endpoints;
+    endpoints.forEach(endpoint -> addressesOfConfigured.put(endpoint, List.of(endpoint)));
     this.connector = connector;
     this.balancesLoad = balancesLoad;
     if (endpoints.stream().anyMatch(Endpoint::usesTls)) {
@@ -125,9 +131,7 @@ final class EndpointPool implements AutoCloseable {
     if (members.contains(Health.HEALTHY) || members.contains(Health.UNHEALTHY)) {
       return Connectivity.State.CONNECTED;
     }
-    return members.contains(Health.UNKNOWN) && previous == Connectivity.State.CONNECTING
-        ? Connectivity.State.CONNECTING
-        : Connectivity.State.DISCONNECTED;
+    return members.contains(Health.UNKNOWN) ? previous : Connectivity.State.DISCONNECTED;
   }
 
   /// Like [MemberConnection#statusOf], but does not blame the endpoint if the client has been
@@ -152,22 +156,42 @@ final class EndpointPool implements AutoCloseable {
     return connector.connect(endpoint);
   }
 
-  /// Replaces the discovered endpoints. The configured ones always remain. Calls and streams on a
+  /// Replaces the discovered endpoints. The configured ones always remain.
+  void setDiscovered(Collection<Endpoint> endpoints) {
+    update(() -> discovered = List.copyOf(endpoints));
+  }
+
+  /// Replaces the endpoints that stand for a configured one; see [Endpoint#perAddress].
+  void setAddresses(Endpoint configured, List<Endpoint> addresses) {
+    if (!addresses.equals(addressesOf(configured))) {
+      update(() -> addressesOfConfigured.put(configured, addresses));
+    }
+  }
+
+  private synchronized List<Endpoint> addressesOf(Endpoint configured) {
+    return addressesOfConfigured.getOrDefault(configured, List.of());
+  }
+
+  /// Runs `change` under the lock, and adjusts the connections to it. Calls and streams on a
   /// connection that is removed continue until they end.
-  void setDiscovered(Collection<Endpoint> discovered) {
-    Set<Endpoint> wanted = new LinkedHashSet<>(configured);
-    wanted.addAll(discovered);
+  private void update(Runnable change) {
     List<MemberConnection> removed = new ArrayList<>();
     synchronized (this) {
       if (closed) {
         return;
       }
+      change.run();
+      Set<Endpoint> wanted = new LinkedHashSet<>();
+      addressesOfConfigured.values().forEach(wanted::addAll);
+      wanted.addAll(discovered);
       List<MemberConnection> updated = new ArrayList<>();
       for (MemberConnection connection : connections) {
         (wanted.remove(connection.endpoint()) ? updated : removed).add(connection);
       }
       wanted.forEach(endpoint -> updated.add(connector.connect(endpoint)));
       connections = List.copyOf(updated);
+      draining.removeIf(connection -> connection.channel().isTerminated());
+      draining.addAll(removed);
     }
     for (MemberConnection connection : removed) {
       failOver(connection);
@@ -181,10 +205,13 @@ final class EndpointPool implements AutoCloseable {
 
   @Override
   public void close() {
+    List<MemberConnection> open;
     synchronized (this) {
       closed = true;
+      open = new ArrayList<>(draining);
+      open.addAll(connections);
     }
-    connections.forEach(connection -> connection.channel().shutdownNow());
+    open.forEach(connection -> connection.channel().shutdownNow());
     connectivity.update();
   }
 }

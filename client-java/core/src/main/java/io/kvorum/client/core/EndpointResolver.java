@@ -12,6 +12,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Resolves an endpoint's host name. Replaces gRPC's DNS resolver, which rejects names that
@@ -22,22 +23,31 @@ import org.jspecify.annotations.Nullable;
 final class EndpointResolver extends NameResolver {
   private final String authority;
   private final InetSocketAddress unresolvedAddress;
+  private final Optional<InetAddress> pinned;
   private final Args args;
   private @Nullable Listener2 listener; // null unless started
   private boolean isResolving;
 
-  private EndpointResolver(String authority, InetSocketAddress unresolvedAddress, Args args) {
+  private EndpointResolver(
+      String authority,
+      InetSocketAddress unresolvedAddress,
+      Optional<InetAddress> pinned,
+      Args args) {
     this.authority = authority;
     this.unresolvedAddress = unresolvedAddress;
+    this.pinned = pinned;
     this.args = args;
   }
 
   /// Returns a factory that resolves `unresolvedAddress` regardless of the channel's target.
-  static NameResolver.Factory factory(String authority, InetSocketAddress unresolvedAddress) {
+  ///
+  /// @param pinned replaces the result of the lookup
+  static NameResolver.Factory factory(
+      String authority, InetSocketAddress unresolvedAddress, Optional<InetAddress> pinned) {
     return new NameResolver.Factory() {
       @Override
       public NameResolver newNameResolver(URI target, Args args) {
-        return new EndpointResolver(authority, unresolvedAddress, args);
+        return new EndpointResolver(authority, unresolvedAddress, pinned, args);
       }
 
       @Override
@@ -78,7 +88,11 @@ final class EndpointResolver extends NameResolver {
         return StatusOr.fromValue(List.of(new EquivalentAddressGroup(proxied)));
       }
       List<EquivalentAddressGroup> addresses = new ArrayList<>();
-      for (InetAddress address : InetAddress.getAllByName(unresolvedAddress.getHostString())) {
+      List<InetAddress> resolved =
+          pinned.isPresent()
+              ? List.of(pinned.get())
+              : List.of(InetAddress.getAllByName(unresolvedAddress.getHostString()));
+      for (InetAddress address : resolved) {
         addresses.add(
             new EquivalentAddressGroup(
                 new InetSocketAddress(address, unresolvedAddress.getPort())));

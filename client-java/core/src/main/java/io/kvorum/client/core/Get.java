@@ -46,6 +46,11 @@ public record Get(RangeRequest request) implements Op {
     return new Get(request.toBuilder().setKey(KeyRange.successor(lastKey)).build());
   }
 
+  /// Reads the rest of a range in descending order, before `lastKey`.
+  public Get before(ByteString lastKey) {
+    return new Get(request.toBuilder().setRangeEnd(lastKey).build());
+  }
+
   public Get keysOnly() {
     return new Get(request.toBuilder().setKeysOnly(true).build());
   }

@@ -85,6 +85,8 @@ public final class RpcClient implements AutoCloseable {
       repeat(watch::requestProgress, PROGRESS_INTERVAL);
     }
     if (builder.balancesLoad) {
+      repeat(
+          new AddressDiscovery(endpointPool, endpoints, threads.pool()), AddressDiscovery.INTERVAL);
       repeat(new HealthChecker(endpointPool), HealthChecker.INTERVAL);
     }
     if (builder.discoversMembers) {
@@ -274,7 +276,8 @@ public final class RpcClient implements AutoCloseable {
 
     /// Makes the client connect to all endpoints at once, check their health, and send each call to
     /// the healthy member with the fewest outstanding calls. Streams and reads of local state still
-    /// stay on one member, which is chosen at random.
+    /// stay on one member, which is chosen at random. Each address of a host name counts as a
+    /// member.
     public Builder balanceLoad() {
       balancesLoad = true;
       return this;

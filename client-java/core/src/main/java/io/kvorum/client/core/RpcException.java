@@ -15,6 +15,9 @@ public class RpcException extends RuntimeException {
   /// The message that a [CallObserver] sees for a call that the caller has canceled.
   public static final String ABANDONED = "the caller abandoned the call";
 
+  /// The server's message for a write to a store that has exceeded its quota.
+  public static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
+
   /// Whether a failed call took effect.
   public enum Outcome {
     /// The call took effect, but its response was lost.

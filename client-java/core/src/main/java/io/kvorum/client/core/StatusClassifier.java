@@ -71,6 +71,9 @@ final class StatusClassifier {
   }
 
   private static Outcome resourceExhaustedOutcome(String description) {
+    if (description.equals(RpcException.NO_SPACE)) {
+      return Outcome.UNKNOWN; // etcd also reports this after applying a write that did not fit
+    }
     if (description.startsWith("etcdserver: ")
         || description.startsWith("grpc: received message larger")) {
       return Outcome.NOT_APPLIED; // rejected before the write

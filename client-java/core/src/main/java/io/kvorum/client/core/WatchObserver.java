@@ -30,7 +30,7 @@ public interface WatchObserver {
   default void onDisconnect(RpcException cause) {}
 
   /// Called when the watch resumes after a stream failure. No events are lost, unless the cluster
-  /// was restored from a backup in the meantime, which a watch cannot detect.
+  /// was restored from a backup in the meantime, which the observer must check.
   default void onReconnect() {}
 
   /// Called when the watch fails; no further callbacks follow. The reason is a

@@ -331,7 +331,7 @@ class CallExecutorIT {
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
             "etcdserver: mvcc: database space exceeded",
-            Outcome.NOT_APPLIED),
+            Outcome.UNKNOWN),
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
             "grpc: received message larger than max (9 vs. 8)",
@@ -343,11 +343,13 @@ class CallExecutorIT {
             Outcome.APPLIED),
         Arguments.of(
             Status.RESOURCE_EXHAUSTED,
-            "kvorum: response of 9 bytes exceeds the read budget of 8 bytes; use limit or RangeStream",
+            "kvorum: response of 9 bytes exceeds the read budget of 8 bytes; use limit or"
+                + " RangeStream",
             Outcome.APPLIED),
         Arguments.of(
             Status.UNAVAILABLE,
-            "kvorum: the request took effect, but its response failed: etcdserver: too many requests",
+            "kvorum: the request took effect, but its response failed: etcdserver: too many"
+                + " requests",
             Outcome.APPLIED),
         Arguments.of(Status.UNAVAILABLE, "etcdserver: leader changed", Outcome.UNKNOWN),
         Arguments.of(Status.UNAVAILABLE, "etcdserver: server stopped", Outcome.UNKNOWN),

@@ -77,7 +77,7 @@ final class KvorumNameResolver extends NameResolver {
   }
 
   private Cache<String, InetSocketAddress> openCache() {
-    Cache<String, InetSocketAddress> opened = client.cache(prefix, new AddressCodec());
+    Cache<String, InetSocketAddress> opened = client.store(new AddressCodec()).cachePrefix(prefix);
     cache = opened;
     opened.subscribe(event -> inContext(this::refresh));
     var unused = opened.done().whenComplete((result, error) -> inContext(() -> cache = null));
@@ -95,11 +95,21 @@ final class KvorumNameResolver extends NameResolver {
     }
     List<EquivalentAddressGroup> addresses =
         source.contents().keyValues().stream()
-            .map(KeyValue::value)
+            .flatMap(registered -> decode(registered).stream())
             .distinct()
             .flatMap(address -> lookUp(address).stream())
             .toList();
     inContext(() -> onResolved(addresses));
+  }
+
+  private Optional<InetSocketAddress> decode(KeyValue<String, InetSocketAddress> registered) {
+    try {
+      return Optional.of(registered.value());
+    } catch (ClientException e) {
+      args.getChannelLogger()
+          .log(ChannelLogLevel.WARNING, "Skipping {0}: {1}", registered.key(), e);
+      return Optional.empty();
+    }
   }
 
   private Optional<EquivalentAddressGroup> lookUp(InetSocketAddress address) {

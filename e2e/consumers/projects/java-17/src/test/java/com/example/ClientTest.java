@@ -70,7 +70,7 @@ class ClientTest {
         Permit permit = client.tryLock("lock", TIMEOUT).orElseThrow()) {
       client.fencedBy(permit).update("colors/leaf", absent -> "green");
 
-      try (Cache<String, String> cache = client.cache("colors/")) {
+      try (Cache<String, String> cache = client.cachePrefix("colors/")) {
         cache.awaitSynced(TIMEOUT);
         assertEquals("green", cache.get("colors/leaf").orElseThrow().value());
       }

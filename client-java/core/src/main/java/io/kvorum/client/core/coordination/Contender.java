@@ -3,17 +3,29 @@ package io.kvorum.client.core.coordination;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.core.Txn;
 import java.util.OptionalInt;
+import java.util.regex.Pattern;
 
 /// What a [Session] puts into a queue in order to acquire a lock, leadership, or semaphore permit.
 ///
 /// @param name the name of the queue
 /// @param keyParent the part of the key before the slash and the lease ID
 /// @param permits the size of a semaphore, or empty for a lock or election
+/// @param ignoresOtherKeys whether only keys that are named after a lease count as contenders. In
+///   etcd, every key under the name does
 public record Contender(
-    ByteString name, ByteString keyParent, ByteString value, OptionalInt permits) {
+    ByteString name,
+    ByteString keyParent,
+    ByteString value,
+    OptionalInt permits,
+    boolean ignoresOtherKeys) {
+  /// What follows the name in a contender's key; see [QueuedKey#keyForLease] and [Session#enqueue].
+  private static final Pattern KEY = Pattern.compile("/-?[0-9a-fA-F]+(-[0-9]+)?");
+
+  private static final Pattern KEY_WITH_HOLDER = Pattern.compile("(/[^/]*)?" + KEY.pattern());
+
   /// Contends for a lock or leadership. A lock is an election with an empty value.
   public static Contender exclusive(ByteString name, ByteString value) {
-    return new Contender(name, name, value, OptionalInt.empty());
+    return new Contender(name, name, value, OptionalInt.empty(), false);
   }
 
   /// Contends for a semaphore permit. The key's value is the number of permits, in decimal.
@@ -22,7 +34,7 @@ public record Contender(
       throw new IllegalArgumentException("permits must be positive: " + permits);
     }
     ByteString value = ByteString.copyFromUtf8(Integer.toString(permits));
-    return new Contender(name, name, value, OptionalInt.of(permits));
+    return new Contender(name, name, value, OptionalInt.of(permits), true);
   }
 
   /// Includes a holder in the key, so that another process can find it; see [DurablePermit].
@@ -30,7 +42,21 @@ public record Contender(
     if (holder.contains("/")) {
       throw new IllegalArgumentException("a holder must not contain a slash: " + holder);
     }
-    return new Contender(name, name.concat(ByteString.copyFromUtf8("/" + holder)), value, permits);
+    return new Contender(
+        name, name.concat(ByteString.copyFromUtf8("/" + holder)), value, permits, ignoresOtherKeys);
+  }
+
+  /// Returns a contender that does not wait for data that is stored under the queue's name.
+  public Contender ignoringOtherKeys() {
+    return new Contender(name, keyParent, value, permits, true);
+  }
+
+  /// Whether a key in the queue's range takes part in the queue. The answer must never change for a
+  /// key, or two contenders could disagree about it, so it depends only on the name.
+  public boolean contendsWith(ByteString key) {
+    Pattern pattern = permits.isPresent() ? KEY_WITH_HOLDER : KEY;
+    return !ignoresOtherKeys
+        || pattern.matcher(key.substring(name.size()).toStringUtf8()).matches();
   }
 
   /// The number of keys at the front of the queue that are holders.

@@ -13,6 +13,7 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -110,12 +111,12 @@ public final class DurablePermit implements PermitHandle {
   }
 
   /// Must be called on the store's serial executor.
-  void track(int permits) {
+  void track(Contender holder) {
     if (released) {
       return; // a new request would cancel the deletion
     }
     key.track(
-        permits,
+        holder,
         sequencer,
         new QueuedKey.Listener() {
           @Override
@@ -135,6 +136,11 @@ public final class DurablePermit implements PermitHandle {
   @Override
   public QueuedKey queuedKey() {
     return key;
+  }
+
+  @Override
+  public OptionalLong lease() {
+    return OptionalLong.empty();
   }
 
   @Override

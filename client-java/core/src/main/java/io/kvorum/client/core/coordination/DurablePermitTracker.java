@@ -21,7 +21,7 @@ public final class DurablePermitTracker {
     if (existing != null) {
       return existing;
     }
-    store.serialExecutor().execute(() -> permit.track(holder.maxHolders()));
+    store.serialExecutor().execute(() -> permit.track(holder));
     return permit;
   }
 }

@@ -12,10 +12,14 @@ import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.mvcc.KeyValue;
+import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A [Session]'s position in a queue, which becomes a lock, leadership, or semaphore permit once it
@@ -23,6 +27,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// State is confined to the session's serial executor.
 public final class LockHandle implements PermitHandle, AutoCloseable {
+  private static final System.Logger log = System.getLogger(LockHandle.class.getName());
+
+  /// The most predecessors that one transaction checks. Servers allow 128 guards by default.
+  private static final int MAX_GUARDED_PREDECESSORS = 100;
+
   private final Session session;
   private final Contender contender;
   private final ByteString key;
@@ -37,6 +46,9 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
   /// Whether an attempt to enqueue had an unknown outcome, so that it might create the key at any
   /// time while the session lasts.
   private volatile boolean mayHavePendingEnqueue;
+
+  private List<KeyValue> predecessors = List.of(); // empty unless the key is waiting
+  private boolean stopsWaiting;
 
   /// @param key a key that no other handle uses
   LockHandle(Session session, Contender contender, ByteString key) {
@@ -86,6 +98,11 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     return Objects.requireNonNull(currentKey, "lock has not been acquired yet");
   }
 
+  @Override
+  public OptionalLong lease() {
+    return OptionalLong.of(session.lease());
+  }
+
   /// Whether the lock is currently guaranteed to be held.
   @Override
   public boolean isHeld() {
@@ -128,7 +145,58 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     return dequeued.copy();
   }
 
+  /// Leaves the queue, unless the key has reached the front. The cluster decides that atomically.
+  /// If waiters left regardless, callers with short waits could keep turning each other away from a
+  /// lock that none of them gets.
+  ///
+  /// @return completes with true if the handle is acquired, and with false if it is out of the
+  ///   queue
+  public CompletableFuture<Boolean> stopWaiting() {
+    session
+        .store()
+        .serialExecutor()
+        .execute(
+            () -> {
+              stopsWaiting = true;
+              leaveIfStillWaiting();
+            });
+    return acquired
+        .thenApply(handle -> true)
+        .exceptionallyCompose(failure -> dequeued.thenApply(ignored -> false));
+  }
+
   // The remaining methods run on the session's serial executor.
+
+  /// A request that arrives late has no effect once the key has reached the front, because one of
+  /// its predecessors is then gone.
+  private void leaveIfStillWaiting() {
+    if (released || predecessors.isEmpty()) {
+      return;
+    }
+    if (predecessors.size() > MAX_GUARDED_PREDECESSORS) {
+      close();
+      return;
+    }
+    Guard[] unchanged =
+        Stream.concat(
+                Stream.of(queuedKey()),
+                predecessors.stream().map(kv -> QueuedKey.of(contender.name(), kv)))
+            .map(QueuedKey::guard)
+            .toArray(Guard[]::new);
+    predecessors = List.of();
+    sequencer.submit(
+        store -> store.txn(Txn.when(unchanged).then(Delete.of(KeyRange.key(key)))),
+        response -> {
+          if (response.getSucceeded()) {
+            released = true;
+            session.dispatch(() -> acquired.cancel(false));
+            onKeyDeleted(response.getHeader());
+          } else {
+            queuedKey().track(contender, sequencer, new QueueListener());
+          }
+        },
+        this::onFailure);
+  }
 
   void enqueue() {
     sequencer.submit(this::attemptEnqueue, this::onEnqueued, this::onFailure);
@@ -160,7 +228,7 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     if (QueuedKey.lastRange(response).getKvsCount() == 0) {
       onFailure(
           new IllegalArgumentException(
-              "semaphore %s is in use with a number of permits other than %d"
+              "semaphore %s is in use with a number of permits other than %d, or has data under its name"
                   .formatted(contender.name().toStringUtf8(), contender.maxHolders())));
       return;
     }
@@ -169,18 +237,31 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     if (released) {
       dequeue();
     } else {
-      queuedKey.track(contender.maxHolders(), sequencer, new QueueListener());
+      queuedKey.track(contender, sequencer, new QueueListener());
     }
   }
 
   private final class QueueListener implements QueuedKey.Listener {
     @Override
-    public void onWaiting() {
+    public void onWaiting(List<KeyValue> keys) {
+      predecessors = keys;
+      if (stopsWaiting) {
+        // Later, so that it replaces the watch that the caller is about to start.
+        session.store().serialExecutor().execute(LockHandle.this::leaveIfStillWaiting);
+      } else if (contender.ignoresOtherKeys()
+          && contender.permits().isEmpty()
+          && keys.get(0).getLease() == 0) {
+        log.log(
+            Level.WARNING,
+            "waiting for a key without a lease, which must be deleted if it is data: "
+                + keys.get(0).getKey().toStringUtf8());
+      }
       session.dispatch(() -> enqueued.complete(null));
     }
 
     @Override
     public void onAcquired(ResponseHeader header) {
+      predecessors = List.of();
       session.dispatch(() -> acquired.complete(LockHandle.this));
     }
 

@@ -1,11 +1,15 @@
 package io.kvorum.client.core.coordination;
 
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /// A key that has reached the front of its queue: a [LockHandle], which is tied to a session, or a
 /// [DurablePermit], which is not. Thread-safe.
 public interface PermitHandle {
   QueuedKey queuedKey();
+
+  /// The lease that the key is attached to, if any.
+  OptionalLong lease();
 
   /// Whether the permit is held, as far as the client can tell.
   boolean isHeld();

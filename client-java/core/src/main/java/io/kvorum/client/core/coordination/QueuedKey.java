@@ -97,6 +97,11 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     /// Called when older keys hold all permits. May be called again when one of them is deleted.
     default void onWaiting() {}
 
+    /// Like [#onWaiting()], with as many of the nearest predecessors as there are permits.
+    default void onWaiting(List<KeyValue> predecessors) {
+      onWaiting();
+    }
+
     /// Called when the key has reached the front of the queue. May be called more than once.
     ///
     /// @param header the header of the response that confirmed ownership
@@ -109,50 +114,73 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
 
   /// Tracks this key's position in the queue of a lock or election until it is deleted.
   public void track(RequestSequencer sequencer, Listener listener) {
-    track(1, sequencer, listener);
+    track(Contender.exclusive(name, ByteString.EMPTY), sequencer, listener);
   }
 
-  /// Like [#track(RequestSequencer, Listener)], for a queue with up to `permits` holders.
-  void track(int permits, RequestSequencer sequencer, Listener listener) {
+  /// Like [#track(RequestSequencer, Listener)], for any kind of queue.
+  void track(Contender contender, RequestSequencer sequencer, Listener listener) {
+    readPosition(contender, contender.maxHolders() + 1L, sequencer, listener);
+  }
+
+  /// Reads `limit` keys back from this one, and more if too many of them are not contenders.
+  private void readPosition(
+      Contender contender, long limit, RequestSequencer sequencer, Listener listener) {
+    Get older =
+        Get.of(queueRange(name))
+            .maxCreateRevision(createRevision)
+            .sorted(SortTarget.CREATE, SortOrder.DESCEND)
+            .limit(limit);
+    // A response without values also lacks the leases, which give away data that is in the way.
+    Get get = contender.ignoresOtherKeys() ? older : older.keysOnly();
     sequencer.submit(
-        coordinationStore ->
-            coordinationStore.get(
-                Get.of(queueRange(name))
-                    .keysOnly()
-                    .maxCreateRevision(createRevision)
-                    .sorted(SortTarget.CREATE, SortOrder.DESCEND)
-                    .limit(permits + 1L)),
-        response -> checkPosition(response, permits, sequencer, listener),
+        coordinationStore -> coordinationStore.get(get),
+        response -> {
+          List<KeyValue> queue =
+              response.getKvsList().stream()
+                  .filter(kv -> contender.contendsWith(kv.getKey()))
+                  .limit(contender.maxHolders() + 1L)
+                  .toList();
+          if (queue.size() <= contender.maxHolders() && response.getMore()) {
+            readPosition(contender, 2 * limit, sequencer, listener);
+          } else {
+            checkPosition(queue, response.getHeader(), contender, sequencer, listener);
+          }
+        },
         listener::onLost);
   }
 
-  /// @param response this key and up to `permits` predecessors, newest first
+  /// @param queue this key and up to one predecessor for each permit, newest first
   private void checkPosition(
-      RangeResponse response, int permits, RequestSequencer sequencer, Listener listener) {
-    if (response.getKvsCount() == 0 || response.getKvs(0).getCreateRevision() != createRevision) {
+      List<KeyValue> queue,
+      ResponseHeader header,
+      Contender contender,
+      RequestSequencer sequencer,
+      Listener listener) {
+    if (queue.isEmpty() || queue.get(0).getCreateRevision() != createRevision) {
       listener.onLost(LockLostException.keyDeleted());
       return;
     }
+    int permits = contender.maxHolders();
     List<KeyRange> watched;
-    if (response.getKvsCount() <= permits) {
-      listener.onAcquired(response.getHeader());
+    if (queue.size() <= permits) {
+      listener.onAcquired(header);
       watched = List.of(KeyRange.key(key));
     } else {
-      listener.onWaiting();
+      listener.onWaiting(queue.subList(1, queue.size()));
       watched =
           permits <= MAX_WATCHED_PREDECESSORS
-              ? response.getKvsList().stream().map(kv -> KeyRange.key(kv.getKey())).toList()
+              ? queue.stream().map(kv -> KeyRange.key(kv.getKey())).toList()
               : List.of(queueRange(name));
     }
     // A predecessor might have been just another waiter, so recheck after every deletion.
     List<WatchSpec> deletions =
         watched.stream()
             .map(keys -> WatchSpec.of(keys).withoutPuts())
-            .map(watch -> watch.from(response.getHeader().getRevision() + 1))
+            .map(watch -> watch.from(header.getRevision() + 1))
             .toList();
     sequencer.submit(
         coordinationStore -> coordinationStore.awaitChange(deletions),
-        revision -> track(permits, sequencer, listener),
+        revision -> track(contender, sequencer, listener),
         listener::onLost);
   }
 

@@ -69,6 +69,7 @@ final class RemoteCoordinationStore implements CoordinationStore {
   public boolean isRetryable(Throwable failure) {
     return failure instanceof RpcException clientException
         && !client.isClosed()
+        && !RpcException.NO_SPACE.equals(clientException.getMessage())
         && (clientException.outcome() != Outcome.NOT_APPLIED
             || clientException.code() == Status.Code.UNAVAILABLE
             || clientException.code() == Status.Code.DEADLINE_EXCEEDED

@@ -1,0 +1,74 @@
+package io.kvorum.client;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/// The leases of keys with a TTL, which nobody keeps alive. Keys that expire at about the same time
+/// share one, because each lease takes memory on every member until it expires. Thread-safe.
+final class TtlLeases {
+  /// How much longer than a key's TTL its lease can last: a twentieth, within these bounds.
+  private static final int SLACK_DIVISOR = 20;
+
+  private static final Duration MIN_SLACK = Duration.ofSeconds(1);
+  private static final Duration MAX_SLACK = Duration.ofSeconds(60);
+
+  /// Bounds the keys that one expiry deletes.
+  private static final int MAX_USES = 1000;
+
+  private static final class SharedLease {
+    final long id;
+    int uses = 1;
+
+    SharedLease(long id) {
+      this.id = id;
+    }
+  }
+
+  private final long originNanos = System.nanoTime();
+
+  /// By the earliest time after `originNanos` at which they can expire. Guarded by itself.
+  private final NavigableMap<Duration, SharedLease> leases = new TreeMap<>();
+
+  /// Returns a lease that lasts for at least `ttl` from now.
+  ///
+  /// @param grant grants a lease with the given TTL, and returns its ID
+  long leaseFor(Duration ttl, Function<Duration, Long> grant) {
+    Duration now = Duration.ofNanos(System.nanoTime() - originNanos);
+    // Whole seconds, as the server grants them.
+    Duration leaseTtl = Duration.ofSeconds(ttl.plus(slack(ttl)).minusNanos(1).toSeconds() + 1);
+    synchronized (leases) {
+      leases.headMap(now).clear();
+      Map.Entry<Duration, SharedLease> next = leases.ceilingEntry(now.plus(ttl));
+      if (next != null && next.getKey().compareTo(now.plus(leaseTtl)) <= 0) {
+        SharedLease lease = next.getValue();
+        if (++lease.uses == MAX_USES) {
+          leases.remove(next.getKey());
+        }
+        return lease.id;
+      }
+    }
+    long id = grant.apply(leaseTtl);
+    synchronized (leases) {
+      leases.put(now.plus(leaseTtl), new SharedLease(id));
+    }
+    return id;
+  }
+
+  private static Duration slack(Duration ttl) {
+    Duration slack = ttl.dividedBy(SLACK_DIVISOR);
+    if (slack.compareTo(MIN_SLACK) < 0) {
+      return MIN_SLACK;
+    }
+    return slack.compareTo(MAX_SLACK) > 0 ? MAX_SLACK : slack;
+  }
+
+  /// Stops using the current leases, one of which has turned out to be gone.
+  void clear() {
+    synchronized (leases) {
+      leases.clear();
+    }
+  }
+}

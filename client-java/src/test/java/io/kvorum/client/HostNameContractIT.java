@@ -1,0 +1,87 @@
+package io.kvorum.client;
+
+import static io.kvorum.client.RecordingListener.TIMEOUT;
+import static io.kvorum.client.RecordingListener.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A host name that resolves to several members. The client runs in a JVM of its own, because the
+/// hosts file can be chosen only at startup.
+@EnabledOnOs(value = OS.LINUX, disabledReason = "requires several loopback addresses")
+@SuppressWarnings("try") // a proxy works without being referenced
+class HostNameContractIT {
+  private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
+
+  @ContractTest
+  void threeAddresses_firstMemberFreezes_holderWritesThroughAnother(
+      TestNamespace namespace, @TempDir Path directory) throws Exception {
+    Path hosts =
+        Files.write(
+            directory.resolve("hosts"), ADDRESSES.stream().map(ip -> ip + " members").toList());
+    Path log = directory.resolve("log");
+
+    Process process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-Djdk.net.hosts.file=" + hosts,
+                "-cp",
+                System.getProperty("java.class.path"),
+                getClass().getName(),
+                namespace.endpoint().toString(),
+                namespace.prefix())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+
+    try {
+      assertThat(process.waitFor()).as(() -> read(log)).isZero();
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  private static String read(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// The arguments are the server's URL and a namespace.
+  public static void main(String[] args) throws IOException {
+    URI server = URI.create(args[0]);
+    TcpProxy first = new TcpProxy(ADDRESSES.get(0), 0, server);
+    int port = first.endpoint().getPort();
+    try (first;
+        TcpProxy second = new TcpProxy(ADDRESSES.get(1), port, server);
+        TcpProxy third = new TcpProxy(ADDRESSES.get(2), port, server);
+        KvorumClient client =
+            KvorumClient.builder("members:" + port)
+                .namespace(args[1])
+                .timeout(Duration.ofSeconds(2))
+                .sessionTtl(Duration.ofSeconds(30))
+                .build()) {
+      Permit lock =
+          eventually()
+              .ignoreExceptions()
+              .until(() -> client.tryLock("lock", TIMEOUT).orElseThrow(), Permit::isHeld);
+
+      first.freeze();
+
+      eventually().ignoreExceptions().untilAsserted(() -> client.fencedBy(lock).put("k", "v"));
+      first.switchTo(server); // so that closing does not wait for it
+    }
+  }
+}
