@@ -67,6 +67,7 @@
     <!-- The modules that are published set this to false, and are listed in deploy/bom/pom.xml. -->
     <internal>true</internal>
     <maven.deploy.skip>${internal}</maven.deploy.skip>
+    <api.check.skip>${internal}</api.check.skip>
     <!-- The default suits applications that embed the server. Programs and tests use the current JDK. -->
     <java.release>21</java.release>
     <program.java.release>25</program.java.release>
@@ -138,6 +139,7 @@
     <toolchains-plugin.version>3.2.0</toolchains-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <jacoco.version>0.8.16</jacoco.version>
+    <japicmp-plugin.version>0.27.0</japicmp-plugin.version>
     <jar-plugin.version>3.4.2</jar-plugin.version>
     <resources-plugin.version>3.3.1</resources-plugin.version>
     <clean-plugin.version>3.4.1</clean-plugin.version>
@@ -684,6 +686,50 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Fails if a published jar is incompatible with its release -Dapi.baseline=VERSION. See RELEASING.md. -->
+    <profile>
+      <id>api-compatibility</id>
+      <activation>
+        <property>
+          <name>api.baseline</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <version>${japicmp-plugin.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>cmp</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <skip>${api.check.skip}</skip>
+              <oldVersion>
+                <dependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${api.baseline}</version>
+                </dependency>
+              </oldVersion>
+              <parameter>
+                <excludes>
+                  <exclude>io.kvorum.client.shaded</exclude>
+                </excludes>
+                <onlyModified>true</onlyModified>
+                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+              </parameter>
+            </configuration>
           </plugin>
         </plugins>
       </build>
