@@ -4,7 +4,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 
-/// A member of an embedded cluster. It keeps its name and endpoint across restarts.
+/// A member of a temporary cluster. It keeps its name and endpoint across restarts.
 ///
 /// The rules for faults and exceptions in [Kvorum] apply, except that [#name], [#endpoint],
 /// [#isRunning], and [#recentLogs] also work after the cluster has been closed. Instances are

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class ServerClassLoader extends ClassLoader {
   private static final int MIN_JAVA_VERSION = 21;
   private static final String SERVER_JAR = "/META-INF/kvorum/server.jar";
-  private static final String BUILDER_CLASS = "io.kvorum.embedded.runtime.ClusterBuilder";
+  private static final String RUNTIME_PACKAGE = "io.kvorum.embedded.runtime.";
 
   private static @Nullable ServerClassLoader instance;
 
@@ -30,7 +30,8 @@ final class ServerClassLoader extends ClassLoader {
     this.jar = jar;
   }
 
-  static Kvorum.Builder newBuilder() {
+  /// @param implementation the simple name of a class in the runtime package
+  static <T> T newBuilder(String implementation, Class<T> type) {
     if (Runtime.version().feature() < MIN_JAVA_VERSION) {
       throw new KvorumException(
           String.format(
@@ -41,7 +42,8 @@ final class ServerClassLoader extends ClassLoader {
     try {
       ClassLoader loader = instance();
       NativeLibraries.requireForThisPlatform(loader);
-      return (Kvorum.Builder) loader.loadClass(BUILDER_CLASS).getConstructor().newInstance();
+      return type.cast(
+          loader.loadClass(RUNTIME_PACKAGE + implementation).getConstructor().newInstance());
     } catch (IOException | ReflectiveOperationException e) {
       throw new KvorumException("cannot load the server: " + e, e);
     }

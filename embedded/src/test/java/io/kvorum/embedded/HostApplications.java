@@ -60,7 +60,7 @@ final class HostApplications {
     private static void restart(int count) {
       for (int i = 0; i < count; i++) {
         try (Kvorum kvorum = Kvorum.start()) {
-          put(kvorum, "AAAA");
+          put(kvorum.endpoints().getFirst(), "AAAA");
         }
       }
     }
@@ -98,14 +98,14 @@ final class HostApplications {
       }
       assertOwnedByMembers(before, "a-[123]");
       try (Kvorum first = Kvorum.builder().name("b").start();
-          Kvorum second =
-              Kvorum.builder()
+          DurableMember second =
+              DurableMember.builder()
                   .name("c")
                   .dataDirectory(Path.of(args[0]))
                   .peerUrl(URI.create("http://127.0.0.1:0"))
                   .join(first.endpoints().getFirst())
                   .start()) {
-        put(second, "AAAA");
+        put(second.endpoint(), "AAAA");
         assertOwnedByMembers(before, "a-[123]|b|c");
       }
       assertOwnedByMembers(before, "a-[123]|b|c");
@@ -140,18 +140,17 @@ final class HostApplications {
           .start(
               () -> {
                 while (true) {
-                  put(kvorum, value);
+                  put(kvorum.endpoints().getFirst(), value);
                 }
               });
       for (int i = Integer.parseInt(args[0]); i > 0; i--) {
-        put(kvorum, value);
+        put(kvorum.endpoints().getFirst(), value);
       }
     }
   }
 
   /// Writes through the JSON gateway, because a client library would start threads of its own.
-  private static void put(Kvorum kvorum, String base64Value) {
-    URI endpoint = kvorum.endpoints().getFirst();
+  private static void put(URI endpoint, String base64Value) {
     String body = "{\"key\":\"AAAA\",\"value\":\"" + base64Value + "\"}";
     String head =
         "POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: ";

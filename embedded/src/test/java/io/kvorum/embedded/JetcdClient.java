@@ -14,6 +14,7 @@ import io.etcd.jetcd.kv.PutResponse;
 import io.etcd.jetcd.lock.LockResponse;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,13 +33,21 @@ record JetcdClient(Client jetcd) implements AutoCloseable {
     return new JetcdClient(builder(member).build());
   }
 
+  static JetcdClient of(URI endpoint) {
+    return new JetcdClient(builder(endpoint).build());
+  }
+
   /// Returns a client that waits for a connection, but does not retry a failed call.
   static JetcdClient withoutRetries(Member member) {
     return new JetcdClient(builder(member).retryMaxAttempts(0).build());
   }
 
   static ClientBuilder builder(Member member) {
-    return Client.builder().endpoints(member.endpoint());
+    return builder(member.endpoint());
+  }
+
+  static ClientBuilder builder(URI endpoint) {
+    return Client.builder().endpoints(endpoint);
   }
 
   static ByteSequence bytes(String text) {

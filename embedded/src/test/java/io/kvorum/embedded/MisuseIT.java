@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
@@ -26,8 +27,8 @@ class MisuseIT {
 
   @TempDir private Path directory;
 
-  private Kvorum.Builder durable() {
-    return Kvorum.builder().dataDirectory(directory).peerUrl(HTTP);
+  private DurableMember.Builder durable() {
+    return DurableMember.builder().dataDirectory(directory).peerUrl(HTTP);
   }
 
   private static List<ThrowingCallable> faults(Kvorum kvorum, Member member) {
@@ -78,12 +79,13 @@ class MisuseIT {
 
   @Test
   void directoryInUse_started_failsAndLeavesItsOwnerRunning() {
-    try (Kvorum owner = durable().start()) {
+    try (DurableMember owner = durable().start();
+        JetcdClient client = JetcdClient.of(owner.endpoint())) {
       assertThatExceptionOfType(KvorumException.class)
           .isThrownBy(durable().dataDirectory(directory.resolve("."))::start)
           .withMessageContaining("data directory is in use by another member in this JVM");
 
-      Calls.put(owner.leader(), "key", "value");
+      client.put("key", "value").join();
     }
   }
 
@@ -113,14 +115,6 @@ class MisuseIT {
   }
 
   @Test
-  void durableMember_faultInjected_isRejected() {
-    try (Kvorum kvorum = durable().start()) {
-      faults(kvorum, kvorum.leader())
-          .forEach(fault -> assertRejected(fault, "require a temporary cluster"));
-    }
-  }
-
-  @Test
   void plainSingleMember_askedForWhatItLacks_saysWhatIsMissing() {
     try (Kvorum kvorum = Kvorum.start()) {
       Member member = kvorum.leader();
@@ -138,13 +132,10 @@ class MisuseIT {
   void conflictingSettings_started_areNamed() {
     Path pem = directory.resolve("any.pem");
 
-    assertRejected(durable().members(3)::start, "members() conflicts with dataDirectory()");
-    assertRejected(durable().tls()::start, "tls() conflicts with dataDirectory()");
+    assertRejected(DurableMember.builder()::start, "requires dataDirectory()");
     assertRejected(durable().tls(pem, pem, pem)::start, HTTP + " conflicts with tls()");
     assertRejected(durable().clientUrl(HTTPS)::start, HTTPS + " requires tls()");
-    assertRejected(Kvorum.builder().join(HTTP)::start, "join() requires dataDirectory()");
-    assertRejected(Kvorum.builder().peerUrl(HTTP)::start, "peerUrl() requires dataDirectory()");
-    assertRejected(Kvorum.builder().tls(pem, pem, pem)::start, "requires dataDirectory()");
+    assertRejected(durable().clientListenAddress(new InetSocketAddress(2379))::start, "fixed port");
     assertRejected(Kvorum.builder().members(3).clientUrl(HTTP)::start, "a single member");
   }
 
@@ -157,16 +148,16 @@ class MisuseIT {
     assertRejected(durable().initialMembers(members).name("b")::start, "must include b");
     assertRejected(durable().initialMembers(members).join(url)::start, "conflicts with join()");
     assertRejected(durable().initialMembers(members)::start, "peerUrl() conflicts");
-    assertRejected(Kvorum.builder().initialMembers(members)::start, "requires dataDirectory()");
+    assertRejected(durable().peerListenAddress(new InetSocketAddress(2380))::start, "or join()");
   }
 
   @Test
   void invalidArguments_set_areRejected() {
-    Kvorum.Builder builder = Kvorum.builder();
+    DurableMember.Builder builder = DurableMember.builder();
     List<ThrowingCallable> calls =
         List.of(
-            () -> builder.members(0),
-            () -> builder.members(8),
+            () -> Kvorum.builder().members(0),
+            () -> Kvorum.builder().members(8),
             () -> builder.name(" "),
             () -> builder.name("a,b"),
             () -> builder.rootPassword(""),
@@ -174,6 +165,7 @@ class MisuseIT {
             () -> builder.clientUrl(URI.create("localhost:2379")),
             () -> builder.clientUrl(URI.create("http://localhost")),
             () -> builder.peerUrl(URI.create("http://localhost:2380/path")),
+            () -> builder.clientListenAddress(new InetSocketAddress(0)),
             () -> builder.join(),
             () -> builder.set("no-such-flag", "1"),
             () -> builder.set("max-txn-ops", "many"),

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.Directories;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.DurableMember;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class EmbeddedFormationIT {
   static final class Application {
     public static void main(String[] args) throws IOException {
       try (var _ =
-          Kvorum.builder()
+          DurableMember.builder()
               .name(args[0])
               .dataDirectory(Path.of(args[1]))
               .clientUrl(URI.create(args[2]))

@@ -10,7 +10,7 @@ import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.DurableMember;
 import io.kvorum.embedded.KvorumException;
 import java.io.IOException;
 import java.net.URI;
@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 class EmbeddedMemberIT {
   @TempDir private Path directory;
 
-  private Kvorum.Builder embedded(String scheme) {
-    return Kvorum.builder()
+  private DurableMember.Builder embedded(String scheme) {
+    return DurableMember.builder()
         .name("embedded")
         .dataDirectory(directory.resolve("embedded"))
         .peerUrl(URI.create(scheme + "://127.0.0.1:0"));
@@ -47,18 +47,18 @@ class EmbeddedMemberIT {
       try (RpcClient client = connect(standaloneUrl, files)) {
         client.kv().put("key", "value").join();
       }
-      Kvorum.Builder builder =
+      DurableMember.Builder builder =
           embedded("https")
               .peerUrl(URI.create("https://127.0.0.1:" + loopbackPort()))
               .tls(files.certificate(), files.key(), files.trustedCas())
               .join(standaloneUrl);
 
-      try (Kvorum joined = builder.start()) {
-        joined.members().getFirst().becomeLeader();
+      try (DurableMember joined = builder.start()) {
+        joined.becomeLeader();
       }
 
-      try (Kvorum resumed = builder.start();
-          RpcClient client = connect(resumed.endpoints().getFirst(), files)) {
+      try (DurableMember resumed = builder.start();
+          RpcClient client = connect(resumed.endpoint(), files)) {
         awaitKey(client, "key");
         assertThat(client.members().list().join().getMembersList())
             .hasSize(2)
@@ -70,7 +70,8 @@ class EmbeddedMemberIT {
   @Test
   void directoryOfStandaloneMember_usedByEmbeddedMember_startFails() throws IOException {
     try (ServerProcess standalone = ServerProcess.kvorum(directory)) {
-      Kvorum.Builder builder = embedded("http").dataDirectory(directory.resolve("default.etcd"));
+      DurableMember.Builder builder =
+          embedded("http").dataDirectory(directory.resolve("default.etcd"));
 
       assertThatExceptionOfType(KvorumException.class)
           .isThrownBy(builder::start)
@@ -91,8 +92,8 @@ class EmbeddedMemberIT {
   void embeddedMember_joinedByStandaloneMember_replicatesToIt() throws IOException {
     int port = loopbackPort();
     String peerUrl = "http://127.0.0.1:" + loopbackPort();
-    try (Kvorum kvorum = embedded("http").start();
-        RpcClient client = RpcClient.of(kvorum.endpoints().getFirst().toString())) {
+    try (DurableMember member = embedded("http").start();
+        RpcClient client = RpcClient.of(member.endpoint().toString())) {
       client.kv().put("key", "value").join();
       List<String> flags =
           List.of(
@@ -102,7 +103,7 @@ class EmbeddedMemberIT {
               "--advertise-client-urls=http://127.0.0.1:" + port,
               "--listen-peer-urls=" + peerUrl,
               "--initial-advertise-peer-urls=" + peerUrl,
-              "--join=" + kvorum.endpoints().getFirst());
+              "--join=" + member.endpoint());
 
       try (ServerProcess standalone =
               ServerProcess.spawn(ServerKind.KVORUM, directory, Map.of(), port, flags);

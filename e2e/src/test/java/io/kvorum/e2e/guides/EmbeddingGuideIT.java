@@ -4,8 +4,9 @@ import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.DurableMember;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,13 +24,13 @@ class EmbeddingGuideIT {
   @Test
   void secondMember_joinsTheFirst_servesItsData(@TempDir Path a, @TempDir Path b)
       throws IOException {
-    try (Kvorum first = start(a, freeUrl(), Map.of("a", freeUrl()))) {
-      URI endpoint = first.endpoints().getFirst();
+    try (DurableMember first = start(a, freeUrl(), Map.of("a", freeUrl()))) {
+      URI endpoint = first.endpoint();
       try (KvorumClient client = connect(first)) {
         client.put("greeting", "hello");
       }
 
-      try (Kvorum second = join(b, freeUrl(), freeUrl(), endpoint);
+      try (DurableMember second = join(b, freeUrl(), freeUrl(), endpoint);
           KvorumClient client = connect(second)) {
         assertThat(client.get("greeting")).isPresent();
       }
@@ -37,35 +38,53 @@ class EmbeddingGuideIT {
     assertThat(failures).isEmpty();
   }
 
-  private Kvorum start(Path directory, URI clientUrl, Map<String, URI> peerUrls) {
-    Kvorum kvorum =
-        Kvorum.builder()
+  @Test
+  void listenAddresses_differFromTheUrls_servesClients(@TempDir Path directory) throws IOException {
+    URI clientUrl = freeUrl();
+    URI peerUrl = freeUrl();
+    int clientPort = clientUrl.getPort();
+    int peerPort = peerUrl.getPort();
+    DurableMember.Builder builder =
+        DurableMember.builder().dataDirectory(directory).initialMembers(Map.of("kvorum", peerUrl));
+
+    builder
+        .clientUrl(clientUrl) // such as http://a.example.com:2379
+        .clientListenAddress(new InetSocketAddress(clientPort))
+        .peerListenAddress(new InetSocketAddress(peerPort));
+
+    try (DurableMember member = builder.start();
+        KvorumClient client = connect(member)) {
+      assertThat(client.get("greeting")).isEmpty();
+    }
+  }
+
+  private DurableMember start(Path directory, URI clientUrl, Map<String, URI> peerUrls) {
+    DurableMember member =
+        DurableMember.builder()
             .name("a")
             .dataDirectory(directory)
             .clientUrl(clientUrl) // such as http://10.0.0.1:2379
             .initialMembers(peerUrls) // by name, such as "a" to http://10.0.0.1:2380
-            .historyRetention(Duration.ofHours(8))
             .onFailure(alert)
             .start();
-    return kvorum;
+    return member;
   }
 
-  private Kvorum join(Path directory, URI clientUrl, URI peerUrl, URI existingMember) {
-    Kvorum kvorum =
-        Kvorum.builder()
+  private DurableMember join(Path directory, URI clientUrl, URI peerUrl, URI existingMember) {
+    DurableMember member =
+        DurableMember.builder()
             .name("d")
             .dataDirectory(directory)
             .clientUrl(clientUrl)
             .peerUrl(peerUrl)
             .join(existingMember) // its client URL
-            .historyRetention(Duration.ofHours(8))
             .onFailure(alert)
             .start();
-    return kvorum;
+    return member;
   }
 
-  private static KvorumClient connect(Kvorum kvorum) {
-    return KvorumClient.builder(kvorum.endpoints()).timeout(Duration.ofMinutes(1)).build();
+  private static KvorumClient connect(DurableMember member) {
+    return KvorumClient.builder(List.of(member.endpoint())).timeout(Duration.ofMinutes(1)).build();
   }
 
   private static URI freeUrl() throws IOException {

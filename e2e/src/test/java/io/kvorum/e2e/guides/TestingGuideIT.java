@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.Lease;
+import io.kvorum.client.Permit;
 import io.kvorum.embedded.Fault;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
@@ -48,6 +49,15 @@ class TestingGuideIT {
     kvorum.expireLease(lease.id());
 
     assertTrue(client.get("services/api/1").isEmpty());
+  }
+
+  @Test
+  void expiredSession() {
+    Permit lock = client.tryLock("locks/orders", Duration.ZERO).orElseThrow();
+
+    kvorum.expireLease(lock.leaseId().orElseThrow());
+
+    assertThrows(ClientException.class, () -> client.fencedBy(lock).put("order/17", "paid"));
   }
 
   @Test

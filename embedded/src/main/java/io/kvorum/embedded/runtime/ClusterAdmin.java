@@ -113,6 +113,12 @@ final class ClusterAdmin {
   /// Makes `member` the leader, wherever the current one runs. Raft drops a request that it cannot
   /// carry out right away, so the request is repeated.
   void transferLeadership(MemberSupervisor member) {
+    checkOpen();
+    if (!member.isReachable()) {
+      String state = member.isRunning() ? "isolated" : "not running";
+      throw new IllegalStateException(
+          member.spec().name() + " cannot become the leader, because it is " + state);
+    }
     Deadline deadline = Deadline.start(member.spec().name() + " to become the leader");
     while (!isConfirmedLeader(member, deadline)) {
       checkOpen();

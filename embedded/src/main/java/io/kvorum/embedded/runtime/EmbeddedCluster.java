@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
-/// Implements [Kvorum]. It rejects the calls that are not allowed on a closed or durable cluster.
+/// Implements [Kvorum]. It rejects calls on a closed cluster.
 final class EmbeddedCluster implements Kvorum {
   private final ClusterAdmin admin;
-  private final Optional<TemporaryCluster> temporary;
+  private final TemporaryCluster temporary;
   private final Optional<GeneratedCertificate> certificate;
   private final ClusterResources resources;
   private final List<Member> members;
@@ -23,10 +23,9 @@ final class EmbeddedCluster implements Kvorum {
   /// Held while members are started or stopped. The members' own threads never take it.
   private final Object lifecycleLock = new Object();
 
-  /// @param temporary empty for a durable member
   EmbeddedCluster(
       ClusterAdmin admin,
-      Optional<TemporaryCluster> temporary,
+      TemporaryCluster temporary,
       Optional<GeneratedCertificate> certificate,
       ClusterResources resources) {
     this.admin = admin;
@@ -147,24 +146,20 @@ final class EmbeddedCluster implements Kvorum {
 
   /// Runs an action that starts or stops members.
   ///
-  /// @throws IllegalStateException if the cluster is closed or durable
+  /// @throws IllegalStateException if the cluster is closed
   void exclusively(Consumer<TemporaryCluster> action) {
     synchronized (lifecycleLock) {
       action.accept(temporary());
     }
   }
 
-  /// @throws IllegalStateException if the cluster is closed or durable
-  void checkTemporary() {
+  /// @throws IllegalStateException if the cluster is closed
+  void checkOpen() {
     admin.checkOpen();
-    if (temporary.isEmpty()) {
-      throw new IllegalStateException(
-          "faults and reset() require a temporary cluster, but this member has a data directory");
-    }
   }
 
   private TemporaryCluster temporary() {
-    checkTemporary();
-    return temporary.orElseThrow();
+    admin.checkOpen();
+    return temporary;
   }
 }

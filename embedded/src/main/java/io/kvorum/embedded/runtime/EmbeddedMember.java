@@ -39,12 +39,7 @@ final class EmbeddedMember implements Member {
 
   @Override
   public void becomeLeader() {
-    ClusterAdmin admin = cluster.admin();
-    if (!supervisor.isReachable()) {
-      String state = isRunning() ? "isolated" : "not running";
-      throw new IllegalStateException(name() + " cannot become the leader, because it is " + state);
-    }
-    admin.transferLeadership(supervisor);
+    cluster.admin().transferLeadership(supervisor);
   }
 
   @Override
@@ -93,7 +88,7 @@ final class EmbeddedMember implements Member {
   }
 
   private MemberFaults faults() {
-    cluster.checkTemporary();
+    cluster.checkOpen();
     return supervisor.faults();
   }
 

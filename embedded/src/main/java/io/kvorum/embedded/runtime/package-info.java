@@ -1,11 +1,13 @@
 /// Implements the embedded API on top of `KvorumServer`, inside the private class loader. Internal.
 ///
 /// ```
-/// ClusterBuilder → ClusterLauncher → EmbeddedCluster, EmbeddedMember   check the caller's request
-///                                    TemporaryCluster                  restart, wipe, and reset
-///                                    ClusterAdmin                      leadership and commands
-///                                    MemberSupervisor                  one member, across restarts
-///                                    ServerRunner                      one run of that member
+/// ClusterBuilder, DurableMemberBuilder   validate the settings, and start a ClusterLauncher
+/// EmbeddedCluster, EmbeddedMember        check the caller's request to a temporary cluster
+/// TemporaryCluster                       restart, wipe, and reset
+/// RunningDurableMember                   the production interface, which has no faults
+/// ClusterAdmin                           leadership and commands
+/// MemberSupervisor                       one member, across restarts
+/// ServerRunner                           one run of that member
 /// ```
 ///
 /// A server is started and closed on its `ServerRunner`'s thread. Everything else runs on the
