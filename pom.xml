@@ -126,6 +126,7 @@
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <spring.version>6.2.19</spring.version>
+    <spring-integration.version>6.5.10</spring-integration.version>
     <spring-security.version>7.2.0</spring-security.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>kvorum-spring-boot-starter</artifactId>
   <name>Kvorum :: spring-boot-starter</name>
-  <description>Configures the Kvorum client, its health indicator, and its service connection in Spring Boot.</description>
+  <description>Locks, leader election, and an optional embedded cluster for Spring Boot, configured by properties.</description>
 
   <properties>
     <!-- Any application that can use the client can use this module. -->
@@ -40,6 +40,12 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-autoconfigure</artifactId>
       <version>${spring-boot.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-aop</artifactId>
+      <version>${spring.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -98,6 +104,22 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-embedded</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.integration</groupId>
+      <artifactId>spring-integration-core</artifactId>
+      <version>${spring-integration.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-pkitesting</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

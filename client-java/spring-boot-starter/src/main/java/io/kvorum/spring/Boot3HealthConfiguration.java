@@ -1,6 +1,7 @@
 package io.kvorum.spring;
 
 import io.kvorum.client.KvorumClient;
+import java.util.Optional;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
@@ -16,8 +17,12 @@ final class Boot3HealthConfiguration {
   @Bean
   @ConditionalOnEnabledHealthIndicator("kvorum")
   @ConditionalOnMissingBean(name = "kvorumHealthIndicator")
-  HealthIndicator kvorumHealthIndicator(KvorumClient client, KvorumProperties properties) {
-    HealthCheck check = new HealthCheck(client, properties.healthTimeout());
+  HealthIndicator kvorumHealthIndicator(
+      KvorumClient client,
+      KvorumProperties properties,
+      Optional<LocalMember> member,
+      Optional<LeaderElection> election) {
+    HealthCheck check = new HealthCheck(client, properties.healthTimeout(), member, election);
     return () -> check.failure().map(Health::down).orElseGet(Health::up).build();
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.spring;
 
 import io.kvorum.client.KvorumClient;
+import java.util.Optional;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
@@ -16,8 +17,12 @@ final class Boot4HealthConfiguration {
   @Bean
   @ConditionalOnEnabledHealthIndicator("kvorum")
   @ConditionalOnMissingBean(name = "kvorumHealthIndicator")
-  HealthIndicator kvorumHealthIndicator(KvorumClient client, KvorumProperties properties) {
-    HealthCheck check = new HealthCheck(client, properties.healthTimeout());
+  HealthIndicator kvorumHealthIndicator(
+      KvorumClient client,
+      KvorumProperties properties,
+      Optional<LocalMember> member,
+      Optional<LeaderElection> election) {
+    HealthCheck check = new HealthCheck(client, properties.healthTimeout(), member, election);
     return () -> check.failure().map(Health::down).orElseGet(Health::up).build();
   }
 }

@@ -10,16 +10,37 @@ import java.time.Duration;
 import java.util.Optional;
 
 /// Checks that a cluster is reachable and has a quorum, with a linearizable read of the key
-/// `health`, as `etcdctl endpoint health` does.
+/// `health`, as `etcdctl endpoint health` does. The instance's member must be running too, and its
+/// campaign must not have failed for good.
 final class HealthCheck {
   private final KeyValueReader<String, Bytes> store;
+  private final Optional<LocalMember> member;
+  private final Optional<LeaderElection> election;
 
-  HealthCheck(KvorumClient client, Duration timeout) {
-    store = client.withTimeout(timeout).store(Codec.bytes());
+  HealthCheck(
+      KvorumClient client,
+      Duration timeout,
+      Optional<LocalMember> member,
+      Optional<LeaderElection> election) {
+    this.store = client.withTimeout(timeout).store(Codec.bytes());
+    this.member = member;
+    this.election = election;
   }
 
   /// Runs the check, and returns why it failed, or empty if it passed.
-  Optional<ClientException> failure() {
+  Optional<Throwable> failure() {
+    return member
+        .filter(local -> !local.isRunning())
+        .map(
+            local ->
+                local
+                    .failure()
+                    .orElse(new IllegalStateException("the embedded member is starting")))
+        .or(() -> election.flatMap(LeaderElection::failure))
+        .or(this::readFailure);
+  }
+
+  private Optional<ClientException> readFailure() {
     try {
       store.get("health");
       return Optional.empty();

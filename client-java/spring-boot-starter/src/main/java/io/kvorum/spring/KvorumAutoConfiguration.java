@@ -3,25 +3,49 @@ package io.kvorum.spring;
 import io.kvorum.client.CallListener;
 import io.kvorum.client.ClientBuilder;
 import io.kvorum.client.KvorumClient;
+import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
 
 /// Creates a [KvorumClient] from the `kvorum.*` properties, unless the application defines its own.
 /// The client connects in the background, so the application starts even if the cluster is down. It
 /// reports to the application's [CallListener] bean, if there is one.
+///
+/// Depending on the properties, it also creates the [LocalMember] and the [LeaderElection].
 @AutoConfiguration
 @EnableConfigurationProperties(KvorumProperties.class)
+@Import({IntegrationConfiguration.class, MetricsConfiguration.class})
 public final class KvorumAutoConfiguration {
   KvorumAutoConfiguration() {}
 
+  /// Declared before the connection details, so that its condition sees only the application's.
+  @Bean(initMethod = "start", destroyMethod = "close")
+  @Lazy(false)
+  @ConditionalOnMissingBean(KvorumConnectionDetails.class)
+  @Conditional(OnLocalMemberCondition.class)
+  LocalMember kvorumLocalMember(KvorumProperties properties, ApplicationEventPublisher events) {
+    return new LocalMember(properties.localMember().orElseThrow(), properties.embedded(), events);
+  }
+
+  /// @param unusedMember makes Spring start the member before the client, and close it afterward
   @Bean
   @ConditionalOnMissingBean
   KvorumConnectionDetails kvorumConnectionDetails(
-      KvorumProperties properties, ObjectProvider<SslBundles> sslBundles) {
+      KvorumProperties properties,
+      ObjectProvider<SslBundles> sslBundles,
+      Optional<LocalMember> unusedMember) {
     return new PropertiesConnectionDetails(properties, sslBundles);
   }
 
@@ -38,6 +62,24 @@ public final class KvorumAutoConfiguration {
             .sessionTtl(properties.sessionTtl())
             .maxResponseBytes(Math.toIntExact(properties.maxResponseSize().toBytes()));
     callListener.ifAvailable(builder::callListener);
+    if (properties.namespace() != null) {
+      builder.namespace(properties.namespace());
+    }
     return builder.build();
+  }
+
+  @Bean
+  @ConditionalOnProperty("kvorum.election")
+  LeaderElection kvorumLeaderElection(
+      KvorumClient client,
+      KvorumProperties properties,
+      ObjectProvider<LeaderElection.Observer> observers) {
+    return new LeaderElection(client, properties, observers.stream().toList());
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static LeaderOnlyPostProcessor kvorumLeaderOnlyPostProcessor(ApplicationContext beans) {
+    return new LeaderOnlyPostProcessor(beans);
   }
 }

@@ -1,15 +1,24 @@
 package io.kvorum.spring;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.Assert;
+import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 /// The `kvorum.*` configuration properties. IDEs show their descriptions as plain text.
 ///
-/// @param endpoints Addresses of the members, each a host, a host and port, or a URL.
+/// @param endpoints Addresses of the members, each a host, a host and port, or a URL. If set, the
+///   embedded cluster is not used. If neither is set, the client connects to localhost:2379.
+/// @param namespace Prefix for all keys, locks, semaphores, and elections.
 /// @param discoverMembers Whether to also use the URLs that the members advertise.
 /// @param sslBundle Name of the SSL bundle with the trusted CAs and any client certificate.
 /// @param serverName Name that the servers' certificates must have, instead of each endpoint's
@@ -22,9 +31,16 @@ import org.springframework.util.unit.DataSize;
 /// @param sessionTtl How long the cluster retains the locks of an unresponsive client.
 /// @param maxResponseSize Size of the largest response that the client accepts.
 /// @param healthTimeout How long the health indicator waits for the cluster.
+/// @param instanceName Name of this instance among the embedded members and in the election. The
+///   default is the host name, up to its first dot.
+/// @param election Name of the election that this instance campaigns in.
+/// @param shutdownTimeout How long a leader that shuts down waits for its running methods before it
+///   interrupts them.
+/// @param embedded The cluster that the application's instances form among themselves.
 @ConfigurationProperties("kvorum")
 record KvorumProperties(
-    @DefaultValue("localhost:2379") List<String> endpoints,
+    @DefaultValue List<String> endpoints,
+    @Nullable String namespace,
     boolean discoverMembers,
     @Nullable String sslBundle,
     @Nullable String serverName,
@@ -35,7 +51,72 @@ record KvorumProperties(
     @DefaultValue("10s") Duration timeout,
     @DefaultValue("10s") Duration sessionTtl,
     @DefaultValue("64MB") DataSize maxResponseSize,
-    @DefaultValue("2s") Duration healthTimeout) {
+    @DefaultValue("2s") Duration healthTimeout,
+    @Nullable String instanceName,
+    @Nullable String election,
+    @DefaultValue("10s") Duration shutdownTimeout,
+    @DefaultValue Embedded embedded) {
+
+  /// @param members Instances that run a member, each as host, host:port, or either of them after
+  ///   "name=". The name defaults to the host up to its first dot, and the client port to 2379. The
+  ///   peer port is the next one.
+  /// @param dataDirectory Directory for this instance's member.
+  /// @param listenAddress Local address to listen on, such as 0.0.0.0, instead of the member's
+  ///   host.
+  /// @param startupTimeout How long startup waits for the member, which then continues to start in
+  ///   the background.
+  /// @param historyRetention Age at which history is compacted.
+  /// @param tls PEM files for mutual TLS between all instances.
+  /// @param settings Further server flags, by their names without the leading dashes.
+  record Embedded(
+      @DefaultValue List<String> members,
+      @Nullable String dataDirectory,
+      @Nullable String listenAddress,
+      @DefaultValue("30s") Duration startupTimeout,
+      @DefaultValue("1h") Duration historyRetention,
+      @Nullable Tls tls,
+      @DefaultValue Map<String, String> settings) {
+
+    /// @throws IllegalArgumentException if an entry is malformed, or two have the same name
+    List<MemberAddress> addresses() {
+      return MemberAddress.parseAll(members, tls == null ? "http" : "https");
+    }
+  }
+
+  /// @param certificate Path of this instance's certificate, for use as both server and client.
+  /// @param privateKey Path of the certificate's private key.
+  /// @param trustedCas Path of the CAs that issue the instances' certificates.
+  record Tls(String certificate, String privateKey, String trustedCas) {
+    Tls {
+      Assert.isTrue(
+          Stream.of(certificate, privateKey, trustedCas).allMatch(StringUtils::hasText),
+          "kvorum.embedded.tls requires certificate, private-key, and trusted-cas");
+    }
+  }
+
+  boolean usesEmbeddedCluster() {
+    return endpoints.isEmpty() && !embedded.members().isEmpty();
+  }
+
+  /// Returns this instance's entry in the list of members, unless it is only a client.
+  Optional<MemberAddress> localMember() {
+    if (!usesEmbeddedCluster()) {
+      return Optional.empty();
+    }
+    String name = effectiveInstanceName();
+    return embedded.addresses().stream().filter(member -> member.name().equals(name)).findAny();
+  }
+
+  String effectiveInstanceName() {
+    if (instanceName != null) {
+      return instanceName;
+    }
+    try {
+      return MemberAddress.firstLabel(InetAddress.getLocalHost().getHostName());
+    } catch (UnknownHostException e) {
+      throw new IllegalStateException("the host name is unknown; set kvorum.instance-name", e);
+    }
+  }
 
   /// Omits the secrets, which a record would print.
   @Override

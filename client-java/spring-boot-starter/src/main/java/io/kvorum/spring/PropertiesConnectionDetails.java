@@ -2,11 +2,17 @@ package io.kvorum.spring;
 
 import io.kvorum.client.ClientBuilder;
 import io.kvorum.client.KvorumClient;
+import java.lang.System.Logger.Level;
+import java.nio.file.Path;
+import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.ssl.SslBundles;
 
 /// Takes the connection details from the configuration properties.
 final class PropertiesConnectionDetails implements KvorumConnectionDetails {
+  private static final System.Logger log =
+      System.getLogger(PropertiesConnectionDetails.class.getName());
+
   private final KvorumProperties properties;
   private final ObjectProvider<SslBundles> sslBundles;
 
@@ -17,12 +23,37 @@ final class PropertiesConnectionDetails implements KvorumConnectionDetails {
 
   @Override
   public ClientBuilder clientBuilder() {
-    ClientBuilder builder = KvorumClient.builder(String.join(",", properties.endpoints()));
+    ClientBuilder builder =
+        properties.usesEmbeddedCluster() ? embeddedCluster() : externalCluster();
     if (properties.discoverMembers()) {
       builder.discoverMembers();
     }
     configureTls(builder);
     configureCredentials(builder);
+    return builder;
+  }
+
+  private ClientBuilder externalCluster() {
+    List<String> endpoints = properties.endpoints();
+    return KvorumClient.builder(endpoints.isEmpty() ? "localhost" : String.join(",", endpoints));
+  }
+
+  private ClientBuilder embeddedCluster() {
+    if (properties.localMember().isEmpty()) {
+      log.log(
+          Level.INFO,
+          properties.effectiveInstanceName()
+              + " is not in kvorum.embedded.members, so it is only a client");
+    }
+    ClientBuilder builder =
+        KvorumClient.builder(
+            properties.embedded().addresses().stream().map(MemberAddress::clientUrl).toList());
+    KvorumProperties.Tls tls = properties.embedded().tls();
+    if (tls != null) {
+      builder
+          .trustedCertificates(Path.of(tls.trustedCas()))
+          .certificate(Path.of(tls.certificate()), Path.of(tls.privateKey()));
+    }
     return builder;
   }
 

@@ -8,6 +8,7 @@ import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.KvorumClient;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class HealthCheckTest {
@@ -32,6 +33,7 @@ class HealthCheckTest {
               }
               return proxy; // Every other method that the check calls returns a view.
             });
-    return new HealthCheck((KvorumClient) client, Duration.ofSeconds(2));
+    return new HealthCheck(
+        (KvorumClient) client, Duration.ofSeconds(2), Optional.empty(), Optional.empty());
   }
 }

@@ -66,6 +66,31 @@ class KvorumAutoConfigurationIT {
   }
 
   @Test
+  void namespace_put_prefixesTheKey(Kvorum kvorum) {
+    runner
+        .withPropertyValues("kvorum.endpoints=" + endpoint(kvorum), "kvorum.namespace=billing/")
+        .run(context -> context.getBean(KvorumClient.class).put("key", "value"));
+
+    try (KvorumClient client = KvorumClient.connect(kvorum.endpoints())) {
+      assertThat(client.get("billing/key")).isPresent();
+    }
+  }
+
+  @Test
+  void endpointsAndMembers_contextStarted_usesOnlyTheEndpoints(Kvorum kvorum) {
+    runner
+        .withPropertyValues(
+            "kvorum.endpoints=" + endpoint(kvorum),
+            "kvorum.instance-name=a",
+            "kvorum.embedded.members=a=localhost:1")
+        .run(
+            context -> {
+              assertThat(context).doesNotHaveBean(LocalMember.class);
+              assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue();
+            });
+  }
+
+  @Test
   void ownClientBean_contextStarted_isTheOnlyClient(Kvorum kvorum) {
     runner
         .withBean("own", KvorumClient.class, () -> KvorumClient.connect(kvorum.endpoints()))
@@ -86,7 +111,8 @@ class KvorumAutoConfigurationIT {
         .withUserConfiguration(Containers.class)
         .withBean(WithoutDocker.class, () -> new WithoutDocker(endpoint(kvorum)))
         .withPropertyValues(
-            "kvorum.endpoints=https://localhost:1",
+            "kvorum.instance-name=a",
+            "kvorum.embedded.members=a=localhost:1",
             "kvorum.ssl-bundle=production",
             "kvorum.username=alice",
             "kvorum.password=secret")
