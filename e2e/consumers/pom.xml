@@ -17,6 +17,7 @@
   <properties>
     <!-- This module is not published. -->
     <maven.install.skip>true</maven.install.skip>
+    <example.faults.skip>true</example.faults.skip>
   </properties>
 
   <dependencies>
@@ -54,6 +55,25 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-invoker-plugin</artifactId>
         <version>${invoker-plugin.version}</version>
+        <configuration>
+          <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
+          <settingsFile>${project.basedir}/settings.xml</settingsFile>
+          <mergeUserSettings>true</mergeUserSettings>
+          <goals>
+            <goal>--fail-at-end</goal>
+            <goal>verify</goal>
+          </goals>
+          <!-- .ci/run sets jdk17.home and jdk21.home. -->
+          <javaHome>${jdk21.home}</javaHome>
+          <!-- That JDK may not have the CAs that a repository mirror requires. -->
+          <mavenOpts>-Djavax.net.ssl.trustStore=${java.home}/lib/security/cacerts</mavenOpts>
+          <properties>
+            <jdk17.home>${jdk17.home}</jdk17.home>
+            <kvorum.version>${project.version}</kvorum.version>
+          </properties>
+          <streamLogsOnFailures>true</streamLogsOnFailures>
+          <timeoutInSeconds>1200</timeoutInSeconds>
+        </configuration>
         <executions>
           <execution>
             <goals>
@@ -66,27 +86,36 @@
                 <pomInclude>projects/pom.xml</pomInclude>
               </pomIncludes>
               <cloneProjectsTo>${project.build.directory}/build</cloneProjectsTo>
-              <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
-              <settingsFile>${project.basedir}/settings.xml</settingsFile>
-              <mergeUserSettings>true</mergeUserSettings>
-              <goals>
-                <goal>--fail-at-end</goal>
-                <goal>verify</goal>
-              </goals>
-              <!-- .ci/run sets jdk17.home and jdk21.home. -->
-              <javaHome>${jdk21.home}</javaHome>
-              <!-- That JDK may not have the CAs that a repository mirror requires. -->
-              <mavenOpts>-Djavax.net.ssl.trustStore=${java.home}/lib/security/cacerts</mavenOpts>
+            </configuration>
+          </execution>
+          <execution>
+            <id>example</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <projectsDirectory>${project.basedir}/../../client-java/examples</projectsDirectory>
+              <pomIncludes>
+                <pomInclude>spring-cluster/pom.xml</pomInclude>
+              </pomIncludes>
+              <cloneProjectsTo>${project.build.directory}/examples</cloneProjectsTo>
               <properties>
-                <jdk17.home>${jdk17.home}</jdk17.home>
                 <kvorum.version>${project.version}</kvorum.version>
+                <skipITs>${example.faults.skip}</skipITs>
               </properties>
-              <streamLogsOnFailures>true</streamLogsOnFailures>
-              <timeoutInSeconds>1200</timeoutInSeconds>
             </configuration>
           </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>soak</id>
+      <properties>
+        <example.faults.skip>false</example.faults.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>
