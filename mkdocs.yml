@@ -53,6 +53,7 @@ nav:
       - develop/etcd-clients.md
       - develop/java-client.md
       - develop/spring.md
+      - develop/coming-from.md
       - develop/transactions.md
       - develop/watches.md
       - develop/leases.md
