@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs three executable jars through faults. Each document records the token and the instance that
 /// wrote it, so two tokens that were valid at once would show as a number that was issued twice, or
 /// as a token that decreases.
-@Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 class FaultsIT {
   @TempDir private Path directory;
   private final List<Instance> instances = new ArrayList<>();
@@ -68,9 +68,9 @@ class FaultsIT {
     assertThat(client.scan("invoices/").keys().toList()).containsAll(acknowledged);
   }
 
-  private void killTheLeader() throws IOException {
+  private void killTheLeader() throws IOException, InterruptedException {
     Instance leader = leader();
-    var pending = holdTheLock(leader);
+    var pending = freezeWhileRendering(leader);
     leader.kill();
     record(pending);
     work(allBut(leader));
@@ -79,14 +79,14 @@ class FaultsIT {
     awaitHealthy(leader);
   }
 
+  /// The others reuse the number of the frozen instance's invoice, which it then tries to write.
   private void freezeTheLeader() throws IOException, InterruptedException {
     Instance leader = leader();
-    var pending = holdTheLock(leader);
-    leader.signal("STOP");
+    var pending = freezeWhileRendering(leader);
     work(allBut(leader));
 
     leader.signal("CONT");
-    System.out.println("the frozen lock holder's invoice was accepted: " + record(pending));
+    assertThat(record(pending)).as("the stale invoice was acknowledged").isFalse();
     awaitHealthy(leader);
     work(instances);
   }
@@ -145,11 +145,23 @@ class FaultsIT {
         });
   }
 
-  /// Requests an invoice, and returns while the instance is most likely still rendering it.
-  private CompletableFuture<HttpResponse<String>> holdTheLock(Instance instance) {
-    var response = instance.send("POST", "/invoices");
-    awaitTrue(() -> client.count("locks/invoices/") > 0 || response.isDone());
-    return response;
+  /// Requests an invoice, and freezes the instance after it has chosen the number and before it has
+  /// written the invoice. Tries again if the signal comes too late.
+  private CompletableFuture<HttpResponse<String>> freezeWhileRendering(Instance instance)
+      throws IOException, InterruptedException {
+    while (true) {
+      long issued = await(() -> client.count("invoices/"));
+      String rendering = "rendering invoices/%08d".formatted(issued + 1);
+      int logLength = instance.log().length();
+      var response = instance.send("POST", "/invoices");
+      awaitTrue(() -> instance.log().indexOf(rendering, logLength) >= 0 || response.isDone());
+      instance.signal("STOP");
+      if (!response.isDone() && await(() -> client.count("invoices/")) == issued) {
+        return response;
+      }
+      instance.signal("CONT");
+      record(response);
+    }
   }
 
   /// Waits for the response, and returns whether it acknowledged an invoice.

@@ -44,6 +44,7 @@ final class Instance {
                 "--kvorum.embedded.members=" + members,
                 "--kvorum.embedded.data-directory=" + dataDirectory,
                 "--kvorum.session-ttl=5s",
+                "--billing.pages=30",
                 "--billing.statement-interval=50ms")
             .redirectErrorStream(true)
             .redirectOutput(Redirect.appendTo(log.toFile()));
