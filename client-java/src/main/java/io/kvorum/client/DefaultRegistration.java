@@ -33,8 +33,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a key in existence. An attempt watches the key, grants the lease, and puts the key. Any
-/// failure, a new value, the key's deletion or detachment, or the loss of the lease leads to
-/// another attempt.
+/// failure, a new value, the key's deletion or detachment, a reconnect, or the loss of the lease
+/// leads to another attempt.
 ///
 /// All attempts use one lease ID, which the client chooses. That makes each step idempotent, so an
 /// unknown outcome needs no special care. It also lets a single revocation both delete the key and
@@ -242,6 +242,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
     private int failures;
     private @Nullable Watcher watcher;
     private long seenRevision; // of the newest version, which the watch or the write has reported
+    private boolean hasStartedWriting;
     private boolean abandoned;
 
     Attempt(int failures) {
@@ -270,6 +271,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
     }
 
     private void putKey(long knownRevision) {
+      hasStartedWriting = true;
       keepAlive = runtime.rpc().lease().keepAlive(leaseId, ttl); // replaces the previous one
       then(keepAlive.lost(), this::onError);
       then(writer.kv().txn(writeAndRead(knownRevision)), this::onWritten);
@@ -339,6 +341,14 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
     @Override
     public void onDisconnect(RpcException cause) {
       lastFailure = runtime.translate(cause);
+    }
+
+    /// A cluster that was restored can have the lease without the key, and reports no deletion.
+    @Override
+    public void onReconnect() {
+      if (hasStartedWriting) {
+        retry();
+      }
     }
 
     @Override

@@ -23,6 +23,12 @@ public interface CoordinationStore {
   /// might have been compacted. Canceling the future cancels the watches.
   CompletableFuture<Long> awaitChange(List<WatchSpec> watches);
 
+  /// Like [#awaitChange], but also completes with 0 when a watch resumes on a new connection. The
+  /// cluster might have been restored meanwhile, which changes keys without any event.
+  default CompletableFuture<Long> awaitChangeOrReconnect(List<WatchSpec> watches) {
+    return awaitChange(watches);
+  }
+
   /// Whether a request that failed with this error might succeed on retry.
   boolean isRetryable(Throwable failure);
 

@@ -170,7 +170,8 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
   /// A request that arrives late has no effect once the key has reached the front, because one of
   /// its predecessors is then gone.
   private void leaveIfStillWaiting() {
-    if (released || predecessors.isEmpty()) {
+    // A restore can put released keys back ahead of a holder.
+    if (released || acquired.isDone() || predecessors.isEmpty()) {
       return;
     }
     if (predecessors.size() > MAX_GUARDED_PREDECESSORS) {

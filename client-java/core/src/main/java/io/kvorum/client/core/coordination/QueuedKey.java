@@ -156,7 +156,8 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
       Contender contender,
       RequestSequencer sequencer,
       Listener listener) {
-    if (queue.isEmpty() || queue.get(0).getCreateRevision() != createRevision) {
+    // A restored cluster can reuse the create revision for another key.
+    if (queue.stream().noneMatch(kv -> of(name, kv).equals(this))) {
       listener.onLost(LockLostException.keyDeleted());
       return;
     }
@@ -179,7 +180,7 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
             .map(watch -> watch.from(header.getRevision() + 1))
             .toList();
     sequencer.submit(
-        coordinationStore -> coordinationStore.awaitChange(deletions),
+        coordinationStore -> coordinationStore.awaitChangeOrReconnect(deletions),
         revision -> track(contender, sequencer, listener),
         listener::onLost);
   }

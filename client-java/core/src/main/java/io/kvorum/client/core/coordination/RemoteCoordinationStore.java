@@ -41,12 +41,28 @@ final class RemoteCoordinationStore implements CoordinationStore {
 
   @Override
   public CompletableFuture<Long> awaitChange(List<WatchSpec> watches) {
+    return await(watches, /* endsOnReconnect= */ false);
+  }
+
+  @Override
+  public CompletableFuture<Long> awaitChangeOrReconnect(List<WatchSpec> watches) {
+    return await(watches, /* endsOnReconnect= */ true);
+  }
+
+  private CompletableFuture<Long> await(List<WatchSpec> watches, boolean endsOnReconnect) {
     CompletableFuture<Long> firstChange = new CompletableFuture<>();
     WatchObserver listener =
         new WatchObserver() {
           @Override
           public void onEvents(List<Event> events) {
             firstChange.complete(events.get(0).getKv().getModRevision());
+          }
+
+          @Override
+          public void onReconnect() {
+            if (endsOnReconnect) {
+              firstChange.complete(0L);
+            }
           }
 
           @Override
