@@ -7,6 +7,9 @@ import java.util.Optional;
 ///
 /// Callers wait as in [KvorumClient#tryLock]. Acquiring fails with the reason `INVALID_ARGUMENT` if
 /// someone in the queue specified a different number of permits.
+///
+/// With more than 100 permits, a caller whose wait ends leaves the queue without checking its
+/// position again, so it can miss a permit that has just been released.
 public interface DistributedSemaphore {
   /// Acquires a permit that is released automatically if this process dies.
   ///
