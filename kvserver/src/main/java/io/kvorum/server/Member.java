@@ -1,119 +1,49 @@
 package io.kvorum.server;
 
 import static io.kvorum.server.MemberHost.CLOCK;
+import static io.kvorum.server.MemberThreads.TICK_MILLIS;
 import static io.kvorum.server.config.Settings.AUDIT_LOG;
-import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
-import static io.kvorum.server.config.Settings.BCRYPT_COST;
 import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
-import static io.kvorum.server.config.Settings.COMPACT_HASH_CHECK_TIME;
-import static io.kvorum.server.config.Settings.CORRUPT_CHECK_TIME;
-import static io.kvorum.server.config.Settings.DIVERGENCE_CHECK_INTERVAL;
 import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 import static io.kvorum.server.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.config.Settings.FEATURE_GATES;
 import static io.kvorum.server.config.Settings.FORMATION_RECORD;
 import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
-import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
-import static io.kvorum.server.config.Settings.MAX_LEARNERS;
-import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
-import static io.kvorum.server.config.Settings.RESERVE_DISK_SPACE;
-import static io.kvorum.server.config.Settings.SCRUB_INTERVAL;
-import static io.kvorum.server.config.Settings.STRICT_RECONFIG_CHECK;
 
-import io.grpc.BindableService;
-import io.grpc.ServerInterceptors;
 import io.kvorum.backup.OnlineBackupSource;
-import io.kvorum.backup.archive.Archiver;
 import io.kvorum.common.DirectoryChangedException;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.data.MemberStorage;
-import io.kvorum.replica.data.UndoWindowTrimmer;
-import io.kvorum.replica.integrity.CheckIntervals;
-import io.kvorum.replica.integrity.CorruptAlarm;
-import io.kvorum.replica.integrity.CorruptionLatch;
-import io.kvorum.replica.integrity.DivergenceMonitor;
-import io.kvorum.replica.integrity.Scrubber;
-import io.kvorum.replica.lease.ForwardingLessor;
-import io.kvorum.replica.lease.LocalLessor;
 import io.kvorum.replica.limits.HeapLimits;
-import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.replica.maintenance.AlarmDisarmer;
-import io.kvorum.replica.maintenance.AutoCompactor;
-import io.kvorum.replica.maintenance.CompactionPolicy;
-import io.kvorum.replica.maintenance.QuotaCompactor;
 import io.kvorum.replica.maintenance.StorageQuota;
-import io.kvorum.replica.membership.ClusterVersionMonitor;
-import io.kvorum.replica.membership.LearnerPromoter;
-import io.kvorum.replica.membership.ReconfigurationChecks;
-import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.membership.VersionJson;
-import io.kvorum.replica.peer.PeerBroadcaster;
-import io.kvorum.replica.peer.PeerConnectionTracker;
-import io.kvorum.replica.peer.PeerRpc;
-import io.kvorum.replica.read.LinearizableReads;
-import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.admin.AdminService;
-import io.kvorum.server.admin.clients.ClientInspector;
-import io.kvorum.server.admin.doctor.ClusterMonitor;
-import io.kvorum.server.admin.doctor.Doctor;
 import io.kvorum.server.admin.doctor.HealthReporter;
-import io.kvorum.server.admin.doctor.HistorySourceMonitor;
-import io.kvorum.server.admin.inspect.StoreInspector;
-import io.kvorum.server.admission.ReadBudget;
 import io.kvorum.server.adoption.Adoption;
 import io.kvorum.server.audit.AuditLog;
-import io.kvorum.server.auth.AuthService;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.bootstrap.FormationGuard;
 import io.kvorum.server.bootstrap.StartupProgressLogger;
-import io.kvorum.server.cluster.ClusterService;
-import io.kvorum.server.cluster.LeaderPriorityGuard;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.http.DebugVars;
 import io.kvorum.server.http.MemberProbes;
-import io.kvorum.server.kv.KvService;
-import io.kvorum.server.lease.LeaseService;
 import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.lifecycle.ServerState;
-import io.kvorum.server.lock.CoordinationServices;
-import io.kvorum.server.maintenance.MaintenanceService;
 import io.kvorum.server.metrics.ServerMetrics;
 import io.kvorum.server.net.ListenerSpec;
-import io.kvorum.server.repair.RepairSource;
 import io.kvorum.server.replacement.AutoReplace;
-import io.kvorum.server.rpc.AccessControl;
-import io.kvorum.server.rpc.ClientServices;
-import io.kvorum.server.rpc.DiskSpaceGuard;
-import io.kvorum.server.rpc.KeySizeLimiter;
-import io.kvorum.server.rpc.ReadIndexBarrier;
 import io.kvorum.server.rpc.ReadinessInterceptor;
-import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.ServiceContext;
-import io.kvorum.server.rpc.WriteExecutor;
 import io.kvorum.server.standby.Standby;
-import io.kvorum.server.standby.StandbyLimits;
-import io.kvorum.server.standby.StandbyService;
-import io.kvorum.server.watch.WatchService;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -121,26 +51,20 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 
-/// A running cluster member. This file is the whole assembly, in order:
+/// A running cluster member. It is assembled in this order:
 ///
 /// ```
 /// constructor            files, threads, watches, and the Replica (Raft, the applier, the peers)
-/// buildClusterServices   what the member does for its cluster: leases, integrity, health, versions
-/// buildClientApi         the gRPC services and their request pipeline
+/// ClusterServices        what the member does for its cluster: leases, integrity, health, versions
+/// ClientApi              the gRPC services and their request pipeline
 /// start                  replay, attach to the MemberHost, catch up, check, warm up, serve
-/// scheduleMaintenance    compaction, backups, and the recovery from a full store
+/// ScheduledMaintenance   compaction, the archive, and the recovery from a full store
 /// ```
 ///
 /// Components are closed in reverse order, including when startup fails partway. An application can
 /// embed several members. They share only JVM-wide resources: memory, logging and native libraries.
 final class Member implements AutoCloseable {
-  private static final long TICK_MILLIS = 100;
-  private static final long SLOW_TICK_MILLIS = 1000;
-  private static final long ARCHIVE_FLUSH_SECONDS = 2;
-
   private final MemberHost host;
   private final MemberConfig config;
   private final ServerMetrics metrics;
@@ -152,7 +76,6 @@ final class Member implements AutoCloseable {
   private final WatchHub watches;
   private final Replica replica;
   private final StorageQuota quota;
-  private final OnlineBackupSource backups;
   private final StartupChecks checks;
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private Shutdown shutdown = Shutdown.FAILED_START; // confined to the thread that closes
@@ -162,20 +85,6 @@ final class Member implements AutoCloseable {
     GRACEFUL,
     CRASH
   }
-
-  /// The cluster services on which the client API builds.
-  private record ClusterServices(
-      PeerBroadcaster broadcaster,
-      ForwardingLessor lessor,
-      ReconfigurationValidator validator,
-      LearnerPromoter promoter,
-      Scrubber scrubber,
-      HealthReporter health,
-      ClusterMonitor monitor,
-      DiskSpaceGuard diskGuard,
-      LeaderPriorityGuard priorityGuard,
-      Standby standby,
-      List<LongConsumer> ticks) {}
 
   /// Starts a member and blocks until it is serving clients, which may require waiting for a
   /// quorum. Interrupt the calling thread to abort.
@@ -187,7 +96,7 @@ final class Member implements AutoCloseable {
   static Member start(MemberHost host, MemberResources resources) throws StartupException {
     try {
       Member member = new Member(host, resources);
-      member.start(member.buildClusterServices());
+      member.start();
       return member;
     } catch (Throwable failure) {
       try (resources) {
@@ -218,7 +127,6 @@ final class Member implements AutoCloseable {
                 CLOCK));
     this.replica = new Replica(host, storage, watches, CLOCK, resources);
     this.quota = new StorageQuota(config.quotaBytes().orElse(-1), store::sizeBytes);
-    this.backups = new OnlineBackupSource(store, storage.tempDirectory());
     this.checks = new StartupChecks(config, replica);
   }
 
@@ -227,7 +135,7 @@ final class Member implements AutoCloseable {
         StartupProgressLogger.begin("the data directory to be opened or bootstrapped");
     try (wait) {
       LogOptions options = host.logOptions().withListener(metrics.walListener());
-      Adoption.run(config, host.peers, host.lifecycle, options, minLeaseTtlSeconds());
+      Adoption.run(config, host.peers, host.lifecycle, options, config.minLeaseTtlSeconds());
       return host.autoReplace.isPresent()
           ? host.autoReplace.get().open(host.storeOptions(), options)
           : Bootstrapper.open(config, host.storeOptions(), options, host.lifecycle);
@@ -250,309 +158,11 @@ final class Member implements AutoCloseable {
     }
   }
 
-  private ClusterServices buildClusterServices() {
-    MemberId self = replica.self();
-    long nowNanos = CLOCK.getAsLong();
-    Supplier<RaftStatus> raft = replica.raft()::status;
-    Supplier<ClusterState> cluster = replica::clusterState;
-    PeerRpc rpc = replica.peers().rpc();
-    PeerConnectionTracker connections = replica.peers().connections();
-    var broadcaster = new PeerBroadcaster(self, rpc, cluster);
-
-    LocalLessor localLessor = replica.applier().lessor(raft, replica.reads()::whenReady);
-    ForwardingLessor.serve(rpc, localLessor);
-    var lessor =
-        new ForwardingLessor(
-            localLessor, rpc, raft, ForwardingLessor.Limits.of(config.requestTimeout()), CLOCK);
-
-    var validator =
-        new ReconfigurationValidator(
-            self,
-            config.get(STRICT_RECONFIG_CHECK)
-                ? ReconfigurationChecks.STRICT
-                : ReconfigurationChecks.OFF,
-            config.get(MAX_LEARNERS),
-            cluster,
-            connections);
-    var versions =
-        new ClusterVersionMonitor(
-            config.get(ETCD_VERSION), cluster, raft, broadcaster, replica.proposals());
-
-    Runnable freeSpace = config.get(RESERVE_DISK_SPACE) ? store::flushAsync : () -> {};
-    var disks =
-        new DiskSpaceMonitor(
-            storage.directory(),
-            store::sizeBytes,
-            freeSpace,
-            threads.pools().background(),
-            nowNanos);
-    var undoWindow =
-        new UndoWindowTrimmer(
-            store,
-            config.undoWindow(),
-            disks::dataSpace,
-            InstantSource.system(),
-            threads.pools().background(),
-            nowNanos);
-    var diskGuard = new DiskSpaceGuard(self, replica.transfers(), host.actions, nowNanos);
-    var priorityGuard = new LeaderPriorityGuard(self, replica.transfers(), host.actions);
-    var standby =
-        new Standby(
-            config,
-            storage,
-            new Standby.Replication(
-                replica.proposals(), cluster, replica::isLeader, diskGuard::rejectsGrowth),
-            host.hooks.tune(StandbyLimits.DEFAULT),
-            CLOCK,
-            resources);
-    var sources =
-        new HealthReporter.Sources(
-            host.lifecycle::state,
-            store,
-            raft,
-            cluster,
-            replica.disk(),
-            disks,
-            connections,
-            replica.transfers(),
-            standby::status,
-            undoWindow::report,
-            InstantSource.system());
-    var health = new HealthReporter(config, sources, metrics.health(), broadcaster);
-    var monitor =
-        new ClusterMonitor(
-            self,
-            health,
-            (voters, now) -> {
-              if (config.get(RESERVE_DISK_SPACE)) {
-                diskGuard.onReports(voters, now);
-              }
-              priorityGuard.onReports(voters, now);
-            },
-            nowNanos);
-    metrics.health().register(diskGuard);
-    metrics.register(monitor, disks);
-
-    CheckIntervals intervals =
-        CheckIntervals.of(
-            config.get(DIVERGENCE_CHECK_INTERVAL),
-            config.get(SCRUB_INTERVAL),
-            config.get(CORRUPT_CHECK_TIME),
-            config.get(FEATURE_GATES).isEnabled("CompactHashCheck")
-                ? config.get(COMPACT_HASH_CHECK_TIME)
-                : Duration.ZERO);
-    var divergence =
-        new DivergenceMonitor(
-            new DivergenceMonitor.Sources(
-                self,
-                replica.applier()::stateHashes,
-                this::voters,
-                broadcaster,
-                storage.snapshots().witness(),
-                threads.pools().background()),
-            new DivergenceMonitor.Options(intervals.comparison(), config.isAutoRepairEnabled()),
-            new CorruptAlarm(cluster, replica.proposals()),
-            resources::fail,
-            nowNanos);
-    replica.setSnapshotGate(divergence::whenSnapshotAllowed);
-    var promoter =
-        new LearnerPromoter(
-            replica.raft(),
-            cluster,
-            connections,
-            replica.proposals(),
-            host.actions,
-            divergence::isDisputed);
-    var scrubber =
-        new Scrubber(
-            storage,
-            divergence,
-            new CorruptionLatch(
-                self,
-                this::voters,
-                (peer, time) -> connections.isConnectedFor(peer, time) && !divergence.isCopy(peer),
-                resources::fail),
-            intervals,
-            new Scrubber.Sources(
-                cluster, () -> disks.dataSpace().isNearlyFull(), CLOCK, InstantSource.system()),
-            resources::fail);
-    resources.add(scrubber);
-    new RepairSource(
-            raft, cluster, replica.peers(), replica.snapshots().sender(), scrubber::verifySource)
-        .register();
-    metrics.register(divergence, scrubber);
-
-    List<LongConsumer> ticks =
-        List.of(
-            lessor::tick,
-            divergence::tick,
-            now -> scrubber.tick(),
-            versions::tick,
-            promoter::tick,
-            health::tick,
-            disks::tick,
-            undoWindow::tick,
-            monitor::tick);
-    return new ClusterServices(
-        broadcaster,
-        lessor,
-        validator,
-        promoter,
-        scrubber,
-        health,
-        monitor,
-        diskGuard,
-        priorityGuard,
-        standby,
-        ticks);
-  }
-
-  private Set<MemberId> voters() {
-    return ClusterState.toConfiguration(replica.clusterState().membership().getMembersList())
-        .voters();
-  }
-
-  private ListenerSpec.GrpcServices buildClientApi(
-      ClusterServices cluster, ReadinessInterceptor readiness) throws IOException {
-    RequestSizes sizes = config.requestSizes();
-    int maxTxnOps = config.get(MAX_TXN_OPS);
-    TokenProvider tokens = AuthService.tokenProvider(config.tokens(), replica.applier().tokens());
-    LinearizableReads.Barrier readIndex = readiness.guard(replica.reads()::whenReady);
-    ServiceContext context = buildRequestPipeline(tokens, readIndex, cluster.diskGuard());
-
-    var kv = new KvService(context, sizes, maxTxnOps, metrics.readRecorder());
-    var watch = WatchService.create(context, watches, config, threads.scheduler());
-    var leases =
-        new LeaseService(
-            context,
-            metrics.instrumentLeases(cluster.lessor()),
-            kv::sendWithLeaseKeys,
-            grantPolicy(),
-            config.requestTimeout());
-    var members =
-        new ClusterService(
-            context, cluster.validator(), host.actions, () -> Instant.now().getEpochSecond());
-    var maintenance =
-        new MaintenanceService(
-            context,
-            config.get(ETCD_VERSION),
-            replica.transfers(),
-            threads.hashes(),
-            backups,
-            metrics.backupRecorder(),
-            defragmentation());
-    var auth = new AuthService(context, tokens, config.get(BCRYPT_COST));
-    var standby = new StandbyService(context, cluster.standby());
-    var historySource =
-        new HistorySourceMonitor(store, quota.quotaBytes(), threads.pools().background());
-    var admin =
-        new AdminService(
-            new StoreInspector(
-                context,
-                InstantSource.system(),
-                cluster.monitor()::hasClockDrift,
-                sizes,
-                maxTxnOps),
-            new ClientInspector(
-                context,
-                cluster.broadcaster(),
-                host.load,
-                host.clients.budget()::connections,
-                watch,
-                new Random()),
-            new Doctor(context, auth, cluster.health(), historySource, InstantSource.system()),
-            members,
-            standby);
-
-    List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
-    services.addAll(CoordinationServices.create(context, kv, leases, watches));
-    services.addAll(List.of(members, maintenance, auth, admin));
-    services.replaceAll(service -> () -> host.hooks.decorate(service.bindService()));
-    services.replaceAll(service -> () -> ServerInterceptors.intercept(service, standby, host.load));
-    var calls = new ClientServices(context, sizes, readIndex, metrics.calls(), auditLog);
-
-    every(TICK_MILLIS, now -> context.readBudget().tick());
-    every(TICK_MILLIS, now -> watch.tick());
-    every(TICK_MILLIS, leases::tick);
-    every(SLOW_TICK_MILLIS, now -> maintenance.tick());
-    every(SLOW_TICK_MILLIS, quota::tick);
-    every(SLOW_TICK_MILLIS, now -> historySource.tick());
-    every(config.get(ELECTION_TIMEOUT).toMillis(), now -> calls.onElectionTimeout());
-    return calls.bind(services, host.tracing, readiness, host.tracers);
-  }
-
-  private ServiceContext buildRequestPipeline(
-      TokenProvider tokens, LinearizableReads.Barrier readIndex, DiskSpaceGuard diskGuard) {
-    MemberId self = replica.self();
-    var headers =
-        new ResponseHeaders(
-            storage.identity().clusterId(), self, () -> replica.raft().status().term());
-    var reads = new ReadIndexBarrier(metrics.instrumentReads(readIndex), replica, host.loops);
-    var access = new AccessControl(store, tokens, config.get(CLIENT_CERT_AUTH), reads);
-    WriteExecutor.Submitter submitter =
-        WriteExecutor.pipeline(
-            replica.proposals(),
-            readIndex,
-            access,
-            quota,
-            self,
-            threads.pools().bulkReads(),
-            replica::clusterState,
-            config.requestTimeout(),
-            CLOCK);
-    submitter = new KeySizeLimiter(metrics.instrumentWrites(submitter), config.get(MAX_KEY_BYTES));
-    if (host.tracing.isPresent()) {
-      submitter = host.tracing.get().instrument(submitter);
-    }
-    var writes =
-        new WriteExecutor(
-            submitter, quota, headers, host.loops, self, access, diskGuard::rejectsGrowth);
-    var readBudget =
-        new ReadBudget(ReadBudget.Limits.ofBytes(config.get(READ_MEMORY_BYTES)), CLOCK);
-    return new ServiceContext(
-        store,
-        quota,
-        replica,
-        replica.raft()::status,
-        replica::clusterState,
-        headers,
-        access,
-        writes,
-        reads,
-        readBudget,
-        host.loops,
-        threads.pools(),
-        CLOCK);
-  }
-
-  private long minLeaseTtlSeconds() {
-    return (3 * config.get(ELECTION_TIMEOUT).toMillis() + 1999) / 2000;
-  }
-
-  private LeaseService.GrantPolicy grantPolicy() {
-    long maxLeases = HeapLimits.forCurrentJvm().maxLeases();
-    return new LeaseService.GrantPolicy(
-        minLeaseTtlSeconds(), new Random(CLOCK.getAsLong()), () -> store.leaseCount() >= maxLeases);
-  }
-
-  /// The member keeps serving during a defragmentation, but steers clients to other members if
-  /// etcd's `StopGRPCServiceOnDefrag` feature gate is enabled.
-  private Runnable defragmentation() {
-    Runnable task = metrics.instrumentDefragmentation(store::defragment);
-    if (!config.get(FEATURE_GATES).isEnabled("StopGRPCServiceOnDefrag")) {
-      return task;
-    }
-    return () -> {
-      host.clients.setServing(false);
-      try {
-        task.run();
-      } finally {
-        host.clients.setServing(host.lifecycle.state().isServing());
-      }
-    };
-  }
-
-  private void start(ClusterServices cluster) throws StartupException {
+  private void start() throws StartupException {
+    var backups = new OnlineBackupSource(store, storage.tempDirectory());
+    var components =
+        new MemberComponents(host, resources, storage, threads, watches, replica, quota, backups);
+    var cluster = new ClusterServices(components);
     threads.pools().background().execute(this::watchDirectories);
     checks.checkNotAlreadyRunning();
     resources.add(threads::stopScheduler);
@@ -567,11 +177,11 @@ final class Member implements AutoCloseable {
               () -> store.appliedIndex() >= authIndex && hasEverCaughtUp(),
               () -> store.appliedIndex() >= lastIndex && !checks.hasInitialCheck());
       replica.start();
-      services = buildClientApi(cluster, readiness);
+      services = new ClientApi(components, cluster).build(readiness, auditLog);
     } catch (IOException e) {
       throw new StartupException(e);
     }
-    resources.add(cluster.lessor());
+    resources.add(cluster.lessor);
     resources.add(this::releaseClients);
     resources.add(() -> beginShutdown(cluster));
 
@@ -583,27 +193,28 @@ final class Member implements AutoCloseable {
     boolean isRestart = hasEverCaughtUp();
     host.autoReplace.ifPresent(this::watchForStaleness);
     replica.open();
-    every(TICK_MILLIS, replica::tick);
-    cluster.ticks().forEach(tick -> every(TICK_MILLIS, tick));
+    threads.scheduleAtFixedRate(TICK_MILLIS, replica::tick);
+    cluster.start();
     attach(services);
 
     catchUp();
     if (checks.hasInitialCheck()) {
       host.lifecycle.on(new LifecycleEvent.CheckStarted("its data for corruption"));
-      checks.checkInitialHash(cluster.scrubber());
+      checks.checkInitialHash(cluster.scrubber);
     }
     recordFormation();
-    startStandby(cluster.standby());
-    scheduleMaintenance();
+    startStandby(cluster.standby);
+    new ScheduledMaintenance(components, this::isStoppingGracefully).start();
     if (config.identity().discovery() instanceof Discovery.Join) {
-      every(TICK_MILLIS, now -> cluster.promoter().promoteSelf(now, cluster.validator()));
+      threads.scheduleAtFixedRate(
+          TICK_MILLIS, now -> cluster.promoter.promoteSelf(now, cluster.validator));
     }
     if (isRestart && host.warmUp.isPresent()) {
       host.warmUp
           .get()
           .await(
               storage.tempDirectory(),
-              () -> canBeSpared(cluster.health()),
+              () -> canBeSpared(cluster.health),
               host.lifecycle,
               resources,
               CLOCK);
@@ -673,7 +284,7 @@ final class Member implements AutoCloseable {
                 storage.directory().identity(),
                 storage.identity().bootEpoch(),
                 () -> replica.clusterState().membership().getMembersList(),
-                () -> replica.peers().rejections(voters()),
+                () -> replica.peers().rejections(replica.voters()),
                 resources::fail));
     resources.setRemovalFilter(monitor::onRemoved);
   }
@@ -749,7 +360,7 @@ final class Member implements AutoCloseable {
   }
 
   private LifecycleEvent.RaftProgress progress() {
-    Set<MemberId> voters = voters();
+    Set<MemberId> voters = replica.voters();
     long connected =
         voters.stream()
             .filter(
@@ -766,95 +377,6 @@ final class Member implements AutoCloseable {
         store.appliedIndex(),
         replica.peers().rejections(voters),
         replica.peers().highestAppliedIndex());
-  }
-
-  /// Starts auto-compaction, the archive and the recovery from a full store, if they are
-  /// configured.
-  private void scheduleMaintenance() {
-    scheduleQuotaRecovery();
-    config.archive().ifPresent(this::startArchiver);
-    compactionPolicy()
-        .ifPresent(
-            schedule -> {
-              AutoCompactor compactor =
-                  new AutoCompactor(
-                      schedule,
-                      store::currentRevision,
-                      () -> replica.isLeader() && !replica.clusterState().isStandby(),
-                      replica.proposals());
-              every(TICK_MILLIS, compactor::tick);
-            });
-  }
-
-  private void scheduleQuotaRecovery() {
-
-    if (config.get(AUTO_DISARM_NOSPACE)) {
-      var disarmer =
-          new AlarmDisarmer(
-              replica.self(),
-              quota.quotaBytes(),
-              store,
-              replica::clusterState,
-              replica.proposals(),
-              host.actions);
-      every(SLOW_TICK_MILLIS, nowNanos -> disarmer.tick(nowNanos, replica.raft().status().role()));
-    }
-    if (config.compactsNearQuota()) {
-      var compactor =
-          new QuotaCompactor(
-              replica.self(),
-              quota.quotaBytes(),
-              store,
-              replica::clusterState,
-              replica.proposals(),
-              host.actions,
-              threads.pools().background());
-      quota.setWriteListener(compactor::maybeCompact);
-      every(SLOW_TICK_MILLIS, nowNanos -> compactor.tick());
-    }
-  }
-
-  private void startArchiver(Archiver.Config archive) {
-    Archiver archiver =
-        new Archiver(
-            archive.forMember(config.identity().name()),
-            new Archiver.Sources(
-                store,
-                backups,
-                replica.clusterState().incarnation(),
-                () ->
-                    (replica.isLeader() || !archive.isShared())
-                        && !replica.clusterState().isCopying(),
-                replica::hasLeader,
-                replica.reads()::whenReady,
-                storage.tempDirectory(),
-                threads.pools().backups(),
-                InstantSource.system()));
-    metrics.register(archiver);
-    every(TICK_MILLIS, archiver::tick);
-    resources.add(() -> flushIfGraceful(archiver));
-  }
-
-  /// The other members may be stopping too, so that no successor archives the last writes.
-  private void flushIfGraceful(Archiver archiver) {
-    if (!resources.hasFailed() && shutdown == Shutdown.GRACEFUL) {
-      archiver.flush().completeOnTimeout(null, ARCHIVE_FLUSH_SECONDS, TimeUnit.SECONDS).join();
-    }
-  }
-
-  private Optional<CompactionPolicy> compactionPolicy() {
-    long nowNanos = CLOCK.getAsLong();
-    return switch (config.compaction()) {
-      case MemberConfig.AutoCompaction.Off() -> Optional.empty();
-      case MemberConfig.AutoCompaction.Periodic(var retention) ->
-          Optional.of(new CompactionPolicy.Periodic(retention, nowNanos));
-      case MemberConfig.AutoCompaction.Revisions(var revisions) ->
-          Optional.of(new CompactionPolicy.RevisionBased(revisions, nowNanos));
-    };
-  }
-
-  private void every(long periodMillis, LongConsumer task) {
-    threads.scheduleAtFixedRate(periodMillis, task);
   }
 
   Replica replica() {
@@ -888,16 +410,20 @@ final class Member implements AutoCloseable {
   /// member is no longer the leader, so it only fails its pending requests.
   private void beginShutdown(ClusterServices cluster) {
     if (resources.hasFailed() || shutdown == Shutdown.CRASH) {
-      cluster.lessor().close();
+      cluster.lessor.close();
       replica.rejectRequests();
     } else {
       replica
           .transfers()
           .transferBeforeShutdown(
-              cluster.priorityGuard()::rank,
+              cluster.priorityGuard::rank,
               config.get(ELECTION_TIMEOUT),
               config.get(HEARTBEAT_INTERVAL));
     }
+  }
+
+  private boolean isStoppingGracefully() {
+    return shutdown == Shutdown.GRACEFUL && !resources.hasFailed();
   }
 
   private void releaseClients() {

@@ -18,6 +18,11 @@ import java.util.function.LongSupplier;
 /// The thread pools shared by a member's components. Threads that own state are managed by their
 /// components.
 final class MemberThreads {
+  /// The periods of most tasks on the scheduler.
+  static final long TICK_MILLIS = 100;
+
+  static final long SLOW_TICK_MILLIS = 1000;
+
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private static final int MAX_QUEUED_HASHES = 16;

@@ -286,6 +286,11 @@ final class Replica implements ServingState {
     return applier.clusterState();
   }
 
+  /// The voters as of the last applied batch.
+  Set<MemberId> voters() {
+    return ClusterState.toConfiguration(clusterState().membership().getMembersList()).voters();
+  }
+
   @Override
   public boolean hasLeader() {
     return raft.status().leader().isPresent();

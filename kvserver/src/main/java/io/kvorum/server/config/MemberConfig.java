@@ -73,6 +73,11 @@ public record MemberConfig(
     return Duration.ofSeconds(5).plus(get(ELECTION_TIMEOUT).multipliedBy(2));
   }
 
+  /// Returns the shortest TTL of a lease: one and a half election timeouts, rounded up.
+  public long minLeaseTtlSeconds() {
+    return (3 * get(ELECTION_TIMEOUT).toMillis() + 1999) / 2000;
+  }
+
   /// Returns the storage quota, unless it is disabled.
   public OptionalLong quotaBytes() {
     return get(QUOTA_BACKEND_BYTES) < 0

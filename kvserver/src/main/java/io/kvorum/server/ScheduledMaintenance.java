@@ -1,0 +1,125 @@
+package io.kvorum.server;
+
+import static io.kvorum.server.MemberHost.CLOCK;
+import static io.kvorum.server.MemberThreads.SLOW_TICK_MILLIS;
+import static io.kvorum.server.MemberThreads.TICK_MILLIS;
+import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
+
+import io.kvorum.backup.archive.Archiver;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.replica.maintenance.AlarmDisarmer;
+import io.kvorum.replica.maintenance.AutoCompactor;
+import io.kvorum.replica.maintenance.CompactionPolicy;
+import io.kvorum.replica.maintenance.QuotaCompactor;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.server.config.MemberConfig;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/// Runs a [Member]'s auto-compaction, its archive, and the recovery from a full store, if they are
+/// configured.
+final class ScheduledMaintenance {
+  private static final long ARCHIVE_FLUSH_SECONDS = 2;
+
+  private final MemberComponents member;
+  private final MemberConfig config;
+  private final MvccStore store;
+  private final MemberThreads threads;
+  private final Replica replica;
+  private final BooleanSupplier isStoppingGracefully;
+
+  ScheduledMaintenance(MemberComponents member, BooleanSupplier isStoppingGracefully) {
+    this.member = member;
+    this.config = member.host().config;
+    this.store = member.storage().store();
+    this.threads = member.threads();
+    this.replica = member.replica();
+    this.isStoppingGracefully = isStoppingGracefully;
+  }
+
+  void start() {
+    scheduleQuotaRecovery();
+    config.archive().ifPresent(this::startArchiver);
+    compactionPolicy()
+        .ifPresent(
+            schedule -> {
+              AutoCompactor compactor =
+                  new AutoCompactor(
+                      schedule,
+                      store::currentRevision,
+                      () -> replica.isLeader() && !replica.clusterState().isStandby(),
+                      replica.proposals());
+              threads.scheduleAtFixedRate(TICK_MILLIS, compactor::tick);
+            });
+  }
+
+  private void scheduleQuotaRecovery() {
+    StorageQuota quota = member.quota();
+    if (config.get(AUTO_DISARM_NOSPACE)) {
+      var disarmer =
+          new AlarmDisarmer(
+              replica.self(),
+              quota.quotaBytes(),
+              store,
+              replica::clusterState,
+              replica.proposals(),
+              member.host().actions);
+      threads.scheduleAtFixedRate(
+          SLOW_TICK_MILLIS, nowNanos -> disarmer.tick(nowNanos, replica.raft().status().role()));
+    }
+    if (config.compactsNearQuota()) {
+      var compactor =
+          new QuotaCompactor(
+              replica.self(),
+              quota.quotaBytes(),
+              store,
+              replica::clusterState,
+              replica.proposals(),
+              member.host().actions,
+              threads.pools().background());
+      quota.setWriteListener(compactor::maybeCompact);
+      threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, nowNanos -> compactor.tick());
+    }
+  }
+
+  private void startArchiver(Archiver.Config archive) {
+    Archiver archiver =
+        new Archiver(
+            archive.forMember(config.identity().name()),
+            new Archiver.Sources(
+                store,
+                member.backups(),
+                replica.clusterState().incarnation(),
+                () ->
+                    (replica.isLeader() || !archive.isShared())
+                        && !replica.clusterState().isCopying(),
+                replica::hasLeader,
+                replica.reads()::whenReady,
+                member.storage().tempDirectory(),
+                threads.pools().backups(),
+                InstantSource.system()));
+    member.host().metrics.register(archiver);
+    threads.scheduleAtFixedRate(TICK_MILLIS, archiver::tick);
+    member.resources().add(() -> flushIfGraceful(archiver));
+  }
+
+  /// The other members may be stopping too, so that no successor archives the last writes.
+  private void flushIfGraceful(Archiver archiver) {
+    if (isStoppingGracefully.getAsBoolean()) {
+      archiver.flush().completeOnTimeout(null, ARCHIVE_FLUSH_SECONDS, TimeUnit.SECONDS).join();
+    }
+  }
+
+  private Optional<CompactionPolicy> compactionPolicy() {
+    long nowNanos = CLOCK.getAsLong();
+    return switch (config.compaction()) {
+      case MemberConfig.AutoCompaction.Off() -> Optional.empty();
+      case MemberConfig.AutoCompaction.Periodic(var retention) ->
+          Optional.of(new CompactionPolicy.Periodic(retention, nowNanos));
+      case MemberConfig.AutoCompaction.Revisions(var revisions) ->
+          Optional.of(new CompactionPolicy.RevisionBased(revisions, nowNanos));
+    };
+  }
+}
