@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 
 /// A small in-memory file system for disk-full tests.
 public final class Tmpfs implements AutoCloseable {
@@ -67,7 +68,9 @@ public final class Tmpfs implements AutoCloseable {
   public void fillUntilFree(int mebibytes) throws IOException {
     byte[] block = new byte[BLOCK_BYTES];
     long excessBytes = Files.getFileStore(root).getUsableSpace() - ((long) mebibytes << 20);
-    try (OutputStream filler = Files.newOutputStream(root.resolve("filler"))) {
+    try (OutputStream filler =
+        Files.newOutputStream(
+            root.resolve("filler"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
       for (; excessBytes > 0; excessBytes -= block.length) {
         filler.write(block);
       }

@@ -90,6 +90,32 @@ class LeaderPriorityIT {
   @Test
   @Tag("soak")
   @Timeout(600)
+  void twoSitesAndAnArbiter_otherSiteIsLost_writesContinueWithoutAnElection() throws Exception {
+    try (Cluster cluster = startSites()) {
+      for (int round = 0; round < 4; round++) {
+        await("a site leads a healthy cluster").until(() -> isSettled(cluster));
+        ClusterMember leader = cluster.leader();
+        int lost = 1 - cluster.members().indexOf(leader);
+        long term = leader.status().getRaftTerm();
+
+        Writer writer = new Writer(leader);
+        writer.writeUntil(() -> true);
+        forEachRoute(lost, cluster.network()::block);
+        writer.writeUntil(() -> cluster.member(lost).status().getLeader() == 0);
+        cluster.network().heal();
+        delayArbiter(cluster);
+        writer.writeUntil(() -> isSettled(cluster));
+
+        System.out.printf(
+            "lost n%d: writes paused for %d ms%n", lost + 1, writer.longestGap().toMillis());
+        assertThat(leader.status().getRaftTerm()).isEqualTo(term);
+      }
+    }
+  }
+
+  @Test
+  @Tag("soak")
+  @Timeout(600)
   void twoSitesAndAnArbiter_operatorMovesLeadershipToIt_returnsAfterTwoMinutes() throws Exception {
     try (Cluster cluster = startSites()) {
       ClusterMember arbiter = cluster.member(ARBITER);

@@ -21,9 +21,12 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NearlyFullDiskIT {
   private static final int DISK_MIB = 400;
   private static final String TOLERANCE = "kvorum_cluster_failure_tolerance";
+  private static final String BASE_BYTES = "kvorum_backup_last_size_bytes";
   private static final String REJECTING = "kvorum_disk_rejecting_writes";
 
   @TempDir private Path directory;
@@ -160,6 +164,63 @@ class NearlyFullDiskIT {
       disk(member).freeSpace();
       var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
     }
+  }
+
+  /// A store of 40 MiB rejects writes below 144 MiB of free space, and its archive leaves 216 MiB.
+  @Test
+  void archiveSharesTheDisk_itFills_oldBackupsGoAndThenTheArchiveWaits() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(1024).build()) {
+      ClusterMember member = cluster.member(0);
+      Path archive = disk(member).root().resolve("archive");
+      member.addFlags("--archive=" + archive, "--archive-interval=100ms");
+      cluster.start();
+      SplittableRandom random = new SplittableRandom(58);
+      await("the first base").until(() -> member.process().metric(BASE_BYTES) > 0);
+      for (int i = 0; i < 40; i++) {
+        assertThat(tryPut(member, "big/" + i, randomValue(random))).isTrue();
+      }
+      putAndAwaitArchived(member);
+      putAndAwaitArchived(member);
+      member.stop();
+      member.restart("--archive-base-interval=1s");
+      await("a large base").until(() -> member.process().metric(BASE_BYTES) > 40 << 20);
+      member.stop();
+      cluster.start();
+      List<Path> bases = bases(archive);
+
+      disk(member).fillUntilFree(200);
+      putAndAwaitArchived(member);
+      assertThat(bases.getFirst()).doesNotExist();
+
+      await("the archive has nothing left to delete")
+          .until(
+              () -> {
+                disk(member).fillUntilFree(190);
+                assertThat(tryPut(member, "small", ByteString.EMPTY)).isTrue();
+                return messages(doctor(member)).stream()
+                    .anyMatch(it -> it.contains("more bytes for a backup"));
+              });
+      assertThat(bases.getLast()).exists();
+
+      disk(member).freeSpace();
+      putAndAwaitArchived(member);
+    }
+  }
+
+  private static List<Path> bases(Path archive) throws IOException {
+    try (Stream<Path> files = Files.walk(archive)) {
+      return files.filter(file -> file.toString().endsWith(".db")).sorted().toList();
+    }
+  }
+
+  private static void putAndAwaitArchived(ClusterMember member) {
+    assertThat(tryPut(member, "small", ByteString.EMPTY)).isTrue();
+    long startNanos = System.nanoTime();
+    await("the archive has the put")
+        .until(
+            () ->
+                (System.nanoTime() - startNanos) / 1e9
+                    > member.process().metric("kvorum_archive_age_seconds"));
   }
 
   private static Tmpfs disk(ClusterMember member) {
