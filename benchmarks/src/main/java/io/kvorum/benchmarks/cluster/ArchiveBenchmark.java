@@ -33,8 +33,8 @@ import java.util.stream.IntStream;
 /// `results/archive-loads.md` or `results/archive-restore.md`.
 public final class ArchiveBenchmark {
   private static final String QUOTA = "--quota-backend-bytes=" + (1L << 40);
-  private static final Duration WARM_UP = Duration.ofSeconds(15);
-  private static final Duration ROUND = Duration.ofSeconds(5);
+  private static final Duration WARM_UP = Duration.ofSeconds(40);
+  private static final Duration ROUND = Duration.ofSeconds(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final int PUTS_PER_TXN = 32;
 
@@ -84,7 +84,7 @@ public final class ArchiveBenchmark {
         Pair pair = new Pair(load, plain.member(0), archived.member(0));
         pair.warmUp();
         Rounds fixed = pair.alternate(load.moderateRate(), 3);
-        Rounds full = pair.alternate(0, 5);
+        Rounds full = pair.alternate(0, 12);
         emit(
             "| %s | %.2f | %.2f | %.2f | %.2f |",
             load.label(),
@@ -124,7 +124,7 @@ public final class ArchiveBenchmark {
           LoadPlan.closedLoop(
                   List.of(member.endpoint()), ReferenceLoad.CONNECTIONS, load.inFlight())
               .withServerPids(List.of(member.pid()))
-              .withDurations(Duration.ofSeconds(1), duration)
+              .withDurations(Duration.ofMillis(500), duration)
               .withRate(rate);
       return run(plan, load.workload(ReferenceLoad.CONNECTIONS * load.inFlight()));
     }
