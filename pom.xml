@@ -103,6 +103,7 @@
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <aws-sdk.version>2.61.5</aws-sdk.version>
     <jagged.version>1.0.0</jagged.version>
+    <zstd-jni.version>1.6.0-1</zstd-jni.version>
     <jetcd.version>0.8.6</jetcd.version>
     <jimfs.version>1.3.1</jimfs.version>
     <jjwt.version>0.13.0</jjwt.version>

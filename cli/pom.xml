@@ -140,6 +140,11 @@
       <version>${jagged.version}</version>
     </dependency>
     <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+      <version>${zstd-jni.version}</version>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-api</artifactId>
     </dependency>
@@ -280,7 +285,7 @@
         </executions>
       </plugin>
       <!-- The server's runtime layout, optimized for startup: a single jar, because each jar's directory and manifest
-           must be read, and the native libraries of RocksDB and Netty, already extracted. -->
+           must be read, and the native libraries of RocksDB, Netty and Zstandard, already extracted. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -293,9 +298,14 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <includeArtifactIds>rocksdbjni,netty-transport-native-epoll,netty-tcnative-boringssl-static</includeArtifactIds>
-              <includes>librocksdbjni-linux64*,librocksdbjni-linux-aarch64*,librocksdbjni-osx-*,META-INF/native/*</includes>
+              <includeArtifactIds>rocksdbjni,netty-transport-native-epoll,netty-tcnative-boringssl-static,zstd-jni</includeArtifactIds>
+              <includes>librocksdbjni-linux64*,librocksdbjni-linux-aarch64*,librocksdbjni-osx-*,META-INF/native/*,linux/amd64/*,linux/aarch64/*,darwin/*/*</includes>
               <fileMappers>
+                <!-- Zstandard's libraries differ only in their directories. -->
+                <org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
+                  <pattern>(\w+)/(\w+)/libzstd-jni-.*\.</pattern>
+                  <replacement>libzstd-jni-$1-$2.</replacement>
+                </org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
                 <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper />
               </fileMappers>
               <outputDirectory>${project.build.directory}/dist/lib/native</outputDirectory>
@@ -330,6 +340,7 @@
                     <exclude>META-INF/native/**</exclude>
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>librocksdbjni-*</exclude>
+                    <exclude>*/*/libzstd-jni-*</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>module-info.class</exclude>

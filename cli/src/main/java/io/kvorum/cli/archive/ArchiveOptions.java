@@ -59,7 +59,8 @@ public final class ArchiveOptions {
     }
   }
 
-  /// Lists an archive, and selects a timeline. Of several members' copies, that is the longest.
+  /// Lists an archive, and selects a timeline. Of several members' copies, that is the one that can
+  /// restore the highest revision.
   public OpenArchive open(String location) throws IOException {
     Optional<Decryption> keys =
         identity == null ? Optional.empty() : Optional.of(AgeKeys.decryptWith(identity));
@@ -79,7 +80,7 @@ public final class ArchiveOptions {
               .formatted(String.join(", ", all.stream().map(Timeline::name).distinct().toList())));
     }
     return new OpenArchive(
-        new ArchiveReader(store, keys),
+        new ArchiveReader(store, new Zstandard(), keys),
         Collections.max(selected, Comparator.comparingLong(Timeline::lastRestorableRevision)),
         all.stream().mapToLong(Timeline::lastRevision).max().orElseThrow());
   }

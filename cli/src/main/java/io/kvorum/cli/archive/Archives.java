@@ -1,16 +1,18 @@
 package io.kvorum.cli.archive;
 
 import io.kvorum.backup.archive.ArchiveProvider;
+import io.kvorum.backup.archive.Compression;
 import io.kvorum.backup.archive.DirectoryStore;
 import io.kvorum.backup.archive.Encryption;
 import io.kvorum.backup.archive.ObjectStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Opens directories and S3 buckets, and encrypts with age.
+/// Opens directories and S3 buckets, compresses with Zstandard, and encrypts with age.
 public final class Archives implements ArchiveProvider {
   private static final Pattern S3_URL = Pattern.compile("s3://([\\w.-]+)((?:/[^/@?#]+)*)/?");
 
@@ -35,5 +37,10 @@ public final class Archives implements ArchiveProvider {
   @Override
   public Encryption encryptTo(List<String> publicKeys) {
     return AgeKeys.encryptTo(publicKeys);
+  }
+
+  @Override
+  public Optional<Compression> compression() {
+    return Optional.of(new Zstandard());
   }
 }

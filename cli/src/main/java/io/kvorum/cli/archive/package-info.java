@@ -1,5 +1,6 @@
-/// The parts of the archive that only the `kvorum` program has: S3 buckets, age encryption, and the
-/// options with which commands read an archive (decision 69). [Archives] is the entry point.
+/// The parts of the archive that only the `kvorum` program has: S3 buckets, compression,
+/// encryption, and the options with which commands read an archive (decision 69). [Archives] is the
+/// entry point.
 @NullMarked
 package io.kvorum.cli.archive;
 

@@ -382,6 +382,7 @@ class BucketArchiveIT {
         base.toString(),
         objects.getFirst().toString());
     succeeded(snapshot("status", base));
+    assertThat(objects.getLast().toString()).endsWith(".pb.zst.age");
 
     Path data = directory.resolve("restored");
     assertThat(failed(snapshot("restore", archive, "--data-dir", data))).contains("--identity");

@@ -104,6 +104,7 @@ record ConfigResolver(SettingValues settings) {
       return Optional.of(
           new Archiver.Config(
               provider.open(settings.get(Settings.ARCHIVE)),
+              provider.compression(),
               Optional.of(settings.get(Settings.ARCHIVE_RECIPIENTS))
                   .filter(keys -> !keys.isEmpty())
                   .map(provider::encryptTo),

@@ -7,6 +7,7 @@ import java.util.regex.Pattern;
 
 /// A base or a segment, as its name describes it (spec/archive.md §1). Names sort by revision.
 public sealed interface ArchiveObject {
+  String COMPRESSED_SUFFIX = ".zst";
   String ENCRYPTED_SUFFIX = ".age";
 
   /// Returns the name within the timeline.
@@ -23,13 +24,20 @@ public sealed interface ArchiveObject {
   /// The stored bytes.
   ///
   /// @param checksum their SHA-256, in hexadecimal
-  record Content(String checksum, boolean isEncrypted, long bytes) {
+  record Content(String checksum, boolean isCompressed, boolean isEncrypted, long bytes) {
     private String toSuffix(String extension) {
-      return checksum + extension + (isEncrypted ? ENCRYPTED_SUFFIX : "");
+      return checksum
+          + extension
+          + (isCompressed ? COMPRESSED_SUFFIX : "")
+          + (isEncrypted ? ENCRYPTED_SUFFIX : "");
     }
 
     private static Content of(Matcher name, long bytes) {
-      return new Content(name.group("checksum"), name.group("encrypted") != null, bytes);
+      return new Content(
+          name.group("checksum"),
+          name.group().contains(COMPRESSED_SUFFIX),
+          name.group("encrypted") != null,
+          bytes);
     }
   }
 
@@ -76,7 +84,7 @@ public sealed interface ArchiveObject {
     private static final Pattern NAME =
         Pattern.compile(
             DIRECTORY
-                + "([0-8]\\d{18})-(\\d{12})-([0-8]\\d{18}|\\d{1,18})-(\\d{1,15})-t(\\d{1,18})-([0-9a-f]{16})-(?<checksum>[0-9a-f]{64})\\.pb(?<encrypted>\\.age)?");
+                + "([0-8]\\d{18})-(\\d{12})-([0-8]\\d{18}|\\d{1,18})-(\\d{1,15})-t(\\d{1,18})-([0-9a-f]{16})-(?<checksum>[0-9a-f]{64})\\.pb(?:\\.zst)?(?<encrypted>\\.age)?");
 
     @Override
     public String name() {

@@ -2,10 +2,11 @@ package io.kvorum.backup.archive;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// Supplies the parts of an archive that need large libraries. The methods make no requests.
 public interface ArchiveProvider {
-  /// Supports only unencrypted directories.
+  /// Supports only directories, without encryption or compression.
   ArchiveProvider BUILT_IN = new ArchiveProvider() {};
 
   /// Opens a directory or a URL.
@@ -23,5 +24,10 @@ public interface ArchiveProvider {
   /// @throws IllegalArgumentException if a key is invalid, with a message that does not repeat it
   default Encryption encryptTo(List<String> publicKeys) {
     throw new IllegalArgumentException("only the kvorum program supports encryption");
+  }
+
+  /// Returns empty if segments are to be stored as they are.
+  default Optional<Compression> compression() {
+    return Optional.empty();
   }
 }

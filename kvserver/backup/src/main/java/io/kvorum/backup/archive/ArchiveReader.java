@@ -43,6 +43,7 @@ public final class ArchiveReader {
   private static final int PREFETCHED_SEGMENTS = 8;
 
   private final ObjectStore store;
+  private final Compression compression;
   private final Optional<Decryption> decryption;
 
   /// Receives the progress of a restore.
@@ -62,8 +63,10 @@ public final class ArchiveReader {
     }
   }
 
-  public ArchiveReader(ObjectStore store, Optional<Decryption> decryption) {
+  public ArchiveReader(
+      ObjectStore store, Compression compression, Optional<Decryption> decryption) {
     this.store = store;
+    this.compression = compression;
     this.decryption = decryption;
   }
 
@@ -110,8 +113,9 @@ public final class ArchiveReader {
     }
     ByteString.Output segment = ByteString.newOutput();
     copy(timeline, straddling.get(), segment);
-    return Math.max(
-        revision, SegmentReplayer.revisionAt(segment.toByteString().newInput(), millis));
+    try (InputStream in = decompress(straddling.get(), segment.toByteString().newInput())) {
+      return Math.max(revision, SegmentReplayer.revisionAt(in, millis));
+    }
   }
 
   /// Creates a store from the first usable base, and returns it open. The calling thread becomes
@@ -224,7 +228,9 @@ public final class ArchiveReader {
         }
         try {
           Path file = await(downloads.remove());
-          replayer.apply(segment, file);
+          try (InputStream in = decompress(segment, Files.newInputStream(file))) {
+            replayer.apply(segment, in);
+          }
           Files.delete(file);
         } catch (DamageException e) {
           boolean isStart = segment.after() == segment.revision() && !segment.isAddendum();
@@ -238,6 +244,11 @@ public final class ArchiveReader {
         listener.onProgress(bytes);
       }
     }
+  }
+
+  private InputStream decompress(Segment segment, InputStream verified) throws IOException {
+    return new BufferedInputStream(
+        segment.content().isCompressed() ? compression.decompress(verified) : verified);
   }
 
   private static Path await(Future<Path> download) throws IOException {

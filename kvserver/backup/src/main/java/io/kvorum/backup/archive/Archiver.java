@@ -61,9 +61,11 @@ public final class Archiver {
 
   /// Where and how often to archive.
   ///
+  /// @param compression applies only to segments
   /// @param interval the time between segments, or zero for none
   public record Config(
       ObjectStore store,
+      Optional<Compression> compression,
       Optional<Encryption> encryption,
       Duration interval,
       Duration baseInterval,
@@ -82,6 +84,7 @@ public final class Archiver {
               root ->
                   new Config(
                       new DirectoryStore(root.resolve(safeName)),
+                      compression,
                       encryption,
                       interval,
                       baseInterval,

@@ -16,28 +16,33 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/// Writes an object to a private temporary file, encrypting it if there are keys. Not thread-safe.
+/// Writes an object to a private temporary file, optionally compressing and then encrypting it. Not
+/// thread-safe.
 final class ObjectOutput implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
 
   private final Path file;
+  private final boolean isCompressed;
   private final boolean isEncrypted;
   private final MessageDigest sha256 = sha256();
   private final FileChannel channel;
   private final OutputStream out;
 
   /// Replaces `file`, which [#close] deletes.
-  ObjectOutput(Path file, Optional<Encryption> encryption) throws IOException {
+  ObjectOutput(Path file, Optional<Compression> compression, Optional<Encryption> encryption)
+      throws IOException {
     this.file = file;
+    this.isCompressed = compression.isPresent();
     this.isEncrypted = encryption.isPresent();
     Files.deleteIfExists(file);
     this.channel = PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try {
       OutputStream stored =
           new DigestOutputStream(IncrementalSync.newOutputStream(channel), sha256);
+      OutputStream encrypting = isEncrypted ? encryption.get().encrypt(stored) : stored;
       this.out =
           new BufferedOutputStream(
-              isEncrypted ? encryption.get().encrypt(stored) : stored, BUFFER_BYTES);
+              isCompressed ? compression.get().compress(encrypting) : encrypting, BUFFER_BYTES);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -63,12 +68,18 @@ final class ObjectOutput implements AutoCloseable {
   Content finish() throws IOException {
     out.close();
     channel.close();
-    return new Content(HexFormat.of().formatHex(sha256.digest()), isEncrypted, Files.size(file));
+    return new Content(
+        HexFormat.of().formatHex(sha256.digest()), isCompressed, isEncrypted, Files.size(file));
   }
 
   @Override
   public void close() throws IOException {
     channel.close();
+    try {
+      out.close(); // frees the compressor
+    } catch (IOException ignored) {
+      // The rest of an unfinished object cannot be written, and is not needed.
+    }
     Files.deleteIfExists(file);
   }
 }

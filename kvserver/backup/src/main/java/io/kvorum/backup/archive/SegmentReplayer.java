@@ -14,11 +14,8 @@ import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.replica.proto.storage.SegmentRecord;
 import io.kvorum.replica.standby.RevisionReplayer;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -58,10 +55,10 @@ final class SegmentReplayer {
 
   /// Applies what lies between the base and the plan's revision.
   ///
-  /// @throws ArchiveReader.DamageException if the file is not that segment, or contradicts the
+  /// @throws ArchiveReader.DamageException if the input is not that segment, or contradicts the
   ///   store
-  void apply(Segment segment, Path file) throws IOException {
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+  void apply(Segment segment, InputStream in) throws IOException {
+    try {
       checkHeader(segment, SegmentRecord.parseDelimitedFrom(in));
       for (var record = SegmentRecord.parseDelimitedFrom(in);
           record != null;

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -113,7 +114,8 @@ record TimelineWriter(
   }
 
   ObjectOutput newSegmentFile() throws IOException {
-    return new ObjectOutput(tempDirectory.resolve("segment.part"), config.encryption());
+    return new ObjectOutput(
+        tempDirectory.resolve("segment.part"), config.compression(), config.encryption());
   }
 
   void put(ArchiveObject object, ObjectOutput file) throws IOException {
@@ -135,7 +137,7 @@ record TimelineWriter(
     Files.deleteIfExists(part);
     long reservedBytes = reservedBytes() + MARGIN_BYTES;
     requireSpace(scratch, storeBytes.getAsLong() + reservedBytes);
-    try (ObjectOutput file = new ObjectOutput(part, config.encryption())) {
+    try (ObjectOutput file = new ObjectOutput(part, Optional.empty(), config.encryption())) {
       BaseTarget target = new BaseTarget(file.stream(), scratch, reservedBytes, clock);
       source.sendTo(target).writeTo(file.stream());
       Base base = new Base(target.revision, target.timeMillis, target.term, file.finish());

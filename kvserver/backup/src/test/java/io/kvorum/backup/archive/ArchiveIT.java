@@ -84,7 +84,7 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   private ArchiveReader reader() {
-    return new ArchiveReader(bucket.files, Optional.empty());
+    return new ArchiveReader(bucket.files, ArchivedStore.GZIP, Optional.empty());
   }
 
   private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
@@ -268,6 +268,30 @@ class ArchiveIT implements ArchiveReader.Listener {
     assertThat(users(timeline().endOf(3))).isEmpty();
     assertThatThrownBy(() -> users(new Timeline.Point(3, 3)))
         .hasMessageContaining("3+2, but not 3+3");
+  }
+
+  @Test
+  void leaseAndUserCaughtOnlyByABase_restoredLater_areGone() throws IOException {
+    ArchivedStore member = open(1, Duration.ofMinutes(10), 24);
+    member.apply(
+        batch -> {
+          batch.putLease(new LeaseRecord(7, 100, 0, 1));
+          batch.putAuth(bytes("alice"), bytes("user"));
+        });
+    long caught = member.put("k", "1");
+    member.run(70);
+    member.apply(
+        batch -> {
+          batch.removeLease(7);
+          batch.removeAuth(bytes("alice"));
+        });
+    long last = member.put("k", "2");
+    var unused = member.archiver.flush();
+    member.run(1);
+
+    assertThat(timeline().bases().getLast().revision()).isEqualTo(caught);
+    assertThat(restore(last, ReadTxn::leases)).isEmpty();
+    assertThat(users(timeline().endOf(last))).isEmpty();
   }
 
   private Set<ByteString> users(Timeline.Point point) throws IOException {

@@ -16,6 +16,7 @@ import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterMetaKey;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -24,11 +25,27 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 
 /// A store with an archiver that runs on the test's thread and clock, and a bucket that can fail.
 final class ArchivedStore implements AutoCloseable {
   static final Duration BASE_INTERVAL = Duration.ofMinutes(1);
   static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+
+  /// Takes the place of Zstandard, which only the `kvorum` program has.
+  static final Compression GZIP =
+      new Compression() {
+        @Override
+        public OutputStream compress(OutputStream out) throws IOException {
+          return new GZIPOutputStream(out);
+        }
+
+        @Override
+        public InputStream decompress(InputStream in) throws IOException {
+          return new GZIPInputStream(in);
+        }
+      };
 
   final MvccStore store;
   final Archiver archiver;
@@ -106,9 +123,12 @@ final class ArchivedStore implements AutoCloseable {
             .addMembers(Member.newBuilder().setId(1).setName("a").addPeerUrls("http://a:1"))
             .build();
     apply(batch -> batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), membership.toByteString()));
+    // A directory is left uncompressed, so that both kinds of segments are tested.
+    Optional<Compression> compression = Optional.of(GZIP).filter(it -> bucket instanceof Bucket);
     archiver =
         newArchiver(
-            new Archiver.Config(bucket, Optional.empty(), interval, BASE_INTERVAL, keep),
+            new Archiver.Config(
+                bucket, compression, Optional.empty(), interval, BASE_INTERVAL, keep),
             new Incarnation(0, incarnation));
   }
 
