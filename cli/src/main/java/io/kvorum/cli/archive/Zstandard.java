@@ -25,8 +25,12 @@ final class Zstandard implements Compression {
       // The distribution has it in lib/native, so that it needs no executable temporary directory.
       System.loadLibrary("zstd-jni-" + os + "-" + System.getProperty("os.arch"));
       Native.assumeLoaded();
-    } catch (UnsatisfiedLinkError _) {
-      Native.load(); // from the library's own jar
+    } catch (UnsatisfiedLinkError notInstalled) {
+      try {
+        Native.load(); // from the library's own jar, which the distribution lacks
+      } catch (UnsatisfiedLinkError _) {
+        throw notInstalled;
+      }
     }
   }
 

@@ -113,8 +113,10 @@ public final class ArchiveReader {
     }
     ByteString.Output segment = ByteString.newOutput();
     copy(timeline, straddling.get(), segment);
-    try (InputStream in = decompress(straddling.get(), segment.toByteString().newInput())) {
-      return Math.max(revision, SegmentReplayer.revisionAt(in, millis));
+    try (var records =
+        new SegmentDecoder(
+            timeline, straddling.get(), compression, segment.toByteString().newInput())) {
+      return Math.max(revision, records.revisionAt(millis));
     }
   }
 
@@ -228,8 +230,10 @@ public final class ArchiveReader {
         }
         try {
           Path file = await(downloads.remove());
-          try (InputStream in = decompress(segment, Files.newInputStream(file))) {
-            replayer.apply(segment, in);
+          try (var records =
+              new SegmentDecoder(
+                  plan.timeline(), segment, compression, Files.newInputStream(file))) {
+            replayer.apply(segment, records);
           }
           Files.delete(file);
         } catch (DamageException e) {
@@ -246,11 +250,6 @@ public final class ArchiveReader {
     }
   }
 
-  private InputStream decompress(Segment segment, InputStream verified) throws IOException {
-    return new BufferedInputStream(
-        segment.content().isCompressed() ? compression.decompress(verified) : verified);
-  }
-
   private static Path await(Future<Path> download) throws IOException {
     try {
       return download.get();
@@ -262,7 +261,7 @@ public final class ArchiveReader {
     }
   }
 
-  /// Returns a new file with an object's plaintext.
+  /// Returns a new file with a decrypted object.
   private Path fetch(Timeline timeline, ArchiveObject object, Path scratch) throws IOException {
     Path file = Files.createTempFile(scratch, "object-", "");
     try (OutputStream out = Files.newOutputStream(file)) {

@@ -34,6 +34,8 @@ public record ArchiveRestore(
   /// @return the store's current revision
   public long run(LogOptions logOptions, ArchiveReader.Listener listener)
       throws IOException, DataDirectoryException {
+    // The store can need more for compressed segments, but a guess could refuse a restore that
+    // fits.
     long requiredBytes = plan.base().content().bytes() + plan.bytes();
     return target.create(requiredBytes, logOptions, directory -> restoreStore(directory, listener));
   }

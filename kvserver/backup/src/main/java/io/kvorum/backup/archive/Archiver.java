@@ -12,6 +12,7 @@ import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -253,9 +254,12 @@ public final class Archiver {
     return future;
   }
 
-  /// Finds bad credentials, and loads the client's classes, before this member has to take over.
+  /// Finds bad credentials, and loads the libraries' classes, before this member has to take over.
   private Duration probe() throws IOException {
     var unused = config.store().listDirectories();
+    if (config.compression().isPresent()) {
+      config.compression().get().compress(OutputStream.nullOutputStream()).close();
+    }
     hasProbed = true;
     return Duration.ZERO;
   }

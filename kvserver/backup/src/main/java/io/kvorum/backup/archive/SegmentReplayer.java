@@ -15,7 +15,6 @@ import io.kvorum.proto.mvcc.Event;
 import io.kvorum.replica.proto.storage.SegmentRecord;
 import io.kvorum.replica.standby.RevisionReplayer;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -39,38 +38,18 @@ final class SegmentReplayer {
     this.batch = store.newBatch();
   }
 
-  /// Returns the last revision in a segment that is not later than a time, or else 0.
-  static long revisionAt(InputStream in, long timeMillis) throws IOException {
-    long revision = 0;
-    for (var record = SegmentRecord.parseDelimitedFrom(in);
-        record != null;
-        record = SegmentRecord.parseDelimitedFrom(in)) {
-      if (record.getRevision().getEventsCount() > 0
-          && record.getRevision().getTimeMillis() <= timeMillis) {
-        revision = record.getRevision().getEvents(0).getKv().getModRevision();
-      }
-    }
-    return revision;
-  }
-
   /// Applies what lies between the base and the plan's revision.
   ///
-  /// @throws ArchiveReader.DamageException if the input is not that segment, or contradicts the
-  ///   store
-  void apply(Segment segment, InputStream in) throws IOException {
-    try {
-      checkHeader(segment, SegmentRecord.parseDelimitedFrom(in));
-      for (var record = SegmentRecord.parseDelimitedFrom(in);
-          record != null;
-          record = SegmentRecord.parseDelimitedFrom(in)) {
-        if (record.hasRevision()) {
-          apply(segment, record.getRevision());
-        } else if (record.getState().getAppliedIndex() > baseIndex) {
-          apply(segment, record.getState());
-        }
+  /// @throws ArchiveReader.DamageException if the records are not those of that segment, or
+  ///   contradict the store
+  void apply(Segment segment, SegmentDecoder records) throws IOException {
+    checkHeader(segment, records.next());
+    for (var record = records.next(); record != null; record = records.next()) {
+      if (record.hasRevision()) {
+        apply(segment, record.getRevision());
+      } else if (record.getState().getAppliedIndex() > baseIndex) {
+        apply(segment, record.getState());
       }
-    } catch (InvalidProtocolBufferException e) {
-      throw damage(segment, "is not a segment");
     }
     commit();
     if (store.currentRevision() < Math.min(segment.revision(), plan.revision())) {

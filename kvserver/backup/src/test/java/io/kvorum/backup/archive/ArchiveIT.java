@@ -84,7 +84,7 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   private ArchiveReader reader() {
-    return new ArchiveReader(bucket.files, ArchivedStore.GZIP, Optional.empty());
+    return new ArchiveReader(bucket.files, ArchivedStore.DEFLATE, Optional.empty());
   }
 
   private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
@@ -503,6 +503,22 @@ class ArchiveIT implements ArchiveReader.Listener {
         .isInstanceOf(ArchiveException.class)
         .hasMessageContainingAll(Segment.namePrefix(6), victim.id(), "--to-revision 5");
     assertThat(keysAt(5)).hasSize(1);
+  }
+
+  @Test
+  void plainSegmentNamedAsCompressed_restore_namesItAndOffersTheLastGoodPoint() throws IOException {
+    ArchivedStore member =
+        new ArchivedStore(directory.resolve("member"), bucket.files, 1, SECOND, 24);
+    opened.add(member);
+    member.run(3);
+    long last = member.put("k", "v");
+    member.run(1);
+    Path file = fileOf(segmentTo(last));
+
+    Files.move(file, Path.of(file + ArchiveObject.COMPRESSED_SUFFIX));
+
+    assertThatThrownBy(() -> keysAt(last))
+        .hasMessageContainingAll(file.getFileName() + ".zst", "--to-revision " + (last - 1));
   }
 
   @Test

@@ -25,8 +25,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
 
 /// A store with an archiver that runs on the test's thread and clock, and a bucket that can fail.
 final class ArchivedStore implements AutoCloseable {
@@ -34,16 +34,16 @@ final class ArchivedStore implements AutoCloseable {
   static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
   /// Takes the place of Zstandard, which only the `kvorum` program has.
-  static final Compression GZIP =
+  static final Compression DEFLATE =
       new Compression() {
         @Override
-        public OutputStream compress(OutputStream out) throws IOException {
-          return new GZIPOutputStream(out);
+        public OutputStream compress(OutputStream out) {
+          return new DeflaterOutputStream(out);
         }
 
         @Override
-        public InputStream decompress(InputStream in) throws IOException {
-          return new GZIPInputStream(in);
+        public InputStream decompress(InputStream in) {
+          return new InflaterInputStream(in);
         }
       };
 
@@ -124,7 +124,7 @@ final class ArchivedStore implements AutoCloseable {
             .build();
     apply(batch -> batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), membership.toByteString()));
     // A directory is left uncompressed, so that both kinds of segments are tested.
-    Optional<Compression> compression = Optional.of(GZIP).filter(it -> bucket instanceof Bucket);
+    Optional<Compression> compression = Optional.of(DEFLATE).filter(it -> bucket instanceof Bucket);
     archiver =
         newArchiver(
             new Archiver.Config(

@@ -1,0 +1,53 @@
+package io.kvorum.backup.archive;
+
+import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.replica.proto.storage.SegmentRecord;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the records of a segment (spec/archive.md §2). Not thread-safe.
+final class SegmentDecoder implements AutoCloseable {
+  private final Timeline timeline;
+  private final Segment segment;
+  private final InputStream in;
+
+  /// @param verified the decrypted object, which has matched its checksum. It is closed with this
+  SegmentDecoder(Timeline timeline, Segment segment, Compression compression, InputStream verified)
+      throws IOException {
+    this.timeline = timeline;
+    this.segment = segment;
+    this.in =
+        new BufferedInputStream(
+            segment.content().isCompressed() ? compression.decompress(verified) : verified);
+  }
+
+  /// Returns the next record, or `null` at the end.
+  @Nullable SegmentRecord next() throws ArchiveReader.DamageException {
+    try {
+      return SegmentRecord.parseDelimitedFrom(in);
+    } catch (IOException e) {
+      throw new ArchiveReader.DamageException(
+          timeline, segment, "cannot be read as a segment: " + ErrorMessages.of(e));
+    }
+  }
+
+  /// Returns the last revision that is not later than a time, or else 0.
+  long revisionAt(long timeMillis) throws IOException {
+    long revision = 0;
+    for (var record = next(); record != null; record = next()) {
+      if (record.getRevision().getEventsCount() > 0
+          && record.getRevision().getTimeMillis() <= timeMillis) {
+        revision = record.getRevision().getEvents(0).getKv().getModRevision();
+      }
+    }
+    return revision;
+  }
+
+  @Override
+  public void close() throws IOException {
+    in.close();
+  }
+}
