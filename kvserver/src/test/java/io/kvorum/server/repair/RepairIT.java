@@ -94,6 +94,23 @@ class RepairIT {
     }
   }
 
+  /// Stops the member once it has a large value, and returns the blob file that holds it. Only a
+  /// verification or a read of the value finds damage there, whereas any write can read an SST
+  /// file.
+  private Path stopWithBlobFile(RunningMember member) throws IOException {
+    b.put("large", new BigInteger(20_000, new Random(1)).toString());
+    load.assertConsistent();
+    member.stop();
+    return files(member.database(), ".*\\.blob").getFirst();
+  }
+
+  private static void damage(Path blobFile) throws IOException {
+    try (RandomAccessFile file = new RandomAccessFile(blobFile.toFile(), "rw")) {
+      file.seek(file.length() / 2);
+      file.writeLong(-1);
+    }
+  }
+
   /// Restarts the member with a wrong value and valid checksums.
   private static void forgeValue(RunningMember member) throws Exception {
     member.stop();
@@ -263,14 +280,16 @@ class RepairIT {
   }
 
   @Test
-  void sourceWithAFlippedBit_asked_keepsTheQuorumAndIsRepairedNext() throws Exception {
+  void sourceWithADamagedBlob_asked_keepsTheQuorumAndIsRepairedNext() throws Exception {
     // A damaged member asks its peers in the order of their IDs.
     boolean isBFirst = Long.compareUnsigned(b.id(), c.id()) < 0;
     RunningMember source = isBFirst ? b : c;
-    source.stop();
-    flipBit(source);
+    Path blobFile = stopWithBlobFile(source);
     source.launch();
     source.server();
+    damage(blobFile);
+    load.awaitWrites();
+    awaitRepairs(source, 0);
 
     reportDamage(a);
 
@@ -281,19 +300,12 @@ class RepairIT {
 
   @Test
   void blobDamagedWhileAPeerIsDown_scrubbed_keepsTheQuorumUntilThePeerReturns() throws Exception {
-    // Unlike an SST file, a blob file is not read by the compactions that follow the scrubs.
-    b.put("large", new BigInteger(20_000, new Random(1)).toString());
-    load.assertConsistent();
-    a.stop();
-    Path blob = files(a.database(), ".*\\.blob").getFirst();
+    Path blobFile = stopWithBlobFile(a);
     a.launch(builder -> builder.set("scrub-interval", "500ms"));
     a.server();
     c.stop();
 
-    try (RandomAccessFile file = new RandomAccessFile(blob.toFile(), "rw")) {
-      file.seek(file.length() / 2);
-      file.writeLong(-1);
-    }
+    damage(blobFile);
 
     eventually(() -> assertThat(a.metric("kvorum_store_damaged")).isEqualTo(1));
     // The confirmation takes several ticks, on each of which the member could have stopped.
