@@ -38,8 +38,11 @@ class MemoryAttacksIT {
           .setValue(Dataset.zeros(1 << 20))
           .build();
 
-  /// This many keys or values of 1 MiB exceed the heap of a small member.
-  private static final int HEAP_OVERFLOW_COUNT = 140;
+  /// This many MiB of keys or values exceed the heap of a small member.
+  private static final int HEAP_OVERFLOW_MIB = 140;
+
+  /// The default of `--max-key-bytes`.
+  private static final int MAX_KEY_BYTES = 32 << 10;
 
   private static final RangeRequest NUMBERED_KEYS =
       RangeRequest.newBuilder()
@@ -98,8 +101,8 @@ class MemoryAttacksIT {
         Session session = testbed.connect(testbed.leader(), User.PERMITTED)) {
       long lease =
           session.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
-      for (int i = 0; i < HEAP_OVERFLOW_COUNT; i++) {
-        ByteString key = numberedKey(i).concat(LARGE_PUT.getValue());
+      for (int i = 0; i < HEAP_OVERFLOW_MIB * (1 << 20) / MAX_KEY_BYTES; i++) {
+        ByteString key = numberedKey(i).concat(LARGE_PUT.getValue()).substring(0, MAX_KEY_BYTES);
         session
             .kv()
             .put(PutRequest.newBuilder().setKey(key).setLease(byRevoke ? lease : 0).build());
@@ -134,12 +137,12 @@ class MemoryAttacksIT {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);
         Session session = testbed.connect(testbed.leader(), User.PERMITTED)) {
       long revision = 0;
-      for (int i = 0; i < HEAP_OVERFLOW_COUNT; i++) {
+      for (int i = 0; i < HEAP_OVERFLOW_MIB; i++) {
         PutRequest put =
             PutRequest.newBuilder().setKey(numberedKey(i)).setValue(copyFromUtf8("x")).build();
         revision = session.kv().put(put).getHeader().getRevision();
       }
-      for (int i = 0; i < HEAP_OVERFLOW_COUNT; i++) {
+      for (int i = 0; i < HEAP_OVERFLOW_MIB; i++) {
         session.kv().put(LARGE_PUT.toBuilder().setKey(numberedKey(i)).build());
       }
 
@@ -147,7 +150,7 @@ class MemoryAttacksIT {
           session.kv().range(NUMBERED_KEYS.toBuilder().setRevision(revision).build());
 
       assertThat(old.getKvsList())
-          .hasSize(HEAP_OVERFLOW_COUNT)
+          .hasSize(HEAP_OVERFLOW_MIB)
           .allMatch(kv -> kv.getValue().size() == 1);
     }
   }
