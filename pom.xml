@@ -82,6 +82,8 @@
     <!-- Skip the format check, and Error Prone and NullAway, as in a second build of the same sources. -->
     <format.skip>false</format.skip>
     <analysis.skip>${maven.test.skip}</analysis.skip>
+    <!-- A second build can also keep the generated code. Generating it again recompiles nearly every module. -->
+    <protoc.reuse>false</protoc.reuse>
     <!-- The release level of client-java and proto, which applications embed. -->
     <client.java.release>17</client.java.release>
 
@@ -572,6 +574,7 @@
           <version>${protobuf-plugin.version}</version>
           <configuration>
             <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
+            <checkStaleness>${protoc.reuse}</checkStaleness>
           </configuration>
           <executions>
             <execution>
