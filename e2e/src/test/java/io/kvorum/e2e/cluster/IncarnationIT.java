@@ -140,6 +140,8 @@ class IncarnationIT {
   @Test
   void divergedLeader_laggingMemberReturns_nothingIsOverwritten() throws Exception {
     n3.kill();
+    // With so short a log, it may have needed a snapshot already.
+    long installed = n3.countLogLines("installed snapshot");
     n1.stop();
     assertThat(
             StoreCorruptor.replaceIn(
@@ -156,13 +158,13 @@ class IncarnationIT {
         client.maintenance().alarms().join();
       } // a log entry each
       client.maintenance().defragment().join();
-
-      n3.start();
-
-      await("a withheld snapshot").until(() -> n1.countLogLines("withholding a snapshot") > 0);
-      assertThat(n3.countLogLines("installed snapshot")).isZero();
     }
+
+    n3.start();
+
+    await("a withheld snapshot").until(() -> n1.countLogLines("withholding a snapshot") > 0);
     cluster.transferLeadership(n2);
+    assertThat(n3.countLogLines("installed snapshot")).isEqualTo(installed);
     cluster.removeMember(n1);
     awaitDiagnosis(n3, "CORRUPT");
     n2.maintenance()
