@@ -12,9 +12,11 @@ import com.google.protobuf.ByteString;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.HistoryUsageRequest;
 import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.LocksRequest;
+import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -33,6 +35,9 @@ final class AdminLimits {
 
   private final LimitsClient client;
 
+  /// The revision before the deletes.
+  private RevisionSelector before = RevisionSelector.getDefaultInstance();
+
   AdminLimits(LimitsClient client) {
     this.client = client;
   }
@@ -43,7 +48,7 @@ final class AdminLimits {
             .addAllSelectors(Collections.nCopies(256, RevisionSelector.getDefaultInstance()))
             .build();
     long revision = admin().revisions(revisions).getCurrent().getRevision();
-    RevisionSelector before = RevisionSelector.newBuilder().setRevision(revision).build();
+    before = RevisionSelector.newBuilder().setRevision(revision).build();
     for (ByteString key : List.of(client.longKey(KvLimits.KEYS, 0), KvLimits.valueKey(0))) {
       burst(
           () -> admin().show(ShowRequest.newBuilder().setKey(key).setValues(WHOLE_VALUES).build()));
@@ -52,9 +57,23 @@ final class AdminLimits {
       browse(bytes(prefix), RevisionSelector.getDefaultInstance());
       delete(prefix);
       browse(bytes(prefix), before);
-      compare(bytes(prefix), before);
-      rollBack(bytes(prefix), before);
+      compare(bytes(prefix));
+      rollBack(bytes(prefix));
     }
+    for (String prefix : List.of("", KvLimits.KEYS, KvLimits.VALUES)) {
+      HistoryUsageRequest usage = HistoryUsageRequest.newBuilder().setPrefix(bytes(prefix)).build();
+      burst(() -> admin().historyUsage(usage));
+    }
+  }
+
+  /// Reads the compacted history from the undo window, and then purges it.
+  void purge() {
+    for (String prefix : List.of(KvLimits.KEYS, KvLimits.VALUES)) {
+      compare(bytes(prefix));
+    }
+    PurgeRequest request =
+        PurgeRequest.newBuilder().setRevision(Long.MAX_VALUE).setErase(true).build();
+    retry(() -> admin().purge(request));
   }
 
   private AdminGrpc.AdminBlockingStub admin() {
@@ -81,7 +100,7 @@ final class AdminLimits {
     assertThat(retry(() -> client.kv().deleteRange(request)).getDeleted()).isZero();
   }
 
-  private void compare(ByteString prefix, RevisionSelector before) {
+  private void compare(ByteString prefix) {
     HistoryRequest history =
         HistoryRequest.newBuilder().setSelector(selectorOf(prefix)).setValues(WHOLE_VALUES).build();
     burst(() -> drain(admin().history(history)));
@@ -98,10 +117,12 @@ final class AdminLimits {
     return KeySelector.newBuilder().addPrefixes(prefix).build();
   }
 
-  private void rollBack(ByteString prefix, RevisionSelector before) {
+  private void rollBack(ByteString prefix) {
     RollbackRequest request =
         RollbackRequest.newBuilder().setSelector(selectorOf(prefix)).setTo(before).build();
-    burst(() -> drain(admin().rollback(request.toBuilder().setDryRun(true).build())));
+    RollbackRequest preview = request.toBuilder().setDryRun(true).build();
+    burst(() -> drain(admin().rollback(preview)));
+    burst(() -> drain(admin().rollback(preview.toBuilder().setSkipChanged(true).build())));
     retry(() -> drain(admin().rollback(request)));
   }
 }

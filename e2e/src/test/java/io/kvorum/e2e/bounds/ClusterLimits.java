@@ -66,6 +66,9 @@ final class ClusterLimits {
     raiseAlarms();
     proposeLongUrls();
     report();
+    assertFails(
+        Status.Code.FAILED_PRECONDITION,
+        () -> admin().promote(PromoteRequest.getDefaultInstance()));
     client.channels().parallelStream().forEach(ClusterLimits::maintain);
     addAndRemoveMember();
     MoveLeaderRequest move =
@@ -90,13 +93,13 @@ final class ClusterLimits {
   }
 
   private AlarmResponse alarm(AlarmRequest.AlarmAction action, long member) {
-    return MaintenanceGrpc.newBlockingStub(client.channel())
-        .alarm(
-            AlarmRequest.newBuilder()
-                .setAction(action)
-                .setMemberID(member)
-                .setAlarm(AlarmType.NOSPACE)
-                .build());
+    AlarmRequest request =
+        AlarmRequest.newBuilder()
+            .setAction(action)
+            .setMemberID(member)
+            .setAlarm(AlarmType.NOSPACE)
+            .build();
+    return retry(() -> MaintenanceGrpc.newBlockingStub(client.channel()).alarm(request));
   }
 
   private void proposeLongUrls() {
@@ -139,9 +142,6 @@ final class ClusterLimits {
     burst(() -> admin().clients(ClientsRequest.newBuilder().setLimit(1_000).build()));
     burst(() -> admin().doctor(DoctorRequest.getDefaultInstance()));
     burst(() -> admin().standby(StandbyRequest.getDefaultInstance()));
-    assertFails(
-        Status.Code.FAILED_PRECONDITION,
-        () -> admin().promote(PromoteRequest.getDefaultInstance()));
     assertFails(
         Status.Code.NOT_FOUND,
         () -> admin().disconnect(DisconnectRequest.newBuilder().setId(-1).build()));

@@ -47,14 +47,16 @@ class LimitsIT {
     try (Cluster cluster = start(directory, maxKeyBytes)) {
       LimitsClient client = new LimitsClient(cluster, maxKeyBytes);
       KvLimits kv = new KvLimits(client);
+      AdminLimits admin = new AdminLimits(client);
 
       // The state that members keep on the heap stays at its limit for the rest of the test.
       new AuthLimits(client).run();
       new LeaseLimits(client).run();
       kv.run();
-      new AdminLimits(client).run();
+      admin.run();
       new ClusterLimits(client, cluster).run();
       kv.compact();
+      admin.purge();
       assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
       cluster.members().forEach(ClusterMember::kill);
       cluster.start();
