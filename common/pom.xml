@@ -54,6 +54,7 @@
             </goals>
             <configuration>
               <includes>
+                <include>**/check/*.class</include>
                 <include>**/fuzz/*.class</include>
               </includes>
             </configuration>

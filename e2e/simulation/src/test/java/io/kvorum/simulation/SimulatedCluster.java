@@ -6,7 +6,7 @@ import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.simulation.check.LeaseChecker;
+import io.kvorum.simulation.check.LeaseModel;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.machine.SimulatedNetwork;
@@ -78,7 +78,7 @@ final class SimulatedCluster {
   }
 
   SimulatedHost addHost(String name) {
-    double drift = scheduler.random().nextDouble(-1, 1) * LeaseChecker.MAX_CLOCK_DRIFT;
+    double drift = scheduler.random().nextDouble(-1, 1) * LeaseModel.MAX_CLOCK_DRIFT;
     hosts.add(network.addHost(name, 1 + drift));
     return hosts.getLast();
   }

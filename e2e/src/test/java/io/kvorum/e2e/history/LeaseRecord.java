@@ -1,22 +1,19 @@
 package io.kvorum.e2e.history;
 
+import io.kvorum.common.check.LeaseChecker;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 
 /// The history of one lease, as observed by its owner and by a watcher of its keys. All timestamps
 /// come from a clock shared by all clients.
 public final class LeaseRecord {
-  /// An acknowledged grant or keep-alive.
-  record Renewal(long invokedNanos, long returnedNanos) {}
-
-  final long id;
-  final long ttlNanos;
-  final List<String> keys;
-  final List<Renewal> renewals = new ArrayList<>();
-  OptionalLong firstAbsentNanos = OptionalLong.empty();
-  OptionalLong lastPresentNanos = OptionalLong.empty();
-  boolean isRevoked;
+  private final long id;
+  private final long ttlNanos;
+  private final List<String> keys;
+  private final List<String> timingViolations = new ArrayList<>();
+  private final LeaseChecker checker;
 
   /// Creates an empty record.
   ///
@@ -25,35 +22,61 @@ public final class LeaseRecord {
     this.id = id;
     this.ttlNanos = ttlNanos;
     this.keys = List.copyOf(keys);
-  }
-
-  /// Records an acknowledged grant or keep-alive.
-  public LeaseRecord recordRenewal(long invokedNanos, long returnedNanos) {
-    renewals.add(new Renewal(invokedNanos, returnedNanos));
-    return this;
-  }
-
-  /// Records that the owner revoked the lease.
-  public LeaseRecord recordRevocation() {
-    isRevoked = true;
-    return this;
-  }
-
-  /// Records evidence that the lease no longer exists: a keep-alive did not find it, or one of its
-  /// keys was deleted. The earliest observation wins.
-  public LeaseRecord recordAbsent(long nanos) {
-    firstAbsentNanos = OptionalLong.of(Math.min(nanos, firstAbsentNanos.orElse(nanos)));
-    return this;
+    this.checker =
+        new LeaseChecker(what -> timingViolations.add("lease %x %s".formatted(id, what)));
   }
 
   public List<String> keys() {
     return keys;
   }
 
-  /// Records the latest evidence that the lease existed: a read invoked at this time found one of
-  /// its keys.
-  public LeaseRecord recordPresent(long nanos) {
-    lastPresentNanos = OptionalLong.of(nanos);
+  /// Records an acknowledged grant or keep-alive.
+  public LeaseRecord recordRenewal(long invokedNanos) {
+    checker.onRenewed(invokedNanos + ttlNanos);
     return this;
+  }
+
+  /// Records that the owner is about to revoke the lease.
+  public LeaseRecord recordRevocation() {
+    checker.beforeRevoke();
+    return this;
+  }
+
+  /// Records evidence that the lease no longer exists: a keep-alive did not find it, or one of its
+  /// keys was deleted.
+  public LeaseRecord recordAbsent(long nanos) {
+    checker.onEnded(nanos);
+    return this;
+  }
+
+  /// Returns a violation if the lease expired too early.
+  public List<String> timingViolations() {
+    return timingViolations.stream().limit(1).toList();
+  }
+
+  /// Returns a violation unless the lease's keys were deleted in a single revision, or not at all.
+  public List<String> atomicityViolations(CommittedHistory committed) {
+    Set<Long> revisions = new TreeSet<>();
+    Set<String> written = new TreeSet<>();
+    Set<String> deleted = new TreeSet<>();
+    for (var revision : committed.revisions().entrySet()) {
+      for (Change change : revision.getValue()) {
+        if (!keys.contains(change.key())) {
+          continue;
+        }
+        if (change.value().isPresent()) {
+          written.add(change.key());
+        } else {
+          revisions.add(revision.getKey());
+          deleted.add(change.key());
+        }
+      }
+    }
+    boolean isAllOrNothing = deleted.isEmpty() || deleted.equals(written);
+    return revisions.size() <= 1 && isAllOrNothing
+        ? List.of()
+        : List.of(
+            "keys of lease %x were not deleted atomically: attached %s, deleted %s in revisions %s"
+                .formatted(id, written, deleted, revisions));
   }
 }

@@ -33,7 +33,7 @@ public final class LinearizabilityChecker {
 
   private LinearizabilityChecker(CommittedHistory committed, List<LeaseRecord> leases) {
     this.committed = committed;
-    leases.forEach(lease -> lease.keys.forEach(key -> leasesByKey.put(key, lease)));
+    leases.forEach(lease -> lease.keys().forEach(key -> leasesByKey.put(key, lease)));
   }
 
   /// Returns a description of each violation; empty if the history is linearizable.
@@ -42,7 +42,7 @@ public final class LinearizabilityChecker {
   }
 
   /// Like [#violations(List, CommittedHistory)], but allows deletions caused by lease expiry or
-  /// revocation. [LeaseChecker] verifies their timing.
+  /// revocation. [LeaseRecord] verifies their timing.
   public static List<String> violations(
       List<Operation> history, CommittedHistory committed, List<LeaseRecord> leases) {
     LinearizabilityChecker checker = new LinearizabilityChecker(committed, leases);

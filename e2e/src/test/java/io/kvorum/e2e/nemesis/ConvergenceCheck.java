@@ -12,7 +12,6 @@ import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.history.CommittedHistory;
-import io.kvorum.e2e.history.WatchChecker;
 import io.kvorum.e2e.history.WatchRecord;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -158,7 +157,9 @@ final class ConvergenceCheck {
       } catch (CompletionException e) {
         fail("%s does not show its history up to %d: %s", member.name(), revision, firstLine(e));
       }
-      WatchChecker.violations(collector.record, committed, revision)
+      collector
+          .record
+          .violations(committed, revision)
           .forEach(violation -> fail("%s: %s", name, violation));
     }
   }

@@ -76,7 +76,7 @@ final class LeaseHolder implements AutoCloseable {
     List<String> keys = keys();
     LeaseRecord lease =
         new LeaseRecord(id, TimeUnit.SECONDS.toNanos(granted.get().getTTL()), keys)
-            .recordRenewal(invokedNanos, System.nanoTime());
+            .recordRenewal(invokedNanos);
     leases.add(lease);
     keys.forEach(key -> put(key, id));
     int renewals = random.nextInt(8);
@@ -126,7 +126,7 @@ final class LeaseHolder implements AutoCloseable {
       return true;
     }
     if (renewed.get().getTTL() > 0) {
-      lease.recordRenewal(invokedNanos, returnedNanos);
+      lease.recordRenewal(invokedNanos);
       recorder.count("keep-alive", "done");
       return true;
     }

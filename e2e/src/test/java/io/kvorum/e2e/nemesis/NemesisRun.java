@@ -10,10 +10,8 @@ import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterBuilder;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.history.CommittedHistory;
-import io.kvorum.e2e.history.LeaseChecker;
 import io.kvorum.e2e.history.LeaseRecord;
 import io.kvorum.e2e.history.LinearizabilityChecker;
-import io.kvorum.e2e.history.WatchChecker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,9 +38,6 @@ final class NemesisRun {
 
   /// With a small value, a member that was down for a while needs a snapshot.
   private static final int[] CATCH_UP_ENTRIES = {20, 200, 5_000};
-
-  /// [ConvergenceCheck] checks that leases eventually expire, so [LeaseChecker] gets no limit.
-  private static final long NO_LIMIT_NANOS = Duration.ofDays(1).toNanos();
 
   /// The settings of a run.
   ///
@@ -238,16 +233,15 @@ final class NemesisRun {
     violations.addAll(
         LinearizabilityChecker.violations(
             nemesisWorkload.recorder().operations(), committed, leases));
-    violations.addAll(WatchChecker.violations(changeArchive.record(), committed, lastRevision));
+    violations.addAll(changeArchive.record().violations(committed, lastRevision));
     violations.addAll(nemesisWorkload.watchers().violations(committed, lastRevision));
     for (LeaseRecord lease : leases) {
-      violations.addAll(
-          switch (settings.kind()) {
-            case KVORUM -> LeaseChecker.violations(lease, committed, NO_LIMIT_NANOS);
-            // In etcd, a paused or partitioned leader can keep renewing and revoking leases for a
-            // while after a new leader is elected: https://github.com/etcd-io/etcd/issues/15247.
-            case ETCD -> LeaseChecker.atomicityViolations(lease, committed);
-          });
+      violations.addAll(lease.atomicityViolations(committed));
+      // In etcd, a paused or partitioned leader can keep renewing and revoking leases for a while
+      // after a new leader is elected: https://github.com/etcd-io/etcd/issues/15247.
+      if (settings.kind() == ServerKind.KVORUM) {
+        violations.addAll(lease.timingViolations());
+      }
     }
     return violations;
   }

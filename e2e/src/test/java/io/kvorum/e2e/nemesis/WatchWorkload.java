@@ -8,7 +8,6 @@ import io.kvorum.client.core.WatchSpec;
 import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.history.CommittedHistory;
-import io.kvorum.e2e.history.WatchChecker;
 import io.kvorum.e2e.history.WatchRecord;
 import io.kvorum.proto.mvcc.Event;
 import java.util.ArrayList;
@@ -94,8 +93,7 @@ final class WatchWorkload implements AutoCloseable {
     for (TrackedWatcher tracked : all) {
       boolean isStillActive = active.contains(tracked) && !tracked.isCompacted;
       violations.addAll(
-          WatchChecker.violations(tracked.record, committed, isStillActive ? lastRevision : 0)
-              .stream()
+          tracked.record.violations(committed, isStillActive ? lastRevision : 0).stream()
               .map(violation -> tracked.watchRange + ": " + violation)
               .toList());
       violations.addAll(tracked.rejections);

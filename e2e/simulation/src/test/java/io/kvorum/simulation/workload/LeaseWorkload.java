@@ -9,7 +9,7 @@ import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
-import io.kvorum.simulation.check.LeaseChecker;
+import io.kvorum.simulation.check.LeaseModel;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.workload.Client.Reply;
@@ -110,7 +110,7 @@ final class LeaseWorkload {
 
   private OptionalLong mark(long id, long sentNanos) {
     shared.leases.onRenewed(id, sentNanos, ttlSeconds);
-    Reply<?> marker = shared.execute(client, shared.put(LeaseChecker.markerKey(id), id));
+    Reply<?> marker = shared.execute(client, shared.put(LeaseModel.markerKey(id), id));
     if (marker.hasError("lease not found")) {
       shared.leases.onNotFound(id);
     }

@@ -8,7 +8,7 @@ import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
 import io.kvorum.proto.lock.LockResponse;
 import io.kvorum.proto.lock.UnlockRequest;
-import io.kvorum.simulation.check.LockChecker;
+import io.kvorum.simulation.check.LockModel;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.workload.Client.Reply;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class LockWorkload {
     return client.send(
         client.anyMember(),
         LockGrpc.getLockMethod(),
-        LockRequest.newBuilder().setName(LockChecker.NAME).setLease(lease).build());
+        LockRequest.newBuilder().setName(LockModel.NAME).setLease(lease).build());
   }
 
   /// Retries on another member while the first one still works on the call.

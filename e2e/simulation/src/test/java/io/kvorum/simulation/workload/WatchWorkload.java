@@ -14,7 +14,7 @@ import io.kvorum.proto.etcd.WatchProgressRequest;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
-import io.kvorum.simulation.check.WatchChecker;
+import io.kvorum.simulation.check.WatchModel;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
 import java.util.ArrayDeque;
@@ -32,7 +32,7 @@ final class WatchWorkload {
   private final RandomGenerator random = scheduler.random();
 
   /// A watch's ID is its position plus one.
-  private final List<WatchChecker> watches = new ArrayList<>();
+  private final List<WatchModel> watches = new ArrayList<>();
 
   WatchWorkload(Workloads shared, Client client) {
     this.shared = shared;
@@ -42,7 +42,7 @@ final class WatchWorkload {
     }
   }
 
-  private WatchChecker newWatch(long id) {
+  private WatchModel newWatch(long id) {
     int first = random.nextInt(shared.keyCount);
     WatchCreateRequest.Builder request =
         WatchCreateRequest.newBuilder()
@@ -62,11 +62,11 @@ final class WatchWorkload {
       long oldest = Math.max(1, shared.history.compactedRevision() - 2);
       request.setStartRevision(random.nextLong(oldest, shared.history.revision() + 3));
     }
-    return new WatchChecker(shared.history, request.build());
+    return new WatchModel(shared.history, request.build());
   }
 
   boolean isCaughtUp() {
-    return watches.stream().allMatch(WatchChecker::isCaughtUp);
+    return watches.stream().allMatch(WatchModel::isCaughtUp);
   }
 
   /// Runs until the process is killed.
@@ -83,7 +83,7 @@ final class WatchWorkload {
   private final class Stream extends ClientCall.Listener<WatchResponse> {
     private final SimulatedHost member;
     private final ClientCall<WatchRequest, WatchResponse> call;
-    private final List<WatchChecker> created = new ArrayList<>();
+    private final List<WatchModel> created = new ArrayList<>();
     private final List<Event> fragments = new ArrayList<>();
     private Optional<Status> end = Optional.empty();
     private boolean isStalled;
@@ -97,7 +97,7 @@ final class WatchWorkload {
     /// Once the faults are over, it stays on its member, which then has to deliver everything.
     void run() {
       call.request(1);
-      Queue<WatchChecker> unsent = new ArrayDeque<>(watches);
+      Queue<WatchModel> unsent = new ArrayDeque<>(watches);
       while (end.isEmpty() && (shared.isStopping() || !scheduler.chance(0.03))) {
         while (!unsent.isEmpty() && (unsent.size() == watches.size() || scheduler.chance(0.1))) {
           create(unsent.remove());
@@ -120,7 +120,7 @@ final class WatchWorkload {
     }
 
     /// Stops reading, and adds a watch while the member has events waiting for the others.
-    private void stall(Queue<WatchChecker> unsent) {
+    private void stall(Queue<WatchModel> unsent) {
       isStalled = true;
       scheduler.sleepMillis(1_000, 15_000);
       if (!unsent.isEmpty()) {
@@ -131,7 +131,7 @@ final class WatchWorkload {
       readMore();
     }
 
-    private void create(WatchChecker watch) {
+    private void create(WatchModel watch) {
       scheduler.timeline().print(() -> member + " <- Watch " + show(watch.resume()));
       call.sendMessage(WatchRequest.newBuilder().setCreateRequest(watch.resume()).build());
     }
@@ -164,7 +164,7 @@ final class WatchWorkload {
         created.forEach(watch -> watch.onProgress(revision));
         return;
       }
-      WatchChecker watch = watches.get((int) response.getWatchId() - 1);
+      WatchModel watch = watches.get((int) response.getWatchId() - 1);
       fragments.addAll(response.getEventsList());
       if (response.getCreated()) {
         created.add(watch);

@@ -12,8 +12,8 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.ResponseOp;
 import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.check.KvChecker;
-import io.kvorum.simulation.check.LeaseChecker;
-import io.kvorum.simulation.check.LockChecker;
+import io.kvorum.simulation.check.LeaseModel;
+import io.kvorum.simulation.check.LockModel;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.machine.SimulatedProcess;
@@ -33,8 +33,8 @@ public final class Workloads {
   final Scheduler scheduler = Scheduler.current();
   final AppliedHistory history;
   final KvChecker kv;
-  final LeaseChecker leases;
-  final LockChecker locks;
+  final LeaseModel leases;
+  final LockModel locks;
 
   /// Leases that other clients may attach keys to, some of which have ended.
   final List<Long> sharedLeases = new ArrayList<>();
@@ -58,8 +58,8 @@ public final class Workloads {
     this.burstCalls = load * (int) scheduler.logUniform(30, 600);
     this.history = history;
     this.kv = new KvChecker(history);
-    this.leases = new LeaseChecker(history, kv);
-    this.locks = new LockChecker(history, kv);
+    this.leases = new LeaseModel(history, kv);
+    this.locks = new LockModel(history, kv);
   }
 
   /// Starts a random number of each kind of client in a new process on `host`.

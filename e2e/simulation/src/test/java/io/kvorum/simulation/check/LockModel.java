@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Checks one lock: it is granted only to the oldest key, a holder loses its key only with its
-/// lease, and the fencing tokens increase.
-public final class LockChecker {
+/// Follows the queue of one lock through the applied history: it is granted only to the oldest key,
+/// a holder loses its key only with its lease, and the fencing tokens increase.
+public final class LockModel {
   public static final ByteString NAME = ByteString.copyFromUtf8("lock");
 
   private static final ByteString QUEUE = ByteString.copyFromUtf8("lock/");
@@ -22,7 +22,7 @@ public final class LockChecker {
   private final Set<ByteString> held = new HashSet<>();
   private long lastToken;
 
-  public LockChecker(AppliedHistory history, KvChecker kv) {
+  public LockModel(AppliedHistory history, KvChecker kv) {
     this.store = history.store();
     history.addListener(
         revision -> {
@@ -47,7 +47,7 @@ public final class LockChecker {
   /// Checks a call that has lost its key, although no other call with its lease came later.
   public void onLost(long lease) {
     LOCK.check(
-        store.get(LeaseChecker.markerKey(lease), store.revision()).isEmpty(),
+        store.get(LeaseModel.markerKey(lease), store.revision()).isEmpty(),
         "lease %s is alive, but has lost its place in the queue",
         lease);
   }

@@ -6,7 +6,7 @@ import io.kvorum.e2e.history.WatchRecord.Event;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class WatchCheckerTest {
+class WatchRecordTest {
   private static final Change A1 = Change.put("a", "1");
   private static final Change A2 = Change.put("a", "2");
   private static final Change B = Change.put("b", "3");
@@ -27,49 +27,49 @@ class WatchCheckerTest {
     watch.events(List.of(event(2, A1))).progress(3);
     watch.events(List.of(event(4, A2), event(4, B), event(5, DELETE_A))).progress(5);
 
-    assertThat(WatchChecker.violations(watch, committed, 5)).isEmpty();
+    assertThat(watch.violations(committed, 5)).isEmpty();
   }
 
   @Test
   void lastEventsNotYetReceived_isAllowed() {
     watch.events(List.of(event(2, A1)));
 
-    assertThat(WatchChecker.violations(watch, committed, 3)).isEmpty();
+    assertThat(watch.violations(committed, 3)).isEmpty();
   }
 
   @Test
   void skippedEvent_isDetected() {
     watch.events(List.of(event(2, A1))).events(List.of(event(5, DELETE_A)));
 
-    assertViolation("is missing");
+    assertViolation("instead of " + event(4, A2));
   }
 
   @Test
   void lastEventsMissing_isDetected() {
     watch.events(List.of(event(2, A1), event(4, A2), event(4, B)));
 
-    assertViolation("instead");
+    assertViolation("without " + event(5, DELETE_A));
   }
 
   @Test
   void duplicateEvent_isDetected() {
     watch.events(List.of(event(2, A1))).events(List.of(event(2, A1)));
 
-    assertViolation("had been sent");
+    assertViolation(event(2, A1) + " instead of nothing");
   }
 
   @Test
   void eventsOutOfOrder_isDetected() {
     watch.events(List.of(event(4, A2), event(4, B), event(2, A1)));
 
-    assertViolation("arrived after revision 4");
+    assertViolation("instead of " + event(2, A1));
   }
 
   @Test
   void revisionSplitAcrossResponses_isDetected() {
     watch.events(List.of(event(2, A1), event(4, A2))).events(List.of(event(4, B)));
 
-    assertViolation("had been sent");
+    assertViolation("nothing instead of " + event(4, B));
   }
 
   @Test
@@ -77,28 +77,28 @@ class WatchCheckerTest {
     watch.events(List.of(event(2, A1), event(4, A2), event(4, B), event(5, DELETE_A)));
     watch.events(List.of(event(6, A1)));
 
-    assertViolation("was never committed");
+    assertViolation(event(6, A1) + " instead of nothing");
   }
 
   @Test
   void eventForUnwatchedKey_isDetected() {
     watch.events(List.of(event(2, A1), event(3, Change.put("z", "other"))));
 
-    assertViolation("instead");
+    assertViolation("instead of nothing");
   }
 
   @Test
   void prematureProgress_isDetected() {
     watch.progress(4).events(List.of(event(4, A2), event(4, B)));
 
-    assertViolation("had been sent");
+    assertViolation("reached revision 4 without");
   }
 
   @Test
   void progressPastUndeliveredEvent_isDetected() {
     watch.events(List.of(event(2, A1))).progress(4);
 
-    assertThat(WatchChecker.violations(watch, committed, 2)).hasSize(1);
+    assertThat(watch.violations(committed, 2)).hasSize(1);
   }
 
   private static Event event(long revision, Change change) {
@@ -106,7 +106,7 @@ class WatchCheckerTest {
   }
 
   private void assertViolation(String text) {
-    assertThat(WatchChecker.violations(watch, committed, 5))
+    assertThat(watch.violations(committed, 5))
         .anySatisfy(violation -> assertThat(violation).contains(text));
   }
 }

@@ -3,11 +3,11 @@ package io.kvorum.e2e.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class LeaseCheckerTest {
+class LeaseRecordTest {
   private static final long TTL = 1_000;
-  private static final long GRACE = 300;
 
   private final CommittedHistory committed =
       new CommittedHistory().add(1, List.of(Change.put("a", "1"), Change.put("b", "2")));
@@ -15,7 +15,7 @@ class LeaseCheckerTest {
 
   @Test
   void expiresAfterTtl_allKeysTogether_isAllowed() {
-    lease.recordRenewal(0, 10).recordRenewal(500, 520).recordPresent(1_600).recordAbsent(1_700);
+    lease.recordRenewal(0).recordRenewal(500).recordAbsent(1_700);
     committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
 
     assertThat(violations()).isEmpty();
@@ -23,36 +23,28 @@ class LeaseCheckerTest {
 
   @Test
   void expiresTooSoonAfterLastKeepAlive_isDetected() {
-    lease.recordRenewal(0, 10).recordRenewal(500, 520).recordAbsent(1_400);
+    lease.recordRenewal(0).recordRenewal(500).recordAbsent(1_400);
 
     assertThat(violations()).singleElement().asString().contains("expired 100 ns too early");
   }
 
   @Test
   void revokedBeforeTtl_isAllowed() {
-    lease.recordRenewal(0, 10).recordRevocation().recordAbsent(50);
+    lease.recordRenewal(0).recordRevocation().recordAbsent(50);
 
     assertThat(violations()).isEmpty();
   }
 
   @Test
-  void outlivesGracePeriod_isDetected() {
-    lease.recordRenewal(0, 10).recordPresent(1_311);
-
-    assertThat(violations()).singleElement().asString().contains("lived 1 ns too long");
-  }
-
-  @Test
   void renewedAfterExpiry_isDetected() {
-    lease.recordRenewal(0, 10).recordAbsent(1_200).recordRenewal(1_201, 1_210);
+    lease.recordRenewal(0).recordAbsent(1_200).recordRenewal(1_201);
 
-    assertThat(violations())
-        .anySatisfy(it -> assertThat(it).contains("after it had expired or been revoked"));
+    assertThat(violations()).singleElement().asString().contains("expired 1001 ns too early");
   }
 
   @Test
   void keysDeletedInTwoRevisions_isDetected() {
-    lease.recordRenewal(0, 10).recordAbsent(1_100);
+    lease.recordRenewal(0).recordAbsent(1_100);
     committed.add(2, List.of(Change.delete("a"))).add(3, List.of(Change.delete("b")));
 
     assertThat(violations()).singleElement().asString().contains("[2, 3]");
@@ -60,7 +52,7 @@ class LeaseCheckerTest {
 
   @Test
   void oneKeyRemains_isDetected() {
-    lease.recordRenewal(0, 10).recordAbsent(1_100);
+    lease.recordRenewal(0).recordAbsent(1_100);
     committed.add(2, List.of(Change.delete("a")));
 
     assertThat(violations()).singleElement().asString().contains("deleted [a]");
@@ -68,13 +60,15 @@ class LeaseCheckerTest {
 
   @Test
   void keyNeverWritten_isIgnored() {
-    LeaseRecord third = new LeaseRecord(7, 1_000, List.of("a", "b", "c")).recordRenewal(0, 10);
+    LeaseRecord third = new LeaseRecord(7, 1_000, List.of("a", "b", "c")).recordRenewal(0);
     committed.add(2, List.of(Change.delete("a"), Change.delete("b")));
 
-    assertThat(LeaseChecker.atomicityViolations(third, committed)).isEmpty();
+    assertThat(third.atomicityViolations(committed)).isEmpty();
   }
 
   private List<String> violations() {
-    return LeaseChecker.violations(lease, committed, GRACE);
+    return Stream.concat(
+            lease.timingViolations().stream(), lease.atomicityViolations(committed).stream())
+        .toList();
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.simulation.check;
 import static io.kvorum.simulation.check.Violation.Guarantee.LEASE;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.common.check.LeaseChecker;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
@@ -12,10 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Checks that no lease ends before its TTL has passed since the last acknowledged renewal was
-/// sent, and that it takes exactly its keys with it. Each lease has a [marker key][#markerKey] that
-/// nothing else deletes.
-public final class LeaseChecker {
+/// Follows all leases through the applied history. Each has a [LeaseChecker], must take exactly its
+/// keys with it, and has a [marker key][#markerKey] that nothing else deletes.
+public final class LeaseModel {
   /// How much faster than the true time a member's clock may run.
   public static final double MAX_CLOCK_DRIFT = 0.01;
 
@@ -30,13 +30,15 @@ public final class LeaseChecker {
   private final Map<Long, Lease> leases = new HashMap<>();
 
   private static final class Lease {
-    long validUntilNanos;
-    long endedNanos = Long.MAX_VALUE;
-    boolean isRevoked;
+    final LeaseChecker checker;
     boolean hasEndedByRequest;
+
+    Lease(long id) {
+      checker = new LeaseChecker(what -> LEASE.check(false, "lease %s %s", id, what));
+    }
   }
 
-  public LeaseChecker(AppliedHistory history, KvChecker kv) {
+  public LeaseModel(AppliedHistory history, KvChecker kv) {
     this.history = history;
     history.addListener(
         revision ->
@@ -62,25 +64,21 @@ public final class LeaseChecker {
   }
 
   private Lease lease(long id) {
-    return leases.computeIfAbsent(id, _ -> new Lease());
+    return leases.computeIfAbsent(id, Lease::new);
   }
 
   /// Records a grant or a keep-alive that was sent at `sentNanos` and has succeeded.
   public void onRenewed(long id, long sentNanos, long ttlSeconds) {
-    Lease lease = lease(id);
-    long validUntilNanos = sentNanos + (long) (ttlSeconds * 1e9 / (1 + MAX_CLOCK_DRIFT));
-    lease.validUntilNanos = Math.max(lease.validUntilNanos, validUntilNanos);
-    checkNotEarly(id);
+    lease(id).checker.onRenewed(sentNanos + (long) (ttlSeconds * 1e9 / (1 + MAX_CLOCK_DRIFT)));
   }
 
   /// Records that a member has reported the lease as gone.
   public void onNotFound(long id) {
-    lease(id).endedNanos = Math.min(lease(id).endedNanos, scheduler.nowNanos());
-    checkNotEarly(id);
+    lease(id).checker.onEnded(scheduler.nowNanos());
   }
 
   public void beforeRevoke(long id) {
-    lease(id).isRevoked = true;
+    lease(id).checker.beforeRevoke();
   }
 
   /// Returns whether the lease has ended, and not by expiring.
@@ -101,16 +99,6 @@ public final class LeaseChecker {
     List<KeyValue> deleted =
         history.store().eventsAt(revision).stream().map(Event::getPrevKv).toList();
     LEASE.check(deleted.equals(attached), "lease %s took %s instead of %s", id, deleted, attached);
-  }
-
-  private void checkNotEarly(long id) {
-    Lease lease = lease(id);
-    LEASE.check(
-        lease.isRevoked || lease.endedNanos >= lease.validUntilNanos,
-        "lease %s ended at %s s, but was valid until %s s",
-        id,
-        lease.endedNanos / 1e9,
-        lease.validUntilNanos / 1e9);
   }
 
   /// Returns the longest TTL that any leader may report from now on, given the lease's checkpoint,
