@@ -79,11 +79,9 @@
     <skipITs>${skipTests}</skipITs>
     <!-- When tests are skipped, test-only dependencies would be reported as unused. -->
     <mdep.analyze.skip>${maven.test.skip}</mdep.analyze.skip>
-    <!-- Skip the format check, and Error Prone and NullAway, as in a second build of the same sources. -->
     <format.skip>false</format.skip>
+    <!-- Skips Error Prone and NullAway. -->
     <analysis.skip>${maven.test.skip}</analysis.skip>
-    <!-- A second build can also keep the generated code. Generating it again recompiles nearly every module. -->
-    <protoc.reuse>false</protoc.reuse>
     <!-- The release level of client-java and proto, which applications embed. -->
     <client.java.release>17</client.java.release>
 
@@ -136,8 +134,8 @@
 
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
     <exec-plugin.version>3.5.1</exec-plugin.version>
-    <os-plugin.version>1.7.1</os-plugin.version>
-    <protobuf-plugin.version>0.6.1</protobuf-plugin.version>
+    <!-- Later versions require Maven 3.9. -->
+    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <surefire.version>3.6.1</surefire.version>
     <toolchains-plugin.version>3.2.0</toolchains-plugin.version>
@@ -162,8 +160,8 @@
     <test.jvm.args>-XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- JaCoCo puts its agent here. -->
     <argLine/>
-    <!-- The JUnit tags that Failsafe leaves out. The profiles ci and soak shorten the list. -->
-    <test.excluded.tags>slow,soak</test.excluded.tags>
+    <!-- The JUnit tags that are left out. The profiles gate and full shorten the list. -->
+    <test.excluded.tags>slow,full</test.excluded.tags>
     <!-- Lets -Dtest and -Dit.test work together with -am. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
@@ -462,13 +460,6 @@
   </dependencyManagement>
 
   <build>
-    <extensions>
-      <extension>
-        <groupId>kr.motd.maven</groupId>
-        <artifactId>os-maven-plugin</artifactId>
-        <version>${os-plugin.version}</version>
-      </extension>
-    </extensions>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -493,6 +484,9 @@
           <configuration>
             <argLine>@{argLine} ${test.jvm.args}</argLine>
             <skipTests>${skipUnitTests}</skipTests>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <!-- Modules mostly build one after another, which would leave a core idle. -->
+            <forkCount>2</forkCount>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>3m</junit.jupiter.execution.timeout.default>
@@ -510,11 +504,13 @@
             <argLine>@{argLine} ${test.jvm.args}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <!-- Integration tests spend about half of their time waiting. -->
+            <forkCount>2</forkCount>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>10m</junit.jupiter.execution.timeout.default>
               <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
             </systemPropertyVariables>
-            <forkedProcessTimeoutInSeconds>4800</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>2400</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
         <plugin>
@@ -569,18 +565,21 @@
           <version>${exec-plugin.version}</version>
         </plugin>
         <plugin>
-          <groupId>org.xolstice.maven.plugins</groupId>
+          <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf-plugin.version}</version>
           <configuration>
-            <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
-            <checkStaleness>${protoc.reuse}</checkStaleness>
+            <protocVersion>${protobuf.version}</protocVersion>
+            <sourceDirectories>
+              <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
+            </sourceDirectories>
+            <!-- A module lists its import paths, which saves searching every jar. -->
+            <ignoreProjectDependencies>true</ignoreProjectDependencies>
           </configuration>
           <executions>
             <execution>
-              <id>messages</id>
               <goals>
-                <goal>compile</goal>
+                <goal>generate</goal>
               </goals>
             </execution>
           </executions>
@@ -739,19 +738,18 @@
         </plugins>
       </build>
     </profile>
-    <!-- The integration tests tagged "slow", on top of the default ones. .ci/run uses this profile. -->
+    <!-- Adds the tests tagged "slow". .ci/run uses this profile. -->
     <profile>
-      <id>ci</id>
+      <id>gate</id>
       <properties>
-        <test.excluded.tags>soak</test.excluded.tags>
+        <test.excluded.tags>full</test.excluded.tags>
       </properties>
     </profile>
-    <!-- Every test, with larger workloads and a new seed. The modules raft and e2e add their mutants. -->
+    <!-- Every test, with larger workloads and a new seed. -->
     <profile>
-      <id>soak</id>
+      <id>full</id>
       <properties>
         <test.excluded.tags/>
-        <mutants.skip>false</mutants.skip>
         <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
       </properties>
       <build>
@@ -761,6 +759,7 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <systemPropertyVariables>
+                <junit.jupiter.execution.timeout.default>15m</junit.jupiter.execution.timeout.default>
                 <kvorum.exhaustive>true</kvorum.exhaustive>
               </systemPropertyVariables>
             </configuration>
@@ -771,17 +770,18 @@
             <configuration>
               <!-- A -D option on the command line overrides any of these. -->
               <systemPropertyVariables>
-                <junit.jupiter.execution.timeout.default>12h</junit.jupiter.execution.timeout.default>
+                <junit.jupiter.execution.timeout.default>40m</junit.jupiter.execution.timeout.default>
                 <kvorum.seed>${maven.build.timestamp}</kvorum.seed>
                 <kvorum.exhaustive>true</kvorum.exhaustive>
                 <kvorum.changes>20000</kvorum.changes>
                 <kvorum.requests>10000</kvorum.requests>
+                <kvorum.model.operations>40000</kvorum.model.operations>
                 <kvorum.kills>20</kvorum.kills>
                 <kvorum.sim.seeds>1000</kvorum.sim.seeds>
                 <kvorum.nemesis.runs>3</kvorum.nemesis.runs>
                 <kvorum.nemesis.seconds>60</kvorum.nemesis.seconds>
               </systemPropertyVariables>
-              <forkedProcessTimeoutInSeconds>0</forkedProcessTimeoutInSeconds>
+              <forkedProcessTimeoutInSeconds>7200</forkedProcessTimeoutInSeconds>
             </configuration>
           </plugin>
         </plugins>
@@ -870,7 +870,8 @@
             </executions>
           </plugin>
           <!-- Error Prone and NullAway are several times slower than javac, so mvn test skips them. They run in mvn verify,
-               as one extra compilation of each module's main and test sources whose output is not used. -->
+               as one extra compilation of each module's main sources whose output is not used. The profile analyze-tests
+               adds the test sources. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
@@ -885,7 +886,6 @@
                   <skip>${analysis.skip}</skip>
                   <compileSourceRoots>
                     <root>${project.build.sourceDirectory}</root>
-                    <root>${project.build.testSourceDirectory}</root>
                   </compileSourceRoots>
                   <outputDirectory>${project.build.directory}/static-analysis</outputDirectory>
                   <proc>none</proc>
@@ -999,6 +999,27 @@
             <configuration>
               <executable>java</executable>
             </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>analyze-tests</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>static-analysis</id>
+                <configuration>
+                  <compileSourceRoots combine.children="append">
+                    <root>${project.build.testSourceDirectory}</root>
+                  </compileSourceRoots>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

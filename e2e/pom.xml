@@ -233,8 +233,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- The tests mostly wait, so two run at a time. In reverse order, the longest test does not start last. -->
-          <forkCount>2</forkCount>
+          <!-- In reverse order, the longest test does not start last. -->
           <runOrder>reversealphabetical</runOrder>
           <!-- Keeps Testcontainers from downloading its own helper image. -->
           <environmentVariables>
@@ -277,31 +276,6 @@
           </exclusions>
         </dependency>
       </dependencies>
-    </profile>
-    <profile>
-      <id>soak</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>mutants</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <skip>${mutants.skip}</skip>
-                  <executable>${project.basedir}/nemesis</executable>
-                  <commandlineArgs>--mutants</commandlineArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

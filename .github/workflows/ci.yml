@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # Scheduled and manual runs add the soak tier and a coverage report.
+  # Scheduled and manual runs add the full tier.
   schedule:
     - cron: "17 2 * * 0"
   workflow_dispatch:
@@ -17,16 +17,34 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  check:
+  # Lists the arguments of .ci/run, one for each job.
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 90 || 360 }}
-    env:
-      PROFILES: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'ci' || 'soak,coverage' }}
-      CI_BASE: ${{ github.event.pull_request.base.sha }}
+    outputs:
+      tiers: ${{ steps.list.outputs.tiers }}
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0
+          persist-credentials: false
+      - id: list
+        run: |
+          case $GITHUB_EVENT_NAME in
+            push | pull_request) echo 'tiers=[""]' ;;
+            *) echo "tiers=$(.ci/run parts | jq -Rcn '[""] + [inputs | "full " + .]')" ;;
+          esac >>"$GITHUB_OUTPUT"
+
+  check:
+    name: ${{ matrix.tier || 'gate' }}
+    needs: plan
+    runs-on: ubuntu-24.04
+    timeout-minutes: 160
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: ${{ fromJSON(needs.plan.outputs.tiers) }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
           persist-credentials: false
       - uses: actions/setup-java@v5
         with:
@@ -43,14 +61,14 @@ jobs:
         with:
           node-version: 22
       # Root is required to install packages and to mount the file systems of the fault tests.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "$PROFILES"
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.tier }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: reports
+          name: reports-${{ strategy.job-index }}
           path: |
             ./**/target/surefire-reports
             ./**/target/failsafe-reports
             kvserver/console/target/playwright-reports
             e2e/consumers/target/build/projects/build.log
-            target/coverage
+            target/ci/*.tsv

@@ -112,7 +112,7 @@
 
   <profiles>
     <profile>
-      <id>soak</id>
+      <id>full</id>
       <properties>
         <example.faults.skip>false</example.faults.skip>
       </properties>

@@ -24,9 +24,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Locks, semaphores, and elections under lost responses, expired leases, and outages.
+@Tag("slow")
 @KvorumTest
 @SuppressWarnings("try") // a fault is only opened and closed
 class CoordinationFaultsIT {

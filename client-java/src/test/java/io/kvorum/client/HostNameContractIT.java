@@ -11,12 +11,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A host name that resolves to several members. The client runs in a JVM of its own, because the
 /// hosts file can be chosen only at startup.
+@Tag("full")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "requires several loopback addresses")
 @SuppressWarnings("try") // a proxy works without being referenced
 class HostNameContractIT {

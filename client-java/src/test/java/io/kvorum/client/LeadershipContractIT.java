@@ -19,8 +19,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.LogRecord;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /// Elections behave the same on Kvorum and on etcd.
+@Tag("slow")
 class LeadershipContractIT {
   private static final LeaderTask UNTIL_INTERRUPTED = leadership -> new CountDownLatch(1).await();
 

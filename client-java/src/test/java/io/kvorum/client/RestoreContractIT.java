@@ -11,8 +11,10 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /// The cluster is restored to a point at which a client's lease existed, but its key did not.
+@Tag("slow")
 class RestoreContractIT {
   private static final Duration TTL = Duration.ofHours(1);
 

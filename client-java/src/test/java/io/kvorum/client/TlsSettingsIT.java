@@ -19,9 +19,11 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests the TLS settings other than PEM files.
+@Tag("slow")
 @KvorumTest(tls = true)
 class TlsSettingsIT {
   /// The endpoint has no scheme, so the client uses TLS only because of its settings.

@@ -6,7 +6,7 @@ public final class Seeds {
 
   private Seeds() {}
 
-  /// Returns `-Dkvorum.seed`, or a fixed default. The `soak` profile sets a new seed for each
+  /// Returns `-Dkvorum.seed`, or a fixed default. The `full` profile sets a new seed for each
   /// build.
   public static long current() {
     return Long.getLong("kvorum.seed", DEFAULT_SEED);

@@ -228,15 +228,17 @@ public final class ServerProcess implements AutoCloseable {
         HttpResponse.BodyHandlers.ofString());
   }
 
-  /// Scrapes `/metrics` and sums the matching samples; returns 0 if there are none.
+  /// Scrapes `/metrics` and sums the matching samples.
   ///
   /// @param series a metric name, which matches any labels, or a name with its complete label set
+  /// @throws IllegalStateException if there is no such sample
   public double metric(String series) throws IOException, InterruptedException {
     return get("/metrics")
         .lines()
         .filter(line -> line.startsWith(series + " ") || line.startsWith(series + "{"))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
-        .sum();
+        .reduce(Double::sum)
+        .orElseThrow(() -> new IllegalStateException("no metric " + series));
   }
 
   /// Opens a plaintext gRPC channel to the client port. The caller must shut it down.

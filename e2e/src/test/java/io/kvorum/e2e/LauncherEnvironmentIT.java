@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Checks that the launcher's settings for the JVM do not reach the commands that `ctl` runs.
+@Tag("full")
 class LauncherEnvironmentIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", ".")).toAbsolutePath();
 

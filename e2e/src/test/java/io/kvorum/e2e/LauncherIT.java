@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Runs `./kvorum` in a fresh checkout with stub scripts for Maven and the JDK. The Maven stub
 /// blocks until it reads a line from the named pipe `go`, and logs its start and exit to the file
 /// `story`.
+@Tag("slow")
 class LauncherIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
   private static final List<String> TOOLS =
@@ -219,7 +221,6 @@ class LauncherIT {
     Files.createSymbolicLink(
         target.resolve("lib"), ROOT.resolve(built).resolve("lib").toRealPath());
     stamp(target.resolve("built"), 1);
-    stamp(target.resolve(System.getProperty("java.runtime.version") + ".trained"), 2);
     Path start = directory.resolve("start");
     script(
         start,

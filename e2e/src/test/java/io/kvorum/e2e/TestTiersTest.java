@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Keeps sockets and child processes out of the unit tests of every module that has been built.
+@Tag("slow")
 class TestTiersTest {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
 

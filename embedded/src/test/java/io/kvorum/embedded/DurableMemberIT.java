@@ -27,6 +27,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Starts, resumes, joins, and fails durable members.
+@Tag("slow")
 class DurableMemberIT {
   @TempDir private Path directory;
 
@@ -169,7 +170,6 @@ class DurableMemberIT {
 
   /// A member can be removed only after its peers have been connected for five seconds.
   @Test
-  @Tag("slow")
   void member_removedFromItsCluster_listenerCanCloseIt() {
     CompletableFuture<DurableMember> started = new CompletableFuture<>();
     CompletableFuture<Throwable> closed = new CompletableFuture<>();

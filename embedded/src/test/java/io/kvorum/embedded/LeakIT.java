@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that the server leaves nothing behind in its host. Each test runs one of the
 /// [HostApplications] in a new JVM, where no other test can start threads or open files.
+@Tag("slow")
 class LeakIT {
   private static final long TIMEOUT_SECONDS = 480;
 
@@ -27,14 +28,13 @@ class LeakIT {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("full")
   @EnabledOnOs(OS.LINUX)
   void member_startedAndClosed500Times_leaksNothing() throws Exception {
     assertSucceeds(HostApplications.Restarts.class, "500");
   }
 
   @Test
-  @Tag("slow")
   void clusters_startedAndClosed_useOnlyTheirOwnDaemonThreads() throws Exception {
     assertSucceeds(HostApplications.ThreadAudit.class, directory.resolve("durable").toString());
   }
@@ -46,7 +46,7 @@ class LeakIT {
 
   /// A crash in RocksDB's static destructors would depend on what its threads are doing.
   @RepeatedTest(10)
-  @Tag("soak")
+  @Tag("full")
   void memberFlushing_mainReturnsWithoutClosingIt_jvmExitsNormally() throws Exception {
     assertSucceeds(HostApplications.ForgottenClose.class, "400");
   }

@@ -21,9 +21,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Shows what a client sees when a write is applied but its response is lost.
+@Tag("slow")
 class LostResponseIT {
   private static final String LOST = "UNAVAILABLE: kvorum: the response was lost";
 

@@ -45,7 +45,7 @@ record WarmUpGate(Consumer<Path> task, Duration timeout) {
         Threads.withHandler(
                 Threads.factory("warm-up"),
                 (failed, cause) -> log.atWarn().addKeyValue("error", cause).log("warm-up failed"))
-            .newThread(() -> task.accept(tempDirectory.resolve("warm-up")));
+            .newThread(() -> run(tempDirectory.resolve("warm-up")));
     thread.start();
     resources.add(() -> Threads.joinUninterruptibly(thread));
     try {
@@ -64,6 +64,13 @@ record WarmUpGate(Consumer<Path> task, Duration timeout) {
       throw new StartupException("interrupted while warming up", e);
     } finally {
       thread.interrupt();
+    }
+  }
+
+  private void run(Path directory) {
+    task.accept(directory);
+    if (!Thread.currentThread().isInterrupted()) {
+      log.atInfo().log("finished the warm-up");
     }
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The memory bounds must hold without the JVM flags and system properties of `kvorum server`.
-@Tag("slow")
+@Tag("full")
 class EmbeddedMemoryBoundsIT {
   private static final int VALUES = 12;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1 << 20]);

@@ -70,6 +70,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// must respond the same way as gRPC.
 ///
 /// CVE-2026-33413: some etcd methods did not authenticate the caller.
+@Tag("slow")
 class AuthorizationMatrixIT {
   private static final String OK = "OK";
   private static final String USER_EMPTY = "INVALID_ARGUMENT: etcdserver: user name is empty";

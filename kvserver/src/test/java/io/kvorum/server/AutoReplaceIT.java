@@ -25,6 +25,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Damages the files of member `a`, which has a separate log directory, and starts it again. The
 /// tests do not wait for its promotion, which `SelfReplacementIT` in `e2e` covers.
+@Tag("slow")
 class AutoReplaceIT {
   @TempDir private static Path directory;
   private static final List<EmbeddedMember> cluster = new ArrayList<>();

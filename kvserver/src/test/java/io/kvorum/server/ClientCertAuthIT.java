@@ -46,11 +46,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// With `--client-cert-auth`, the certificate's common name is the user name (spec/api.md §3.7).
 /// Alice can write key `a`.
+@Tag("slow")
 class ClientCertAuthIT {
   @TempDir private Path directory;
   private final List<ManagedChannel> channels = new ArrayList<>();

@@ -33,11 +33,13 @@ import java.util.concurrent.Executors;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests what the divergence check and the scrub find (decision 59). Repair is disabled, so a
 /// finding shows as an alarm or a failure.
+@Tag("slow")
 class DivergenceIT {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 

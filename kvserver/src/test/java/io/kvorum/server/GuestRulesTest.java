@@ -7,10 +7,12 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks that the server, including the modules that it builds on, is a good guest in another
 /// application's JVM and on any operating system (decision 52).
+@Tag("slow")
 class GuestRulesTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

@@ -13,10 +13,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests host names that Go accepts but the JDK's URI parser and TLS stack reject.
+@Tag("full")
 class HostNamesIT {
   private static final String FIRST = "app_etcd_1";
   private static final String SECOND = "app_etcd_2.app_default";

@@ -20,10 +20,12 @@ import java.nio.file.Path;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the default of `--max-key-bytes` on a real member.
+@Tag("slow")
 class KeySizeLimitIT {
   private static final ByteString LONGEST = ByteString.copyFromUtf8("k".repeat(32_768));
   private static final ByteString TOO_LONG = ByteString.copyFromUtf8("k".repeat(32_769));

@@ -20,11 +20,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Starts and stops members inside a long-lived process. No failure may leak a thread, file, lock
 /// or socket.
+@Tag("slow")
 class MemberLifecycleIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -17,12 +17,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests a unary response that exceeds the entire memory budget for large responses.
+@Tag("slow")
 class OversizedResponseIT {
   private static final int BUDGET_BYTES = 16 << 20;
   private static final int VALUE_BYTES = 1_000_000;
@@ -40,6 +42,7 @@ class OversizedResponseIT {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("full")
   void responseLargerThanBudget_isSentInFull(ApiProtocol protocol) throws Exception {
     try (RunningMember runningMember = startMember()) {
       List<ByteString> values = fill(runningMember.channel());

@@ -22,10 +22,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests clusters whose peer URLs use TLS or are unreachable.
+@Tag("slow")
 class PeerUrlsIT {
   @TempDir private Path directory;
   private final Map<EmbeddedMember, KvorumServer> running = new HashMap<>();

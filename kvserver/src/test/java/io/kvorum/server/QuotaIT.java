@@ -125,7 +125,7 @@ class QuotaIT {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("full")
   void quotaExceeded_historyCompacted_writesResumeWithoutADisarm() throws Exception {
     try (RunningMember served =
         new RunningMember(

@@ -32,9 +32,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 
 /// Sends requests to a running member. The first byte of an input selects the method, and the rest
 /// is the message. Any response or documented error is accepted, but the member must keep running.
+@Tag("slow")
 class RequestFuzzIT implements FuzzTarget {
   /// These requests have no fields. They are slow, or would lock the fuzzer out.
   private static final Set<String> EXCLUDED = Set.of("AuthEnable", "Defragment", "Snapshot");

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// A standby of one member that follows another Kvorum. `SwitchoverIT` has etcd as the source, and
 /// the simulator has the faults.
+@Tag("slow")
 class StandbyIT {
   private static final StandbyLimits SMALL_LIMITS =
       new StandbyLimits(4 << 10, 16, Duration.ofMillis(200));

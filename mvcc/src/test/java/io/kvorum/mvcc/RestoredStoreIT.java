@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Restores stores from a backup of the naive model and compares them with the model (spec/mvcc.md
 /// §11.6).
+@Tag("slow")
 class RestoredStoreIT {
   private static final int SEEDS = 12;
   private static final int ENTRIES = 600;
@@ -24,7 +25,6 @@ class RestoredStoreIT {
   @TempDir private Path directory;
 
   @Test
-  @Tag("slow")
   void randomHistory_restored_matchesModelAndAcceptsWrites() {
     for (int seed = 0; seed < SEEDS; seed++) {
       LogScript script = new LogScript(seed);

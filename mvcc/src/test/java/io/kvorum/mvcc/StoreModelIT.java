@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Compares the store with a naive model that keeps a map per revision (spec/mvcc.md §13). Both
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 ///
 /// Failures report their seed. Set `kvorum.model.seed` to rerun one seed and
 /// `kvorum.model.operations` to run longer.
+@Tag("slow")
 class StoreModelIT {
   private static final long FIRST_SEED = 25_000;
   private static final long ENTRIES_PER_SEED = 8_000;
@@ -34,7 +36,7 @@ class StoreModelIT {
       run(onlySeed);
       return;
     }
-    long operations = Long.getLong("kvorum.model.operations", 40_000);
+    long operations = Long.getLong("kvorum.model.operations", 10_000);
     AtomicLong done = new AtomicLong();
     AtomicLong nextSeed = new AtomicLong(FIRST_SEED);
     List<Callable<Boolean>> workers = new ArrayList<>();

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,7 @@ class VersionReaderTest {
   }
 
   @Test
+  @Tag("slow")
   void keyChangedManyTimesInOneRevision_scanChanges_resumesOnItsChain() {
     store.write(
         txn -> IntStream.range(0, MANY).forEach(i -> txn.put(bytes("k"), bytes("" + i), 0)));

@@ -8,9 +8,11 @@ import io.kvorum.e2e.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("full")
 class ControlPlaneIT {
   @Test
   void load_serverDies_countsEveryRequestAsFailed(@TempDir Path directory) throws Exception {

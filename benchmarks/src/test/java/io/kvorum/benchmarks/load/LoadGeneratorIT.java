@@ -8,10 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests the load generator with stub workloads that send no requests, so the expected results are
 /// known.
+@Tag("full")
 class LoadGeneratorIT {
   private static final LoadPlan SINGLE_CLIENT =
       LoadPlan.closedLoop(List.of("127.0.0.1:1"), 1, 1)

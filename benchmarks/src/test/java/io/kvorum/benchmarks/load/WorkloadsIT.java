@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs every workload against a server for one second. Every request must succeed and every
 /// response must parse.
-@Tag("slow")
+@Tag("full")
 class WorkloadsIT {
   private static final BenchmarkKeys KEYS = BenchmarkKeys.of(1_000);
   private static final ValueGenerator VALUES = ValueGenerator.random(256);

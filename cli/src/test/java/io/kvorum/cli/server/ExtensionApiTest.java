@@ -8,9 +8,11 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.ServerHooks;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks that no fault is reachable in a standalone server (decision 52).
+@Tag("slow")
 class ExtensionApiTest {
   @Test
   void program_compiled_usesNeitherExtensionApiNorEmbeddedServer() {

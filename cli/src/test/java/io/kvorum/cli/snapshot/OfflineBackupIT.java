@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `kvorum snapshot save --data-dir`, which reads a stopped member's directory.
+@Tag("slow")
 class OfflineBackupIT {
   @TempDir private Path directory;
 

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.availability.ApplicationAvailabilityBean;
@@ -28,6 +29,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /// Runs instances that form a cluster among themselves. The example `spring-cluster` adds faults.
+@Tag("slow")
 class EmbeddedClusterIT {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
@@ -48,6 +50,7 @@ class EmbeddedClusterIT {
   }
 
   @Test
+  @Tag("full")
   void threeMembersWithTls_startedOneByOne_shareLocksWithAFurtherInstance() throws Exception {
     properties.add(
         "kvorum.embedded.members=a=127.0.0.1:%d,b=127.0.0.1:%d,c=127.0.0.1:%d"

@@ -13,6 +13,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
@@ -20,6 +21,7 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /// Runs the snippets of the guides that the example `spring-cluster` does not contain.
+@Tag("slow")
 @KvorumTest
 class GuidesIT {
   @AutoClose private final Instances instances = new Instances();

@@ -284,6 +284,21 @@ public final class ClusterMember implements AutoCloseable {
         : OptionalLong.empty();
   }
 
+  /// Returns how many snapshots the running process has received.
+  public long receivedSnapshots() throws IOException, InterruptedException {
+    return (long) process().metric("etcd_snap_db_save_total_duration_seconds_count");
+  }
+
+  /// Returns the directories that replacements and repairs have left, even in earlier processes.
+  public List<String> recoveryRecords() throws IOException {
+    try (Stream<Path> files = Files.list(dataDirectory().resolve("member"))) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(file -> file.matches("stale-.*|damaged|repaired-.*"))
+          .toList();
+    }
+  }
+
   /// Counts the lines of [#logFile()] that contain `text`.
   public long countLogLines(String text) throws IOException {
     try (Stream<String> lines = Files.lines(logFile())) {

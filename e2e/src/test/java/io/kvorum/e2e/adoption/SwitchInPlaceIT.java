@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Replaces etcd with Kvorum under load, without changing a flag. `-Dkvorum.etcd` selects another
 /// release of etcd.
-@Tag("slow")
+@Tag("full")
 class SwitchInPlaceIT {
   /// The number of random switches for each kind of cluster.
   private static final int SWITCHES = Integer.getInteger("kvorum.switches", 2);
@@ -105,7 +105,6 @@ class SwitchInPlaceIT {
     assertThat(node.process().awaitExit(Duration.ofMinutes(1))).isNotZero();
   }
 
-  @Tag("soak")
   @Test
   void singleMember_killedAndSwitchedBothWays_losesNothing() throws Exception {
     try (KubeadmCluster cluster = new KubeadmCluster(directory)) {
@@ -196,7 +195,6 @@ class SwitchInPlaceIT {
     cluster.restartEtcd();
   }
 
-  @Tag("soak")
   @Test
   void switchStuckAfterFencing_canceledAndThenForced_losesNothing() throws Exception {
     try (KubeadmCluster cluster = new KubeadmCluster(directory, "--strict-reconfig-check=false")) {
@@ -233,7 +231,6 @@ class SwitchInPlaceIT {
   }
 
   /// With `--snapshot-count=5`, the change is older than etcd's latest snapshot.
-  @Tag("soak")
   @ParameterizedTest
   @CsvSource({NO_SNAPSHOTS, "--snapshot-count=5"})
   void changedPeerUrl_switched_isKept(String snapshots) throws Exception {
@@ -256,7 +253,6 @@ class SwitchInPlaceIT {
     }
   }
 
-  @Tag("soak")
   @Test
   void peerWaitingOnEtcdFiles_emptyMemberStarts_formsNoCluster() throws Exception {
     try (KubeadmCluster cluster = new KubeadmCluster(directory, "--strict-reconfig-check=false")) {
@@ -279,7 +275,6 @@ class SwitchInPlaceIT {
   }
 
   /// After each switch, etcd continues on its original files.
-  @Tag("soak")
   @ParameterizedTest
   @CsvSource({
     "1, false, false",

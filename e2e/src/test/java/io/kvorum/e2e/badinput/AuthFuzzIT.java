@@ -59,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Sends malformed tokens and auth requests to two members, one using simple tokens and one using
 /// JWTs, while a well-behaved user works on both. Neither member may crash, grant unauthorized
 /// access, or log a secret. See [FuzzRun] for the settings.
-@Tag("soak")
+@Tag("full")
 class AuthFuzzIT {
   private static final int SECONDS = FuzzRun.seconds(3);
   private static final long SEED = FuzzRun.SEED;

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Sends invalid gRPC to the client port: random data, malformed frames, other protocols. The
 /// connection or stream must be closed immediately, without affecting other clients.
+@Tag("slow")
 class BadConnectionsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final int WINDOW = 1 << 20;

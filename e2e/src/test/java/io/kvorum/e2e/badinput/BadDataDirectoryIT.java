@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -29,6 +30,7 @@ import org.rocksdb.RocksDBException;
 ///
 /// Permission bits do not apply to root, so these tests make a path unreadable by replacing a file
 /// with a directory or vice versa.
+@Tag("full")
 class BadDataDirectoryIT {
   private static final int KEYS = 20;
 

@@ -41,6 +41,7 @@ class FullDiskIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 10})
+  @Tag("full")
   void newDirectory_diskFull_exitsAndStartsOnceSpaceIsFreed(int mebibytes) throws Exception {
     try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), mebibytes)) {
       int written = writeUntilExit(disk, 0);
@@ -50,6 +51,7 @@ class FullDiskIT {
   }
 
   @Test
+  @Tag("full")
   void existingDirectory_diskFull_exitsAndKeepsData() throws Exception {
     try (Tmpfs disk = Tmpfs.mount(directory.resolve("disk"), 300)) {
       int written;

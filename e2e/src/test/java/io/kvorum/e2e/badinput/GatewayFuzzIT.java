@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Sends malformed JSON, headers and WebSocket frames to a member's gateway; see [FuzzRun]. Any
 /// JSON must yield either a response or a descriptive error.
-@Tag("soak")
+@Tag("full")
 class GatewayFuzzIT {
   private static final int SECONDS = FuzzRun.seconds(3);
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Opens connections that never send a request: they send nothing or stall partway through the
 /// connection preface.
-@Tag("soak")
+@Tag("full")
 class HalfOpenConnectionsIT {
   private static final int CONNECTIONS = 10_000;
   private static final int SOURCE_ADDRESSES = 8;

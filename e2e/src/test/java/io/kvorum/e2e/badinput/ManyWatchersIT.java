@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Creates thousands of watchers, some of them slow consumers. Each must receive all its events in
 /// order without delaying the others.
-@Tag("slow")
+@Tag("full")
 class ManyWatchersIT {
   private static final int WATCHERS = 5_000;
   private static final int STREAMS = 200;

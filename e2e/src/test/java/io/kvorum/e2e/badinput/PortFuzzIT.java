@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Sends malformed input to every port of two members, one of which requires mutual TLS; see
 /// [FuzzRun].
-@Tag("soak")
+@Tag("full")
 class PortFuzzIT {
   private static final int SECONDS = FuzzRun.seconds(10);
 

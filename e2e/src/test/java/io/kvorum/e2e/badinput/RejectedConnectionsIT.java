@@ -29,6 +29,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Makes misconfigured connections to a member that requires client certificates. Both sides must
 /// learn the reason: the client from the response, and the operator from a single log line.
+@Tag("full")
 class RejectedConnectionsIT {
   private static final String NAME = "user.example";
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests clients that request a lot of data and never read it. They advertise the maximum HTTP/2
 /// window, so only the server's own limits protect its memory.
-@Tag("slow")
+@Tag("full")
 class StalledConsumersIT {
 
   private static final int MIB = 1 << 20;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Starts many TLS handshakes and never completes them, as in etcd advisory GHSA-6vch-q96h-7gc3.
-@Tag("slow")
+@Tag("full")
 class StalledHandshakesIT {
   private static final int HANDSHAKES = 1_000;
   private static final int NEW_CLIENTS = 5;

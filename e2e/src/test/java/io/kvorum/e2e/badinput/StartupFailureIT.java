@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A member that fails to start must report what failed and why.
+@Tag("slow")
 class StartupFailureIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkvorum.large.keys` sets the number of keys, and `-Dkvorum.large.rounds` adds a comparison
 /// with etcd. `docs/evidence/soak.md` has results.
-@Tag("slow")
+@Tag("full")
 class LargeCommandsIT {
   private static final int KEYS = Integer.getInteger("kvorum.large.keys", 100_000);
   private static final int ROUNDS = Integer.getInteger("kvorum.large.rounds", 0);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Deletes a whole prefix in one request while clients watch it. Even one watcher's events would
 /// not fit in the server's heap (decision 20).
-@Tag("slow")
+@Tag("full")
 class LargeDeleteWatchIT {
   private static final int READERS = 4;
   private static final SmallKeys KEYS = new SmallKeys("registry/pods/namespace/", 200_000);

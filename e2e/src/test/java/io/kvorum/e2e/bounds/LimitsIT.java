@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Drives every gRPC method at the limits of key size, value size and count, against three members
 /// with the smallest supported heap. Then compacts, kills and restarts them. A request may be
 /// rejected, but no member may exit (decision 19).
-@Tag("soak")
+@Tag("full")
 @Timeout(value = 40, unit = TimeUnit.MINUTES)
 class LimitsIT {
   /// The launcher's options for a member with 512 MiB of memory.

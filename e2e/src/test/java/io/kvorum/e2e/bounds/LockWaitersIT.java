@@ -26,10 +26,12 @@ import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Calls blocked on a lock must use little server memory and no threads.
+@Tag("full")
 class LockWaitersIT {
   private static final int CALLS = 6_000;
   private static final long BYTES_PER_CALL = 16 << 10;

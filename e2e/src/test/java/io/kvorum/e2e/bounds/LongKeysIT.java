@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Deletes and compacts keys that together exceed the server's heap (decision 19).
-@Tag("slow")
+@Tag("full")
 class LongKeysIT {
   private static final int KEYS = 60;
   private static final ByteString PADDING = ByteString.copyFromUtf8("k".repeat(1_400_000));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// The data is written once. Each test starts a new server on it, so no test benefits from memory
 /// allocated by an earlier one.
-@Tag("slow")
+@Tag("full")
 class MemoryBoundsIT {
   private static final long MIB = 1 << 20;
   private static final long MAX_STREAM_GROWTH_BYTES = 256 * MIB;
@@ -52,13 +52,11 @@ class MemoryBoundsIT {
   }
 
   @Test
-  @Tag("soak")
   void oneGibStreamed_fastClient_memoryGrowsByAtMost256Mib() throws Exception {
     assertStreamIsBounded("normal", NO_PAUSE);
   }
 
   @Test
-  @Tag("soak")
   void oneGibStreamed_slowClient_memoryGrowsByAtMost256Mib() throws Exception {
     assertStreamIsBounded("slow", SLOW_READER_PAUSE);
   }
@@ -94,7 +92,6 @@ class MemoryBoundsIT {
   }
 
   @Test
-  @Tag("soak")
   void tenConcurrentRangesOf200Mib_queueWithinReadBudget() throws Exception {
     try (ServerProcess server =
         ServerProcess.kvorum(directory, "--kvorum-read-memory-bytes=" + READ_BUDGET_BYTES)) {

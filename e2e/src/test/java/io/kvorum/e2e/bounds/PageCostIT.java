@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Reads pages of a large range. Each response also counts the keys that follow the page.
-@Tag("soak")
+@Tag("full")
 class PageCostIT {
   private static final int PAGE = 500;
   private static final SmallKeys MANY = new SmallKeys("many/", 300_000);

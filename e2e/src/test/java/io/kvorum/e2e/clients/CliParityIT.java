@@ -14,9 +14,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Compares `kvorum ctl` with etcdctl, and Kvorum with etcd as seen through etcdctl. The same
 /// arguments must produce the same stdout, exit code and server errors.
+@Tag("full")
 @ParameterizedClass
 @EnumSource(CliComparison.Kind.class)
-@Tag("slow")
 class CliParityIT {
 
   /// Matches the ID of a new lease in the `simple`, `fields` and `json` formats.
@@ -129,7 +129,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("soak")
   void leases_fromGrantToRevoke_outputMatches() throws Exception {
     comparison.capture("lease", GRANTED, "lease", "grant", "3000");
     comparison.capture("second", GRANTED, "lease", "grant", "6000", "-w=json");
@@ -165,7 +164,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("soak")
   void members_listedAndChanged_outputMatches() throws Exception {
     compareInAllFormats("member", "list");
     compareInAllFormats("member", "list", "--hex");
@@ -195,7 +193,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("soak")
   void usersRolesAndPermissions_outputMatches() throws Exception {
     compareInAllFormats("auth", "status");
     comparison.compare("auth", "enable");
@@ -253,7 +250,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("soak")
   void endpointsAndAlarms_outputMatches() throws Exception {
     compareInAllFormats("endpoint", "health");
     compareInAllFormats("endpoint", "status");
@@ -273,7 +269,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("soak")
   void watches_fromPastRevision_outputMatches() throws Exception {
     String untilLast =
         "echo $ETCD_WATCH_REVISION $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY $ETCD_WATCH_VALUE;"
@@ -298,7 +293,6 @@ class CliParityIT {
   }
 
   @Test
-  @Tag("soak")
   void locksAndElections_acquiredAndReleased_outputMatches() throws Exception {
     comparison.compare("lock", "l", "--", "sh", "-c", "echo $ETCD_LOCK_KEY $ETCD_LOCK_REV; exit 3");
     comparison.compare("lock", "l", "true");

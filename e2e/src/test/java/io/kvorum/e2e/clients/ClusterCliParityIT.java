@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the output of `kvorum ctl` and etcdctl for commands that query several members. Both
 /// run against the same cluster, one after the other.
-@Tag("soak")
+@Tag("full")
 class ClusterCliParityIT {
   private static final int SIZE = 3;
 

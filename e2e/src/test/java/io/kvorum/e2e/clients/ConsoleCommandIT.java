@@ -14,10 +14,12 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs `kvorum console` against a member that authenticates users by their certificates.
+@Tag("full")
 class ConsoleCommandIT {
   private static final String KEY = "{\"key\":\"aw==\"}";
 

@@ -30,7 +30,7 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.lifecycle.Startables;
 
 /// Runs the image in a container engine, as users do.
-@Tag("soak")
+@Tag("full")
 class ContainersIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final long SMALL_MEMORY_BYTES = 256L << 20;

@@ -24,7 +24,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs the current etcdctl and its drop-in replacement `kvorum ctl` against Kvorum and etcd. All
-/// four combinations must give the same results. Only the soak tier runs the last one.
+/// four combinations must give the same results. Only `-Dkvorum.exhaustive` adds the last one.
+@Tag("full")
 @ParameterizedClass
 @MethodSource("combinations")
 @SuppressWarnings("NullAway.Init") // `start` sets the fields
@@ -122,7 +123,6 @@ class EtcdctlIT {
   }
 
   @Test
-  @Tag("slow")
   void lease_grantedKeptAliveAndRevoked_deletesItsKeys() throws Exception {
     String granted = etcdctl.runChecked("lease", "grant", "300");
     String id = firstMatch("lease ([0-9a-f]{16}) granted with TTL\\(300s\\)", granted);
@@ -138,7 +138,6 @@ class EtcdctlIT {
   }
 
   @Test
-  @Tag("slow")
   void compaction_ofOldRevisions_makesThemUnreadable() throws Exception {
     etcdctl.runChecked("put", "k", "1");
     String first = revision();
@@ -154,7 +153,6 @@ class EtcdctlIT {
   }
 
   @Test
-  @Tag("slow")
   void memberAndEndpointCommands_oneMember_describeIt() throws Exception {
     assertThat(etcdctl.runChecked("member", "list"))
         .contains("started, default, http://127.0.0.1:");

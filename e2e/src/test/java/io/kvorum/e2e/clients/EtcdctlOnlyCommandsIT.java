@@ -4,10 +4,12 @@ import io.kvorum.e2e.Polling;
 import io.kvorum.embedded.Kvorum;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the etcdctl commands that `kvorum ctl` does not have against a Kvorum server.
+@Tag("full")
 class EtcdctlOnlyCommandsIT {
   @TempDir Path directory;
 

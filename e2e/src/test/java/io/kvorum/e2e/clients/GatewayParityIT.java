@@ -10,11 +10,13 @@ import io.kvorum.server.api.RpcTable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the JSON API with etcd's (spec/api.md §6). Most keys are single letters: YQ== is a,
 /// Yg== is b, Yw== is c.
+@Tag("full")
 class GatewayParityIT {
   private static final String ALL = "{\"key\":\"AA==\",\"range_end\":\"AA==\"}";
   private static final String EVENTS =

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Generates clients in other languages from `proto/` and runs them against a plaintext server and
 /// a mutual TLS server.
-@Tag("slow")
+@Tag("full")
 class GeneratedStubsIT {
   private static final TestCertificateAuthority CA = new TestCertificateAuthority("authority");
 

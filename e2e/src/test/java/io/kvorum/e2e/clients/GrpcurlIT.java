@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs grpcurl without proto files, so it discovers the API through server reflection.
+@Tag("full")
 @KvorumTest
 class GrpcurlIT {
   @TempDir static Path directory;

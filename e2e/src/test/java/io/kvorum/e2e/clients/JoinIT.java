@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Adds members with `--join` and removes them with `kvorum leave`.
-@Tag("slow")
+@Tag("full")
 class JoinIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests Kvorum's own Java client with a real server.
-@Tag("slow")
+@Tag("full")
 @KvorumTest
 class KvorumClientIT {
   private static final int WAIT_SECONDS = 30;

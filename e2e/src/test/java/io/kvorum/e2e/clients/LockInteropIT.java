@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Locks taken through the Go client (etcdctl), our client, and the `Lock` service are mutually
 /// exclusive.
-@Tag("slow")
+@Tag("full")
 @KvorumTest
 class LockInteropIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Mirrors a running etcd to Kvorum with `kvorum mirror`. If no current etcd is installed, the
 /// source is another Kvorum.
+@Tag("full")
 class MirrorIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
@@ -74,7 +75,6 @@ class MirrorIT {
   }
 
   @Test
-  @Tag("slow")
   void sourceUnderLoad_withDisconnectsAndRestarts_isMirroredWithoutLossOrDuplicates()
       throws Exception {
     try (TcpProxy toSource = proxyFor(source);
@@ -164,7 +164,6 @@ class MirrorIT {
   }
 
   @Test
-  @Tag("slow")
   void existingKeysAtDestination_areReplacedOnlyOnRequest() throws Exception {
     var _ = sourceClient.kv().put("a", "1").join();
     var _ = destinationClient.kv().put("b", "2").join();
@@ -234,7 +233,6 @@ class MirrorIT {
   }
 
   @Test
-  @Tag("slow")
   void sourceWithTlsAndAuth_readOnlyUser_isMirrored() throws Exception {
     CertificateFiles files =
         new TestCertificateAuthority("source")
@@ -283,7 +281,6 @@ class MirrorIT {
   }
 
   @Test
-  @Tag("slow")
   void sourceRestoredFromOlderBackup_whileMirrored_isResynced() throws Exception {
     var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
@@ -309,7 +306,6 @@ class MirrorIT {
   }
 
   @Test
-  @Tag("slow")
   void restoredSource_pastOldRevisionOnReconnect_isResynced() throws Exception {
     var _ = sourceClient.kv().put("saved", "1").join();
     backUpSource();
@@ -363,7 +359,6 @@ class MirrorIT {
   }
 
   @Test
-  @Tag("slow")
   void divergedDestination_mirrorStopped_reportsNoSyncPoint() throws Exception {
     var _ = sourceClient.kv().put("a", "1").join();
     try (MirrorProcess mirror =

@@ -13,10 +13,12 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Restarts a member that cannot reach a quorum (spec/operations.md §2.5).
+@Tag("full")
 class NoQuorumIT {
   private static final String WAITING =
       "waiting for a quorum: it has no leader, 1 of 3 voting members";

@@ -14,11 +14,13 @@ import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Reads the metrics of a member after some requests (spec/operations.md §3). `MemberMetricsIT`
 /// checks that no name is missing.
+@Tag("full")
 class PrometheusIT {
   @TempDir private Path directory;
 

@@ -21,11 +21,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A member's log and data directory must not contain usable credentials. See etcd 20941, where
 /// tokens were logged.
+@Tag("slow")
 class SecretLeakIT {
   private static final String PASSWORD = "correct-horse-battery-staple";
   private static final String NEXT_PASSWORD = "next-horse-battery-staple";

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests clients against a member that requires client certificates. gRPC and HTTP share one port.
-@Tag("slow")
+@Tag("full")
 class TlsClientsIT {
   /// The maximum number of connection attempts a gRPC client can make in 5 s when its backoff
   /// starts at one second.

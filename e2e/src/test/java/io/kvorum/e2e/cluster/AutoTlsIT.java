@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests members that generate self-signed certificates.
+@Tag("full")
 class AutoTlsIT {
   @TempDir private Path directory;
 

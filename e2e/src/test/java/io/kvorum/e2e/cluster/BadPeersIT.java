@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Makes connections to a running cluster's peer ports that must be rejected. The reason must be
 /// logged, and the leader and term must not change.
-@Tag("slow")
+@Tag("full")
 class BadPeersIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int HUGE_BYTES = 100 << 20;
@@ -89,9 +89,7 @@ class BadPeersIT {
           .fromStart()
           .await("cannot connect to peer", "the peer belongs to cluster");
       assertThat(foreignMember.isRunning()).isTrue();
-      assertThat(foreignMember.logFile())
-          .content()
-          .doesNotContain("ready to serve client requests");
+      assertThat(foreignMember.process().metric("kvorum_server_state{state=\"serving\"}")).isZero();
     }
   }
 

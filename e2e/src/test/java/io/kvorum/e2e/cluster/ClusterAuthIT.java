@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests users, roles and permissions in a real cluster whose members restart. Each user's password
 /// is the user name. Alice can read and write the prefix `a/`.
+@Tag("full")
 class ClusterAuthIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -113,7 +114,6 @@ class ClusterAuthIT {
   /// It rejected its clients, authorized writes differently from its peers, and could not expire
   /// leases as leader (etcd 13205, 14571, 14648).
   @Test
-  @Tag("soak")
   void authChanges_whileMembersRestart_allMembersAgreeAndAuthorizeConsistently() throws Exception {
     ClusterMember leader = leader();
     ClusterMember behind =

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Rotates the certificate files of a running cluster and its clients. `-Dkvorum.renewal.rounds`
 /// sets the number of rotations.
-@Tag("soak")
+@Tag("full")
 class ClusterCertificateRotationIT {
   private static final int ROUNDS = Integer.getInteger("kvorum.renewal.rounds", 2);
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

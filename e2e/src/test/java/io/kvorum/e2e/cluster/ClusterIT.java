@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the simulated network with three etcd members: only the links that the test cuts are
 /// affected.
-@Tag("soak")
+@Tag("slow")
 class ClusterIT {
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
@@ -86,6 +86,7 @@ class ClusterIT {
   }
 
   @Test
+  @Tag("full")
   void memberThatCannotSend_isAlsoIsolated() {
     cluster.network().block(new Route(0, 1));
     cluster.network().block(new Route(0, 2));
@@ -98,6 +99,7 @@ class ClusterIT {
   }
 
   @Test
+  @Tag("full")
   void killedAndPausedMember_othersContinue_andItRecovers() throws Exception {
     ClusterMember member = cluster.member(2);
     member.kill();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Once a removal is acknowledged, the cluster must work without the removed member, even if the
 /// remaining members crash right away.
-@Tag("slow")
+@Tag("full")
 class ClusterShrinkIT {
   /// Allows reconfiguration without waiting for members to have been connected for five seconds.
   private static final String NO_STRICT_CHECK = "--strict-reconfig-check=false";

@@ -26,10 +26,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that members detect when one member's data has diverged (spec/operations.md §5.9).
+@Tag("full")
 class CorruptionIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String INITIAL_CHECK = "--feature-gates=InitialCorruptCheck=true";

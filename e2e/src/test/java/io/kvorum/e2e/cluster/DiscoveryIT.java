@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Bootstraps a cluster without a static member list. The members discover each other through DNS
 /// or another cluster.
+@Tag("full")
 class DiscoveryIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String DOMAIN = "kvorum.test";
@@ -122,7 +123,6 @@ class DiscoveryIT {
 
   @ParameterizedTest
   @EnumSource
-  @Tag("soak")
   void discoveryService_bootstrapsInitialMembers_andRejectsExtraOnes(ServerKind kind)
       throws Exception {
     if (kind == ServerKind.ETCD) {

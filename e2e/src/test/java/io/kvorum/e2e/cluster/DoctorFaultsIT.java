@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Asks a member for a diagnosis while its disk degrades, and then freezes it. The member is a
 /// learner, so the one voter keeps committing.
-@Tag("slow")
+@Tag("full")
 class DoctorFaultsIT {
   private static final PutRequest PUT =
       PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();

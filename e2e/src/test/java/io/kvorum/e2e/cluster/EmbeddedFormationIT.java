@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs three applications that each embed an initial member (decision 62).
-@Tag("soak")
+@Tag("full")
 class EmbeddedFormationIT {
   private static final String STARTED = "the application has started";
 

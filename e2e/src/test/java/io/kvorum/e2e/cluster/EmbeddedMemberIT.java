@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Forms clusters of an embedded member and a standalone one.
-@Tag("slow")
+@Tag("full")
 class EmbeddedMemberIT {
   @TempDir private Path directory;
 

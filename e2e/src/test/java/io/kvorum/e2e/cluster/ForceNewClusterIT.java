@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Two of three members are lost, and the third is restarted with `--force-new-cluster`.
-@Tag("slow")
+@Tag("full")
 class ForceNewClusterIT {
   private static final String FORCE = "--force-new-cluster";
   private static final String NO_STRICT_CHECK = "--strict-reconfig-check=false";

@@ -14,6 +14,7 @@ import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.proto.Handshake;
 import io.kvorum.raft.proto.HandshakeReply;
+import io.kvorum.server.lifecycle.Remedies;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// An operator swaps, restores and rolls back the disks of several real processes (decision 62).
 /// Where a member stops, the test follows the remedy that it prints.
-@Tag("soak")
+@Tag("slow")
 class IncarnationIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String FORCE = "--force-new-cluster";
@@ -87,6 +88,7 @@ class IncarnationIT {
   }
 
   @Test
+  @Tag("full")
   void clusterStartedOnOldVolumes_realDisksReturnOneByOne_serveTheirData() throws Exception {
     for (ClusterMember member : cluster.members()) {
       saveVolume(member);
@@ -118,6 +120,7 @@ class IncarnationIT {
   }
 
   @Test
+  @Tag("full")
   void twoMembersRestored_thirdBootsWithItsOldDirectory_hasNoSay() throws Exception {
     cluster.stop();
     Path backup = backUp(n1);
@@ -130,18 +133,19 @@ class IncarnationIT {
     n2.restart();
 
     put(n2, 1);
-    cluster.members().forEach(IncarnationIT::assertNeverRecovered);
-    assertThat(n2.countLogLines("directories away")).isZero();
+    assertNeverRecovered(n1, n2, n3);
+    for (String remedy : List.of(Remedies.REPLACE_MEMBER, Remedies.CHOOSE_DATA)) {
+      assertThat(n2.countLogLines(remedy)).isZero();
+    }
     n3.wipe();
     n3.restart();
     assertKeys(n3, 21);
   }
 
   @Test
+  @Tag("full")
   void divergedLeader_laggingMemberReturns_nothingIsOverwritten() throws Exception {
     n3.kill();
-    // With so short a log, it may have needed a snapshot already.
-    long installed = n3.countLogLines("installed snapshot");
     n1.stop();
     assertThat(
             StoreCorruptor.replaceIn(
@@ -164,7 +168,7 @@ class IncarnationIT {
 
     await("a withheld snapshot").until(() -> n1.countLogLines("withholding a snapshot") > 0);
     cluster.transferLeadership(n2);
-    assertThat(n3.countLogLines("installed snapshot")).isEqualTo(installed);
+    assertThat(n3.receivedSnapshots()).isZero();
     cluster.removeMember(n1);
     awaitDiagnosis(n3, "CORRUPT");
     n2.maintenance()
@@ -179,6 +183,7 @@ class IncarnationIT {
   }
 
   @Test
+  @Tag("full")
   void twoVolumesLost_allMembersForced_onlyTheSurvivorServes() throws Exception {
     n2.wipe();
     n3.wipe();
@@ -194,6 +199,7 @@ class IncarnationIT {
   }
 
   @Test
+  @Tag("full")
   void allVolumesRolledBackToDifferentBoots_started_adviseARemedyWithoutAQuorum() throws Exception {
     for (ClusterMember member : cluster.members()) {
       saveVolume(member);
@@ -217,6 +223,7 @@ class IncarnationIT {
   }
 
   @Test
+  @Tag("full")
   void volumeRolledBackWithinABoot_memberWithTheWritesIsUp_noWriteIsLost() throws Exception {
     loseFiftyWritesOnTheOnlyFollower();
     // Without pre-vote, it waits for its whole timeout, so the others campaign first.
@@ -248,6 +255,7 @@ class IncarnationIT {
   }
 
   @Test
+  @Tag("full")
   void forgedHandshakes_membersRestart_stillServe() throws Exception {
     for (ClusterMember member : cluster.members()) {
       HandshakeReply identity =
@@ -273,7 +281,7 @@ class IncarnationIT {
     cluster.start();
 
     put(n1, 1);
-    cluster.members().forEach(IncarnationIT::assertNeverRecovered);
+    assertNeverRecovered(n1, n2, n3);
   }
 
   private static HandshakeReply shakeHands(ClusterMember member, Handshake.Builder handshake)
@@ -377,9 +385,9 @@ class IncarnationIT {
         .untilAsserted(() -> assertThat(member.process().get("/readyz?verbose")).contains(texts));
   }
 
-  private static void assertNeverRecovered(ClusterMember member) {
-    assertThat(member.logFile())
-        .content()
-        .doesNotContain("directory is stale", "directory_quarantine", "the store is damaged");
+  private static void assertNeverRecovered(ClusterMember... members) throws IOException {
+    for (ClusterMember member : members) {
+      assertThat(member.recoveryRecords()).as(member.name()).isEmpty();
+    }
   }
 }

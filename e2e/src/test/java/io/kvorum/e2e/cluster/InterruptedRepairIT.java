@@ -7,11 +7,13 @@ import com.google.protobuf.ByteString;
 import io.kvorum.proto.etcd.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Stops a process while it repairs its store (spec/operations.md §5.18). The next one never opens
 /// a database before it verifies the snapshot.
+@Tag("full")
 class InterruptedRepairIT {
 
   @TempDir Path directory;

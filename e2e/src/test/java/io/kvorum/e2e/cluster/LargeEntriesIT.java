@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A request accepted by one member must replicate to all members, even if it exceeds the peer
 /// frame size and their own request size limit.
-@Tag("soak")
+@Tag("full")
 class LargeEntriesIT {
   /// Larger than the 16 MiB frame size.
   private static final int VALUE_BYTES = 17 << 20;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests two sites and a distant arbiter (decision 70).
-@Tag("slow")
+@Tag("full")
 class LeaderPriorityIT {
   private static final int ARBITER = 2;
   private static final Duration ONE_WAY_DELAY = Duration.ofMillis(50);
@@ -62,7 +62,6 @@ class LeaderPriorityIT {
   /// Uses the default timeouts, and prints the latencies and interruptions. A site is lost without
   /// its connections being closed, which is the slowest failure to detect.
   @Test
-  @Tag("soak")
   @Timeout(900)
   void twoSitesAndAnArbiter_leadingSiteIsLost_otherSiteTakesOver() throws Exception {
     try (Cluster cluster = startSites()) {
@@ -88,7 +87,6 @@ class LeaderPriorityIT {
   }
 
   @Test
-  @Tag("soak")
   @Timeout(600)
   void twoSitesAndAnArbiter_otherSiteIsLost_writesContinueWithoutAnElection() throws Exception {
     try (Cluster cluster = startSites()) {
@@ -114,7 +112,6 @@ class LeaderPriorityIT {
   }
 
   @Test
-  @Tag("soak")
   @Timeout(600)
   void twoSitesAndAnArbiter_operatorMovesLeadershipToIt_returnsAfterTwoMinutes() throws Exception {
     try (Cluster cluster = startSites()) {

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The leader manages leases, but clients can send lease requests to any member.
+@Tag("full")
 class LeaseForwardingIT {
   private static final int MEMBERS = 3;
   private static final int WAIT_SECONDS = 60;
@@ -106,7 +107,6 @@ class LeaseForwardingIT {
   }
 
   @Test
-  @Tag("soak")
   void leaderKilled_leaseRenewedViaFollowerSurvives_andExpiresWhenClientStops() throws Exception {
     int leader = leader();
     RpcClient followerClient = clients.get((leader + 1) % MEMBERS);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests members whose disks are nearly full (decision 57).
-@Tag("slow")
+@Tag("full")
 class NearlyFullDiskIT {
   private static final int DISK_MIB = 400;
   private static final String TOLERANCE = "kvorum_cluster_failure_tolerance";

@@ -10,10 +10,12 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks the peer connection metrics. Followers must also report on each other (spec/operations.md
 /// §3).
+@Tag("full")
 class PeerMetricsIT {
   @Test
   void threeMembers_scraped_eachReportsBytesAndRttForBothPeers() {

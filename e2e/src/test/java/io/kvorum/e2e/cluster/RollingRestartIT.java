@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Restarts members one at a time with SIGTERM. Clients must see nothing worse than higher latency.
-@Tag("slow")
+@Tag("full")
 class RollingRestartIT {
 
   @TempDir Path directory;

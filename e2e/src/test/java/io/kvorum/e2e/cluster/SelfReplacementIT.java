@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Takes the data of real processes that run with `--auto-replace` (decision 58).
-@Tag("soak")
+@Tag("slow")
 @SuppressWarnings("NullAway.Init") // each test starts the cluster that it needs
 class SelfReplacementIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -45,6 +45,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void wipedMember_tlsAndAuth_isReplacedOnlyWithCredentials() throws Exception {
     TestCertificateAuthority ca = new TestCertificateAuthority("ca");
     cluster = Cluster.builder(directory).tls(ca).flags(AUTO_REPLACE, "--bcrypt-cost=4").start();
@@ -72,6 +73,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void twoOfThreeWiped_survivorUpOrDown_bothWait() throws Exception {
     start(Cluster.builder(directory));
     List<ClusterMember> wiped = cluster.members().subList(0, 2);
@@ -91,6 +93,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void rolledBackLeader_restartedWithoutQuorum_neverOpensItsLog() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.member(0);
@@ -136,6 +139,7 @@ class SelfReplacementIT {
 
     awaitPromoted(member, oldId);
     assertThat(member.countLogLines("has lost entries that it acknowledged")).isPositive();
+    assertThat(member.recoveryRecords()).containsExactly("stale-1");
     assertThat(
             member
                 .process()
@@ -144,6 +148,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void directoryOfAReplacedId_peersReturnAfterItsStart_isReplacedInProcess() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.member(0);
@@ -167,6 +172,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void staleMember_killedAfterEachStep_stillBecomesAVoter() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.member(0);
@@ -188,6 +194,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void threeQuarantinedCopies_staleAgain_keepsItsIdUntilOneIsRemoved() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.followers().getFirst();
@@ -217,6 +224,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void removedMember_restarted_returnsOnlyOnceAddedAgain() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.followers().getFirst();
@@ -234,6 +242,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void clusterGrownWithJoin_membersWiped_formsNoSecondCluster() throws Exception {
     start(Cluster.builder(directory).size(1).discovery());
     ClusterMember first = cluster.member(0);
@@ -254,6 +263,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void initialMemberWiped_laterMemberIsStillStarting_formsNoSecondCluster() throws Exception {
     start(Cluster.builder(directory).size(1).discovery());
     ClusterMember first = cluster.member(0);
@@ -268,6 +278,7 @@ class SelfReplacementIT {
   }
 
   @Test
+  @Tag("full")
   void wipedMember_peersAdvertiseUnreachableClientUrls_failsClearly() throws Exception {
     start(Cluster.builder(directory).flags("--advertise-client-urls=http://localhost:1"));
     ClusterMember member = cluster.member(0);

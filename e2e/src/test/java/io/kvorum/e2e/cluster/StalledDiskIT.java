@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Makes fsync hang on a real leader (decision 40).
-@Tag("slow")
+@Tag("full")
 class StalledDiskIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration TTL = Duration.ofSeconds(15);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Enables client and peer TLS in a running cluster, one member at a time.
-@Tag("soak")
+@Tag("full")
 class TlsMigrationIT {
   private static final int CLIENTS = 2;
 

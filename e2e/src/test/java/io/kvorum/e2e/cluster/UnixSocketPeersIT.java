@@ -6,10 +6,12 @@ import com.google.protobuf.ByteString;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests members that connect to each other over Unix sockets (`unix://` URLs).
+@Tag("full")
 class UnixSocketPeersIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 

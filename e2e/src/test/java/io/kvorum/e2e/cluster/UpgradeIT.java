@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests feature levels in a real cluster (decision 13). The "next version" is this build with one
 /// extra level.
+@Tag("full")
 class UpgradeIT {
 
   private static final int NEXT_LEVEL = 2;
@@ -60,7 +61,6 @@ class UpgradeIT {
   }
 
   @Test
-  @Tag("slow")
   void rollingUpgradeUnderLoad_noCallFails_levelRisesAfterLastMember() throws Exception {
     try (Cluster cluster = Cluster.start(directory, PERIODIC_CORRUPT_CHECK)) {
       List<ClusterMember> order = new ArrayList<>(cluster.followers());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Starts real processes on empty mount points instead of their volumes (decision 62).
-@Tag("soak")
+@Tag("slow")
 class WrongVolumeIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -73,6 +73,7 @@ class WrongVolumeIT {
   }
 
   @Test
+  @Tag("full")
   void oneMemberHasAFormationRecord_allStartEmpty_waitUntilItIsDeleted() throws Exception {
     Path record = directory.resolve("formed");
     try (Cluster cluster = Cluster.start(directory, "--auto-replace")) {
@@ -101,6 +102,7 @@ class WrongVolumeIT {
   }
 
   @Test
+  @Tag("full")
   void emptyClusterForcedBesideBackups_rotatesItsOwn_keepsTheRealOne() throws Exception {
     Path backups = directory.resolve("backups");
     try (Cluster cluster =

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,8 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkvorum.kills=200` sets the number of kills, `-Dkvorum.seed=…` reproduces the random choices
 /// of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
+@Tag("slow")
 class CrashIT {
-  private static final int KILLS = Integer.getInteger("kvorum.kills", 4);
+  private static final int KILLS = Integer.getInteger("kvorum.kills", 2);
   private static final long SEED = Seeds.current();
   private static final int WRITERS = 6;
 

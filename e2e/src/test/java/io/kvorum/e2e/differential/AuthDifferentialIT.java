@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares authorization decisions in Kvorum and etcd while users, roles and permissions change.
+@Tag("slow")
 class AuthDifferentialIT {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
 
@@ -60,7 +61,7 @@ class AuthDifferentialIT {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("full")
   void requestsFromSeveralUsers_matchEtcd() throws Exception {
     assertThat(compare(5_000, "simple"))
         .as("the script covers enough cases")

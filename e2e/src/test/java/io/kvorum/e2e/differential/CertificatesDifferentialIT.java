@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Kvorum and etcd accept the same certificates of a [CertificateMatrix] (decision 44).
-@Tag("slow")
+@Tag("full")
 class CertificatesDifferentialIT {
   private static final String HOST = "127.0.0.1";
   private static final int TIMEOUT_MILLIS = 60_000;

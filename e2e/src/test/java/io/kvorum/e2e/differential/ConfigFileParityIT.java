@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Starts etcd and Kvorum from the same generated configuration file. The file sets the quota and
 /// the metrics level several times, in different notations, and both servers must pick the same
 /// values.
+@Tag("full")
 class ConfigFileParityIT {
   private static final List<String> OTHER_LINES =
       List.of(

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Kvorum must respond to random scripts exactly as etcd does (spec/api.md §3, §4, §5, §8).
+@Tag("slow")
 class DifferentialIT {
 
   /// Outcomes that any reasonably long script must produce. A missing one indicates a coverage gap.
@@ -58,7 +59,7 @@ class DifferentialIT {
   /// Fixed seeds, so the same scripts run after every code change.
   @ParameterizedTest
   @CsvSource({"2, BY_CLIENT, 3000, 8000", "3, BY_SERVER, 1500, 4000"})
-  @Tag("slow")
+  @Tag("full")
   void fixedSeed_fullScript_matchesEtcd(long seed, IdAssignment leaseIds, int sample, int all)
       throws Exception {
     int requests = Boolean.getBoolean("kvorum.exhaustive") ? all : sample;
@@ -75,7 +76,7 @@ class DifferentialIT {
     }
   }
 
-  /// The seed is fixed by default and rotates in soak runs.
+  /// The seed is fixed by default and rotates in the full tier.
   @Test
   void newSeed_fullScript_matchesEtcd() throws Exception {
     try (ServerPair servers = ServerPair.start()) {
@@ -90,7 +91,7 @@ class DifferentialIT {
 
   /// Compares with Debian's etcd, the version that many clients and scripts were written for.
   @Test
-  @Tag("soak")
+  @Tag("full")
   void etcd34_fullScript_matchesExceptForKnownDifferences() throws Exception {
     OptionalProgram.ETCD_3_4.require();
     try (ServerPair servers = ServerPair.start(Implementation.ETCD_3_4, Implementation.KVORUM)) {
@@ -109,7 +110,7 @@ class DifferentialIT {
 
   /// The comparison must not report differences between two identical servers.
   @Test
-  @Tag("soak")
+  @Tag("full")
   void twoEtcds_sameScript_doNotDiffer() throws Exception {
     try (ServerPair servers = ServerPair.start(Implementation.ETCD, Implementation.ETCD)) {
       DifferentialRun run = new DifferentialRun(Seeds.current(), IdAssignment.BY_CLIENT, servers);

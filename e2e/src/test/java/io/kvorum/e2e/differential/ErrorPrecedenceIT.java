@@ -31,10 +31,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// When a request is invalid in several ways, Kvorum must return the same error as etcd. Random
 /// scripts rarely combine two errors, so this test tries every pair.
+@Tag("full")
 class ErrorPrecedenceIT {
   private static final long LEASE = 7;
   private static final long UNKNOWN_LEASE = 99;

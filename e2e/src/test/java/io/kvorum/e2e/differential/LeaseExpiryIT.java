@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Expired leases must delete their keys as in etcd: one revision per lease, keys in ascending
 /// order, shorter lease first. Keys since attached to another lease must remain (spec/api.md §3.4).
-@Tag("slow")
+@Tag("full")
 class LeaseExpiryIT {
   private static final long SHORT_SECONDS = 1;
   private static final long LONGER_SECONDS = 4;

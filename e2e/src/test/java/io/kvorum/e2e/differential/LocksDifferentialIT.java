@@ -40,10 +40,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Makes the same `Lock` and `Election` calls on etcd and Kvorum and compares all responses
 /// (spec/api.md §3.8).
+@Tag("full")
 class LocksDifferentialIT {
   private static final long TIMEOUT_SECONDS = 60;
   private static final long UNKNOWN_LEASE = 99;

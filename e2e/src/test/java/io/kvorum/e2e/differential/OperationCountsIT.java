@@ -15,9 +15,11 @@ import io.kvorum.proto.etcd.TxnRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Compares the operation counter metrics (spec/operations.md §3).
+@Tag("full")
 class OperationCountsIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final RangeRequest RANGE = RangeRequest.newBuilder().setKey(KEY).build();

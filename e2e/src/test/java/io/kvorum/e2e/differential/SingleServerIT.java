@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Checks responses that cannot match across two servers, such as Status, and cases that random
 /// scripts rarely reach. The expectations hold for both Kvorum and etcd.
+@Tag("full")
 @ParameterizedClass
 @EnumSource(names = {"KVORUM", "ETCD"})
 class SingleServerIT {

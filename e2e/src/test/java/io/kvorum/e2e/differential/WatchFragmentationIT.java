@@ -9,10 +9,12 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A history that exceeds the response size limit must be fragmented for watchers that enable
 /// fragments, and sent as one response to the others (spec/api.md §3.3 Fragment).
+@Tag("full")
 class WatchFragmentationIT {
   private static final int REVISIONS = 8;
   private static final int KEYS_PER_REVISION = 3;

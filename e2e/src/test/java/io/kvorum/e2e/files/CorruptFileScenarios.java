@@ -60,15 +60,14 @@ abstract class CorruptFileScenarios {
     this.snapshotErrorPattern = snapshotErrorPattern;
   }
 
-  /// Starts a member that has compacted its log and has none of the corrupt blocks cached. Without
-  /// an undo window, it does not read them by itself.
+  /// Starts a member that has compacted its log and has none of the corrupt blocks cached.
   @BeforeEach
   void startCorrupted() throws IOException {
-    try (ServerProcess intact =
-            ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1", "--undo-window=0");
+    try (ServerProcess intact = ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1");
         RpcClient client = RpcClient.of(intact.endpoint())) {
       // Compacting two overlapping files leaves one that RocksDB does not rewrite on its own.
-      fillBlocksAndDefragment(client, "a", "n");
+      // The undo window bisects the first half of the revisions, so the value goes into the second.
+      fillBlocksAndDefragment(client, "a", "b", "c", "d", "e", "n");
       var _ = client.kv().put("m", VALUE + "-".repeat(paddingBytes)).join();
       fillBlocksAndDefragment(client, "i", "n"); // health checks read the first block of "i"
       var _ = intact.terminate();
@@ -136,7 +135,8 @@ abstract class CorruptFileScenarios {
     var backup =
         MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
 
-    assertThatThrownBy(backup::hasNext).isInstanceOf(StatusRuntimeException.class);
+    assertThatThrownBy(() -> backup.forEachRemaining(_ -> {}))
+        .isInstanceOf(StatusRuntimeException.class);
 
     assertExitsWithCauseAndHint(readErrorPattern);
   }
@@ -171,10 +171,7 @@ abstract class CorruptFileScenarios {
       Path received = home.resolve("data/member/snap");
       await().atMost(TIMEOUT).until(() -> hasDiscardedSnapshot(joiner, received));
       assertThat(joiner.isAlive()).isTrue();
-      assertThat(joiner.logFile())
-          .content()
-          .contains("mismatch")
-          .doesNotContain("installed snapshot");
+      assertThat(joiner.metric("etcd_debugging_mvcc_keys_total")).isZero();
       assertThat(received).isEmptyDirectory();
     }
   }

@@ -13,10 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Starts etcd on a member's directories, as happens when an image is rolled back (decision 41).
+@Tag("full")
 class EtcdRollbackIT {
   @TempDir private Path directory;
 

@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Checks the permissions of every file created by a member or a restore (decision 41).
+@Tag("full")
 class FileModesIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
 

@@ -19,8 +19,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("full")
 @KvorumTest
 @SuppressWarnings("try") // A fault works without being referenced.
 class TestingGuideIT {

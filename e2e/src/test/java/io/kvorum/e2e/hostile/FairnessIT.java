@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// One user's bulk requests do not hold up another user's keep-alives, small reads or bulk reads.
-@Tag("soak")
+@Tag("full")
 class FairnessIT {
   @TempDir private Path directory;
   private Testbed testbed;

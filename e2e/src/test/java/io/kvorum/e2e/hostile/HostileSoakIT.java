@@ -35,8 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// | `kvorum.hostile.users` | comma-separated names of the attackers' [User]s | all three |
 /// | `kvorum.hostile.electionTimeout` | in milliseconds | 3000 |
 /// | `kvorum.seed` | see [Seeds] | fixed |
+@Tag("full")
 @EnabledOnOs(OS.LINUX)
-@Tag("soak")
 class HostileSoakIT {
   private static final int MEMORY_MIB = 512;
   private static final int ATTACKS_PER_ROUND = 3;

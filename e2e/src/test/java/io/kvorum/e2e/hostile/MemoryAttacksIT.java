@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// No client can make a member run out of memory or starve other clients of memory.
-@Tag("slow")
+@Tag("full")
 class MemoryAttacksIT {
   private static final Options SMALL_MEMBER = Options.of(1, 512);
   private static final int HELM_CHART_MEMORY_MIB = 1_024;
@@ -84,7 +84,6 @@ class MemoryAttacksIT {
 
   @ParameterizedTest
   @CsvSource({"NO_ROLES, LEASE_KEYS", "PERMITTED, UNREAD_LEASE_KEYS"})
-  @Tag("soak")
   void keysOfLargeLease_listedThousandsOfTimes_isHarmless(User user, Attack attack)
       throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER, Dataset.LEASED_KEYS)) {
@@ -94,7 +93,6 @@ class MemoryAttacksIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("soak")
   void keysExceedingHeapSize_deletedInOneRequest_memberKeepsServing(boolean byRevoke)
       throws Exception {
     try (Testbed testbed = Testbed.start(directory, SMALL_MEMBER);

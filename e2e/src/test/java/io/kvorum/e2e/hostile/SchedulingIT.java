@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// CPU-intensive work must run at normal priority. A lower-priority thread starves on a busy host
 /// and then stalls the whole JVM at the next safepoint.
-@Tag("slow")
+@Tag("full")
 class SchedulingIT {
   @TempDir private Path directory;
 

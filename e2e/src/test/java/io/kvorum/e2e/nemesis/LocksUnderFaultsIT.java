@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkvorum.locks.seconds` sets how long faults are injected, `-Dkvorum.seed` reproduces the
 /// random choices of a run, and `-Dkvorum.ledger=FILE` appends the result to a file.
-@Tag("soak")
+@Tag("full")
 class LocksUnderFaultsIT {
   private static final int SECONDS = Integer.getInteger("kvorum.locks.seconds", 10);
   private static final long SEED = Seeds.current();

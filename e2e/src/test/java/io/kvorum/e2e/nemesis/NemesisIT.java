@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /// Runs clusters under injected faults. `-Dkvorum.nemesis.runs` sets the number of runs,
 /// `-Dkvorum.nemesis.seconds` the duration of each, and `-Dkvorum.seed` the first seed.
-@Tag("soak")
+@Tag("slow")
 class NemesisIT {
   private static final int RUNS = Integer.getInteger("kvorum.nemesis.runs", 1);
   private static final int SECONDS = Integer.getInteger("kvorum.nemesis.seconds", 20);
@@ -45,6 +45,7 @@ class NemesisIT {
 
   /// The checks must not report violations for a correct server.
   @Test
+  @Tag("full")
   void etcdUnderFaults_passesAllChecks() throws Exception {
     OptionalProgram.ETCD.require();
 

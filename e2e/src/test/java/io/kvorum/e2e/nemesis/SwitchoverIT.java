@@ -119,9 +119,9 @@ class SwitchoverIT {
     switchOver("", Victim.COMMAND);
   }
 
-  @Tag("soak")
   @ParameterizedTest
   @MethodSource("stepsAndVictims")
+  @Tag("full")
   void plannedPromotion_partyKilledAtAStep_losesNoWrite(String step, Victim victim)
       throws Exception {
     switchOver(step, victim);
@@ -272,6 +272,7 @@ class SwitchoverIT {
   /// To a watch, a restore with a bump looks like a compaction. Only the lost key tells them apart,
   /// and it could as well have been deleted.
   @Test
+  @Tag("full")
   void etcd_compactsPastTheStandbyAndIsThenRestored_isFollowedOnlyTheFirstTime() throws Exception {
     RpcClient primary = connect(source.endpoints());
     var _ = primary.kv().put("kept", "1").join();

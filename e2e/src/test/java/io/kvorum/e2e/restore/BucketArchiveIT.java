@@ -48,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Archives real clusters to a real S3 server, encrypted, and restores them with the command line.
 ///
 /// `-Dkvorum.restores` sets the number of random revisions that are restored.
+@Tag("full")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BucketArchiveIT {
   private static final OptionalProgram AGE = OptionalProgram.onPath("age", "install age");
@@ -254,7 +255,6 @@ class BucketArchiveIT {
   }
 
   @Test
-  @Tag("soak")
   void compactionsElectionsAndOutages_randomRevisionsRestored_equalTheModel() throws Exception {
     SplittableRandom random = new SplittableRandom(Seeds.current());
     Cluster cluster =
@@ -310,7 +310,7 @@ class BucketArchiveIT {
 
     assertThat(succeeded(snapshot("list", ARCHIVE)))
         .contains(", encrypted", " to " + revision + " (")
-        .doesNotContain("gap");
+        .containsOnlyOnce("  revision ");
     for (int i = Integer.getInteger("kvorum.restores", 10); i > 0; i--) {
       long point = random.nextLong(2, revision + 1);
       try (Cluster restored = Cluster.builder(directory.resolve("restored" + i)).size(1).build()) {

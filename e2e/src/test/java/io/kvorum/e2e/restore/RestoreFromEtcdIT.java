@@ -52,8 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// with etcd: ranges at all retained revisions, watches, leases and users.
 ///
 /// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.requests` the number of ranges.
+@Tag("full")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
-@Tag("soak")
 class RestoreFromEtcdIT {
   private static final int MEMBERS = 3;
   private static final int KILLS = 6;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests catch-up after follower downtime in a cluster that retains a long log.
-@Tag("slow")
+@Tag("full")
 class LogCatchUpIT {
   /// These writes add up to more than the 16 MiB of log that members cache in memory.
   private static final int WRITES = 250;
@@ -31,7 +31,7 @@ class LogCatchUpIT {
       follower.restart();
 
       assertConverges(cluster, last);
-      assertThat(follower.countLogLines("installed snapshot")).isZero();
+      assertThat(follower.receivedSnapshots()).isZero();
     }
   }
 }

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// three.
 ///
 /// `-Dkvorum.changes` sets the number of changes, and `-Dkvorum.seed` reproduces a run.
+@Tag("full")
 class SnapshotFilesIT {
   private static final int CHANGES = Integer.getInteger("kvorum.changes", 2_000);
   private static final int REQUESTS = Integer.getInteger("kvorum.requests", 300);
@@ -38,7 +39,6 @@ class SnapshotFilesIT {
   @TempDir private Path directory;
 
   @Test
-  @Tag("slow")
   void kvorumWithHistory_savedAndRestoredIntoBoth_responsesMatch() throws Exception {
     OptionalProgram.ETCD.require();
     long seed = Seeds.current();

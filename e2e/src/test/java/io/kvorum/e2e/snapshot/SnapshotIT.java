@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests a follower that was down so long that the leader no longer has the entries it needs.
+@Tag("slow")
 @Timeout(1200)
 class SnapshotIT {
   private static final String INSTALLED = "installed snapshot";
@@ -74,6 +75,7 @@ class SnapshotIT {
   }
 
   @Test
+  @Tag("full")
   void followerKilled_logCompactedMeanwhile_catchesUpFromSnapshot() throws Exception {
     follower.kill();
     long last = writeExcluding(cluster, follower, WRITES);
@@ -82,12 +84,14 @@ class SnapshotIT {
 
     assertConverges(cluster, last);
     assertInstalled();
+    assertThat(follower.receivedSnapshots()).isPositive();
     assertThat(follower.process().metric("etcd_network_snapshot_receive_success")).isPositive();
     follower.restart();
     assertConverges(cluster, last);
   }
 
   @Test
+  @Tag("full")
   void memberAdded_withAnEmptyState_startsWithASnapshot() throws Exception {
     ClusterMember leader = cluster.leader();
     for (int i = 0; i < 50; i++) {
@@ -109,7 +113,7 @@ class SnapshotIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("full")
   void pausedFollowerWithOpenWatch_installsSnapshotWhileServing_missesNoEvents() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
@@ -148,7 +152,7 @@ class SnapshotIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("full")
   void followerPaused_historyCompactedMeanwhile_watchIsCanceledAsCompacted() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
@@ -169,7 +173,6 @@ class SnapshotIT {
   }
 
   @Test
-  @Tag("slow")
   void receiverKilled_duringTransfer_restartsAndCatchesUp() throws Exception {
     long last = loadWithoutFollower();
     for (int round = 0; round < 3; round++) {
@@ -185,7 +188,7 @@ class SnapshotIT {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("full")
   void senderKilled_duringTransfer_followerGetsSnapshotFromNextLeader() throws Exception {
     long last = loadWithoutFollower();
     ClusterMember leader = cluster.leader();

@@ -45,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Restores members from backups (decision 33).
+@Tag("slow")
 class BackupRestoreIT {
   private static final Map<String, List<ListenUrl>> CLUSTER =
       Map.of("n1", peerUrls("10.0.0.1"), "n2", peerUrls("10.0.0.2"), "n3", peerUrls("10.0.0.3"));
@@ -399,7 +400,6 @@ class BackupRestoreIT {
   }
 
   @Test
-  @Tag("slow")
   void corruptFile_restored_isRejectedAndLeavesNothing() throws Exception {
     byte[] intact = new RandomHistory(4, 1000).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 33));
@@ -417,7 +417,7 @@ class BackupRestoreIT {
   /// Some corruption is detectable only by the digest. A restore without the digest must still
   /// produce a consistent store.
   @Test
-  @Tag("slow")
+  @Tag("full")
   void corruptFile_restoredWithoutItsDigest_isRejectedOrConsistent() throws Exception {
     byte[] intact = new RandomHistory(5, 400).backup().bytes();
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 34));

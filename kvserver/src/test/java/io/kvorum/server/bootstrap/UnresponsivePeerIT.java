@@ -30,12 +30,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /// Tests startup with peers that accept connections but never respond, like a TCP proxy whose
 /// backend is not up yet.
+@Tag("full")
 class UnresponsivePeerIT {
   @TempDir private Path directory;
 

@@ -24,11 +24,13 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests snapshot downloads (spec/snapshot-file.md §1). All calls share one connection, so the
 /// server sees them in order.
+@Tag("slow")
 class SnapshotDownloadIT {
   private static final int DIGEST_BYTES = 32;
 

@@ -27,12 +27,14 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests a client port with mutual TLS on both TLS providers (spec/operations.md §5.12).
+@Tag("slow")
 @ParameterizedClass
 @EnumSource(TestCa.Engine.class)
 class ClientPortTlsIT {
@@ -90,6 +92,7 @@ class ClientPortTlsIT {
   }
 
   @Test
+  @Tag("full")
   void clients_disconnectAfterFirstBytes_leakNoConnections() throws Exception {
     SSLContext client = contextOf(ca.issueInMemory("client"));
 

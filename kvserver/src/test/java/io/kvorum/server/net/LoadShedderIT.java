@@ -6,11 +6,13 @@ import io.netty.handler.codec.http2.Http2Headers;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Queues calls on a connection by withholding their messages, as flow control does.
+@Tag("slow")
 class LoadShedderIT {
   private static final String PUT = "/etcdserverpb.KV/Put";
   private static final byte[] EMPTY_MESSAGE = new byte[5];

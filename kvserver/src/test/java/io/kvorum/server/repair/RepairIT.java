@@ -36,10 +36,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Damages the stores of real members while a client writes (raft-S11).
+@Tag("slow")
 class RepairIT {
   /// Has no repetition, so that it survives compression.
   private static final String CANARY = "Qz7#kW2p!xR9vB4m";

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Runs the lifecycle simulator. `-Dlifecycle.seeds=N` sets the number of seeds, and
 /// `-Dlifecycle.seed=N` prints the timeline of one.
+@Tag("slow")
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class LifecycleSimulationTest {
   private static final Set<Action> ALL = EnumSet.allOf(Action.class);

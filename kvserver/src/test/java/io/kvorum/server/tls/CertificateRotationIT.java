@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests certificate rotation while connections are open (decision 27). The remote end never
 /// initiates a close.
+@Tag("slow")
 @ParameterizedClass
 @EnumSource(Tls.EndpointType.class)
 class CertificateRotationIT {
@@ -121,6 +122,7 @@ class CertificateRotationIT {
   }
 
   @Test
+  @Tag("full")
   void caReplaced_whileConnected_closesConnectionsFromOldCa() throws Exception {
     Channel before = connect(client);
 
@@ -135,7 +137,6 @@ class CertificateRotationIT {
   }
 
   @Test
-  @Tag("slow")
   void serverCertificateReplaced_thenCorrupted_lastValidOneIsPresented() throws Exception {
     X509Certificate first = serverCertificate();
 

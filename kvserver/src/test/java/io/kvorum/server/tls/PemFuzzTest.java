@@ -28,9 +28,11 @@ import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.junit.jupiter.api.Tag;
 
 /// Any file either loads or is rejected with a message, whether it is given as a certificate, a
 /// key, a CA bundle, a CRL, or a JWT key.
+@Tag("slow")
 class PemFuzzTest implements FuzzTarget {
   private static final Path FILE = Path.of("input");
   private static final byte DER_SEQUENCE = 0x30;

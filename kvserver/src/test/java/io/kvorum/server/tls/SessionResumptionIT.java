@@ -17,12 +17,14 @@ import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// A resumed TLS session sends no certificate, but must not outlive the certificate of the original
 /// handshake.
+@Tag("full")
 class SessionResumptionIT {
   @TempDir Path directory;
 

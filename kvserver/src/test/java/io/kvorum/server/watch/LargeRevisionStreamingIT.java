@@ -18,11 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends a large revision over a real connection, bypassing gRPC's buffers (decision 20). Also
 /// verifies the assumptions that [io.kvorum.server.net.CallStream] makes about grpc-java and Netty.
+@Tag("slow")
 class LargeRevisionStreamingIT {
   private static final int KEYS = 20_000;
   private static final int FRAGMENT_BYTES = 2 << 20;

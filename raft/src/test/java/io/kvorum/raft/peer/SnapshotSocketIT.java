@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests snapshots over real sockets (raft-S3). Member 1 connects to member 2's peer port through a
 /// proxy that drops the connection.
+@Tag("slow")
 class SnapshotSocketIT {
   private static final Map<String, byte[]> STATE =
       Map.of("CURRENT", bytes(250), "empty", new byte[0], "table-1.sst", bytes(7));
@@ -100,7 +101,6 @@ class SnapshotSocketIT {
   }
 
   @Test
-  @Tag("slow")
   void connectionDropped_atAnyByte_resumesUntilSnapshotIsComplete() throws Exception {
     proxy.disconnectAfter(Long.MAX_VALUE);
     assertThat(snapshotFixture.deliver()).isEqualTo(Delivery.DELIVERED);

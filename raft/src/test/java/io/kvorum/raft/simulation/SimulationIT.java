@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /// A short version of `raft/sim`. `-Dkvorum.sim.seeds` sets the number of random scenarios, and
 /// `-Dkvorum.seed` the seed from which they are derived.
+@Tag("slow")
 class SimulationIT {
   private static final long SEEDS = Long.getLong("kvorum.sim.seeds", 40);
   private static final long BASE = Long.getLong("kvorum.seed", 1);
@@ -43,7 +44,6 @@ class SimulationIT {
   }
 
   @Test
-  @Tag("slow")
   void eachPreset_violatesNoInvariant() {
     SeedRunner seedRunner = new SeedRunner();
 

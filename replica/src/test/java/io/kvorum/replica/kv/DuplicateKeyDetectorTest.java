@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -93,6 +94,7 @@ class DuplicateKeyDetectorTest {
   /// The request is large enough that a quadratic check, which would let one client block an event
   /// loop, runs into the test timeout.
   @Test
+  @Tag("slow")
   void hugeNestedTransaction_checked_completes() {
     List<RequestOp> operations = new ArrayList<>();
     for (int i = 0; i < 400_000; i++) {

@@ -27,10 +27,12 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests TLS connections and the errors the client reports when the handshake fails.
+@Tag("slow")
 class TlsIT {
   /// Longer than any test waits, so a call that fails during a test has not run into its deadline.
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(10);

@@ -30,8 +30,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 @KvorumTest
 class KvorumNameResolverIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -30,10 +30,12 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares listings with a model that keeps a copy of the store for every revision.
+@Tag("slow")
 class ListModelIT {
   private static final List<String> SEGMENTS = List.of("a", "a-", "b", "c", "");
   private static final List<String> PREFIXES =
@@ -211,6 +213,7 @@ class ListModelIT {
   }
 
   @Test
+  @Tag("full")
   void flatDirectory_withTooManyChangedChildrenToTrack_isListedInPages() {
     putAll("c/b/%05d", 0, 20_000);
     long before = revisions.lastKey();

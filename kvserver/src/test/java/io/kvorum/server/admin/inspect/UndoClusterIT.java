@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends History and Rollback to a follower of a real cluster (spec/admin.md §4).
+@Tag("slow")
 class UndoClusterIT {
   private static final int MAX_REQUEST_BYTES = 100_000;
   private static final List<KvorumServer> servers = new ArrayList<>();
@@ -168,7 +169,7 @@ class UndoClusterIT {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("full")
   void hundredThousandDeletedKeys_rolledBackWhileAnotherClientWrites_areRestored() {
     restoreUnderLoad("many/", 100_000);
   }

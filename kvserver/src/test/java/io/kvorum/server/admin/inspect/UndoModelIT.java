@@ -52,11 +52,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares History, Diff and Rollback with a list of all changes, over a random history that
 /// includes compactions, purges, and the rollbacks' own writes (spec/admin.md §4).
+@Tag("slow")
 class UndoModelIT {
   private static final int ROUNDS = 200;
   private static final int MAX_TXN_OPS = 4;

@@ -14,6 +14,7 @@ import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.util.Arrays;
 import java.util.Base64;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -42,6 +43,7 @@ class PemTest {
 
   @ParameterizedTest
   @EnumSource(names = {"rsa2048", "ecp256", "ecp384", "ed25519"})
+  @Tag("slow")
   void pkcs8Key_read_matchesOnlyItsCertificate(Algorithm algorithm) throws Exception {
     X509Bundle own = selfSigned(algorithm);
 
@@ -113,6 +115,7 @@ class PemTest {
   }
 
   @Test
+  @Tag("slow")
   void publicKey_standaloneOrInCertificate_isEqual() throws Exception {
     X509Bundle own = selfSigned(Algorithm.rsa2048);
     PublicKey key = own.getCertificate().getPublicKey();
