@@ -71,7 +71,7 @@ final class LeaseLimits {
     retry(this::revoke);
   }
 
-  /// The lease is gone if an earlier attempt has timed out and taken effect.
+  /// The lease is gone if an earlier attempt has lost its connection and taken effect.
   private boolean revoke() {
     try {
       return leases().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build()).hasHeader();

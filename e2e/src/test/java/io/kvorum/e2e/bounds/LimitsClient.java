@@ -107,15 +107,13 @@ final class LimitsClient implements ClientInterceptor {
             .matches(".*(is too large|exceeds the read budget).*");
   }
 
-  /// Repeats a call for as long as the members shed load, which includes closing the connection, or
-  /// are busy applying.
+  /// Repeats a call for as long as the members shed load, which includes closing the connection. A
+  /// timeout is a failure.
   static <T> T retry(Supplier<T> call) {
     return await("a call to be admitted")
         .atMost(Duration.ofMinutes(5))
         .ignoreExceptionsMatching(
-            e ->
-                String.valueOf(e.getMessage())
-                    .matches(".*(too many requests|request timed out|io exception)"))
+            e -> String.valueOf(e.getMessage()).matches(".*(too many requests|io exception)"))
         .until(call::get, _ -> true);
   }
 
