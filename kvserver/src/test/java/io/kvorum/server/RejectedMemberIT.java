@@ -27,6 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -147,6 +148,39 @@ class RejectedMemberIT {
 
     assertThat(awaitReadyz(b, 503, "store replaced"))
         .contains("[-]state failed: the member is rejected by its peers", "remove this member");
+  }
+
+  private void runBothAndStop() throws InterruptedException {
+    start(a, b);
+    var _ = awaitReadyz(a, 200, "ok");
+    var _ = awaitReadyz(b, 200, "ok");
+    stopAll();
+  }
+
+  @Test
+  void rolledBackMember_restartedAgainAndAgain_staysRejectedUntilItsVolumeIsBack()
+      throws Exception {
+    runBothAndStop();
+    Path old = directory.resolve("old");
+    try (Stream<Path> files = Files.walk(b.data())) {
+      for (Path file : files.toList()) {
+        Files.copy(file, old.resolve(b.data().relativize(file)));
+      }
+    }
+    runBothAndStop();
+    runBothAndStop();
+    Path current = Files.move(b.data(), directory.resolve("current"));
+    Files.move(old, b.data());
+
+    for (int starts = 0; starts < 3; starts++) {
+      start(a, b);
+      var _ = awaitReadyz(b, 503, "stale epoch");
+      stopAll();
+    }
+
+    Files.move(b.data(), old);
+    Files.move(current, b.data());
+    runBothAndStop();
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.zip.CRC32C;
@@ -17,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 /// single file.
 ///
 /// ```
-/// magic KVRPEERS 8 | format 4: 1 | count 4 | store uuid of the owner 16
-/// per member, ascending: member id 8 | store uuid 16 | boot epoch 8
+/// magic KVRPEERS 8 | format 4: 2 | count 4 | store uuid of the owner 16
+/// per member, ascending: member id 8 | store uuid 16 | boot epoch 8 | rejected epoch 8, or 0
 /// CRC32C of all preceding bytes 4
 /// ```
 ///
 /// The file is replaced atomically: write a temporary file, fsync, rename, and fsync the directory.
 /// After a failed write the on-disk state is unknown, so all further updates fail and the member
-/// stops. Used on the `peer-files` thread; only [#all] is thread-safe.
+/// stops. Used on the `peer-files` thread; only [#all] and [#find] are thread-safe.
 public final class KnownPeers {
   /// Far more than any cluster has, even counting removed members.
   static final int MAX_MEMBERS = 4096;
@@ -32,9 +33,9 @@ public final class KnownPeers {
   static final String FILE = "known-peers";
   private static final String TEMP_FILE = FILE + ".tmp";
   private static final long MAGIC = 0x4b56525045455253L; // KVRPEERS
-  private static final int FORMAT_VERSION = 1;
+  private static final int FORMAT_VERSION = 2;
   private static final int HEADER_BYTES = 32;
-  private static final int MEMBER_BYTES = 32;
+  private static final int MEMBER_BYTES = 40;
   private static final int CRC_BYTES = 4;
 
   private final LogFiles files;
@@ -45,7 +46,13 @@ public final class KnownPeers {
   /// The permanent record kept for each peer.
   ///
   /// @param bootEpoch the highest boot epoch seen
-  public record KnownPeer(UUID storeUuid, long bootEpoch) {}
+  /// @param rejectedEpoch this member's own epoch when the peer first rejected it as stale, unless
+  ///   the peer has accepted it since
+  public record KnownPeer(UUID storeUuid, long bootEpoch, OptionalLong rejectedEpoch) {
+    public KnownPeer(UUID storeUuid, long bootEpoch) {
+      this(storeUuid, bootEpoch, OptionalLong.empty());
+    }
+  }
 
   private KnownPeers(LogFiles files, UUID localStoreUuid) {
     this.files = files;
@@ -79,13 +86,27 @@ public final class KnownPeers {
     return members.containsKey(member) || members.size() < MAX_MEMBERS;
   }
 
-  /// Records an accepted peer. Durable on return.
+  /// Records a peer after each side has accepted the other. Durable on return.
   void save(PeerIdentity peer) throws IOException {
+    put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
+  }
+
+  /// Records that `peer` has rejected this member as stale. The peer's own epoch is not recorded,
+  /// because the peer may be a clone. Durable on return.
+  void saveRejection(PeerIdentity peer, long ownEpoch) throws IOException {
+    KnownPeer known = find(peer.member()).orElse(new KnownPeer(peer.storeUuid(), 0));
+    if (known.rejectedEpoch().isEmpty() && hasCapacityFor(peer.member())) {
+      put(
+          peer.member(),
+          new KnownPeer(known.storeUuid(), known.bootEpoch(), OptionalLong.of(ownEpoch)));
+    }
+  }
+
+  private void put(MemberId member, KnownPeer knownPeer) throws IOException {
     if (failure != null) {
       throw new IOException("an earlier write of " + FILE + " failed", failure);
     }
-    KnownPeer knownPeer = new KnownPeer(peer.storeUuid(), peer.bootEpoch());
-    if (knownPeer.equals(members.put(peer.member(), knownPeer))) {
+    if (knownPeer.equals(members.put(member, knownPeer))) {
       return;
     }
     try {
@@ -107,6 +128,7 @@ public final class KnownPeers {
       bytes.putLong(member.getKey().value());
       putUuid(bytes, member.getValue().storeUuid());
       bytes.putLong(member.getValue().bootEpoch());
+      bytes.putLong(member.getValue().rejectedEpoch().orElse(0));
     }
     bytes.putInt(computeCrc(bytes)).flip();
     if (files.list().contains(TEMP_FILE)) {
@@ -152,7 +174,9 @@ public final class KnownPeers {
       throw corruption("unexpected size: " + bytes.limit() + " bytes for " + count + " members");
     }
     for (int i = 0; i < count; i++) {
-      members.put(new MemberId(bytes.getLong()), new KnownPeer(getUuid(bytes), bytes.getLong()));
+      members.put(
+          new MemberId(bytes.getLong()),
+          new KnownPeer(getUuid(bytes), bytes.getLong(), getEpoch(bytes)));
     }
   }
 
@@ -172,5 +196,10 @@ public final class KnownPeers {
 
   private static UUID getUuid(ByteBuffer bytes) {
     return new UUID(bytes.getLong(), bytes.getLong());
+  }
+
+  private static OptionalLong getEpoch(ByteBuffer bytes) {
+    long epoch = bytes.getLong();
+    return epoch == 0 ? OptionalLong.empty() : OptionalLong.of(epoch);
   }
 }

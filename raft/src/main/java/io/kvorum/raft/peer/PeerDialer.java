@@ -237,7 +237,7 @@ final class PeerDialer {
       var unused =
           context.writeAndFlush(
               HandshakeCodec.encodeRequest(
-                  links.handshakeIdentity(), HandshakeCodec.Purpose.MESSAGES, context.alloc()));
+                  links.handshakeIdentity(peer), HandshakeCodec.Purpose.MESSAGES, context.alloc()));
     }
 
     @Override
@@ -270,6 +270,7 @@ final class PeerDialer {
       if (reply.getResult() == HandshakeReply.Result.STALE_EPOCH
           && !links.history().conflictsWith(identity.get().applied())) {
         links.recordPosition(identity.get());
+        links.recordRejection(identity.get());
       }
       Optional<String> conflict =
           HandshakeCodec.findDataConflict(reply, links.self(), links.history());

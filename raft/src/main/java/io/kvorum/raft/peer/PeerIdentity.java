@@ -29,6 +29,10 @@ public record PeerIdentity(
     return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, next, applied);
   }
 
+  PeerIdentity withBootEpoch(long next) {
+    return new PeerIdentity(clusterId, member, storeUuid, next, incarnation, applied);
+  }
+
   PeerIdentity withApplied(TermHistory.Position next) {
     return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, incarnation, next);
   }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -69,8 +70,21 @@ public final class PeerLinks implements AutoCloseable {
     return self;
   }
 
-  PeerIdentity handshakeIdentity() {
-    return self.withApplied(history().last());
+  /// Returns the identity to present to `peer`. If that has rejected this member as stale, the
+  /// epoch stays the rejected one, which restarts would otherwise raise until it passes (raft-M12).
+  PeerIdentity handshakeIdentity(MemberId peer) {
+    PeerServer peerServer = server;
+    OptionalLong rejected =
+        peerServer == null ? OptionalLong.empty() : peerServer.rejectedEpoch(peer);
+    return self.withApplied(history().last()).withBootEpoch(rejected.orElse(self.bootEpoch()));
+  }
+
+  /// Records that a dialed peer has rejected this member's boot epoch.
+  void recordRejection(PeerIdentity peer) {
+    PeerServer peerServer = server;
+    if (peerServer != null) {
+      peerServer.saveRejection(peer);
+    }
   }
 
   TermHistory history() {

@@ -21,6 +21,7 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -185,6 +186,30 @@ public final class PeerServer implements AutoCloseable {
   /// Holds a member to the identity with which it has connected, until it can be dialed.
   void rememberClaim(PeerIdentity peer) {
     claims.put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
+  }
+
+  OptionalLong rejectedEpoch(MemberId peer) {
+    return context
+        .knownPeers()
+        .find(peer)
+        .map(KnownPeer::rejectedEpoch)
+        .orElse(OptionalLong.empty());
+  }
+
+  /// Persists, on the `peer-files` thread, that `peer` has rejected this member's boot epoch.
+  void saveRejection(PeerIdentity peer) {
+    try {
+      fileExecutor.execute(
+          () -> {
+            try {
+              context.knownPeers().saveRejection(peer, links.self().bootEpoch());
+            } catch (IOException | RuntimeException e) {
+              links.listener().onFailure(e);
+            }
+          });
+    } catch (RejectedExecutionException ignored) {
+      // The member is stopping, as it could have done just before the reply.
+    }
   }
 
   /// Validates a peer's identity, and persists it if it is accepted on an outgoing connection.

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
 import java.util.zip.CRC32C;
@@ -72,13 +73,13 @@ class KnownPeersTest {
   }
 
   @Test
-  void onePeer_written_matchesFormat1Bytes() throws IOException {
+  void onePeer_written_matchesFormat2Bytes() throws IOException {
     KnownPeers.open(files, OWNER).save(SECOND);
 
     assertThat(HexFormat.of().formatHex(Files.readAllBytes(file)))
         .isEqualTo(
             "4b56525045455253" // KVRPEERS
-                + "00000001" // format
+                + "00000002" // format
                 + "00000001" // count
                 + "0000000000000010"
                 + "0000000000000011" // owner
@@ -86,7 +87,8 @@ class KnownPeersTest {
                 + "0000000000000020"
                 + "0000000000000021" // store
                 + "0000000000000005" // boot epoch
-                + "5a4a4c85"); // CRC32C
+                + "0000000000000000" // rejected epoch
+                + "a54cf0fa"); // CRC32C
   }
 
   @Test
@@ -210,13 +212,13 @@ class KnownPeersTest {
     KnownPeers.open(files, OWNER).save(SECOND);
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
     CRC32C crc = new CRC32C();
-    crc.update(bytes.putInt(8, 2).slice(0, bytes.limit() - 4));
+    crc.update(bytes.putInt(8, 3).slice(0, bytes.limit() - 4));
     Files.write(file, bytes.putInt(bytes.limit() - 4, (int) crc.getValue()).array());
 
     assertThatThrownBy(() -> KnownPeers.open(files, OWNER))
         .isInstanceOf(UnusableKnownPeersException.class)
         .hasMessageContaining("format 2")
-        .hasMessageContaining("format 1");
+        .hasMessageContaining("format 3");
   }
 
   @Test
@@ -235,5 +237,19 @@ class KnownPeersTest {
     KnownPeers.open(files, OWNER).save(SECOND);
 
     assertThat(KnownPeers.open(files, OWNER).find(SECOND.member())).isPresent();
+  }
+
+  @Test
+  void rejection_reopened_keepsItsFirstEpochUntilThePeerAccepts() throws IOException {
+    KnownPeers.open(files, OWNER).save(SECOND);
+    KnownPeers.open(files, OWNER).saveRejection(SECOND_RESTARTED, 3);
+    KnownPeers.open(files, OWNER).saveRejection(SECOND_RESTARTED, 4);
+
+    KnownPeers peers = KnownPeers.open(files, OWNER);
+
+    assertThat(peers.find(SECOND.member()))
+        .contains(new KnownPeer(SECOND.storeUuid(), 5, OptionalLong.of(3)));
+    peers.save(SECOND);
+    assertThat(peers.find(SECOND.member())).contains(new KnownPeer(SECOND.storeUuid(), 5));
   }
 }
