@@ -53,13 +53,21 @@ public final class SaveCommand implements Callable<Integer> {
       description = "Raft log directory of the stopped member, if separate.")
   private String walDirectory = "";
 
+  @Option(
+      names = "--without-log",
+      description =
+          "With --data-dir, ignore a lost or damaged log. The latest writes may be missing.")
+  private boolean withoutLog;
+
   public SaveCommand(CommandContext context) {
     this.context = context;
   }
 
   @Override
   public Integer call() throws IOException {
-    if (dataDirectory == null) {
+    if (dataDirectory == null && withoutLog) {
+      throw CommandException.badArguments("--without-log requires --data-dir");
+    } else if (dataDirectory == null) {
       saveOnline();
     } else {
       saveOffline(dataDirectory);
@@ -73,7 +81,14 @@ public final class SaveCommand implements Callable<Integer> {
     }
     Optional<Path> wal = Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of);
     try {
-      new OfflineBackup(directory, wal).saveTo(file, LogOptions.defaults(System::nanoTime));
+      OfflineBackup backup = new OfflineBackup(directory, wal);
+      if (withoutLog) {
+        context.warn(
+            "The backup ends at revision %d. Unless the member was stopped gracefully, later writes may be missing, so restore it with --bump-revision and --mark-compacted."
+                .formatted(backup.saveDatabaseTo(file)));
+      } else {
+        backup.saveTo(file, LogOptions.defaults(System::nanoTime));
+      }
     } catch (IOException | DataDirectoryException e) {
       throw new CommandException(e);
     }

@@ -2,11 +2,14 @@ package io.kvorum.cli.snapshot;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.backup.OfflineBackup;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;
+import io.kvorum.raft.log.LogOptions;
 import io.kvorum.server.KvorumServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -17,11 +20,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `kvorum snapshot save --data-dir`, which reads a stopped member's directory.
 @Tag("slow")
@@ -87,6 +93,39 @@ class OfflineBackupIT {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
           .extracting(pair -> pair.getValue().toStringUtf8())
           .containsExactly(value("flushed"), value("logged"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void logLostOrRolledBack_savedWithoutIt_hasTheDatabase(boolean isRolledBack) throws Exception {
+    Path data = directory.resolve("stopped");
+    Path wal = directory.resolve("wal");
+    Path old = directory.resolve("old");
+    put(member(data).set("wal-dir", wal.toString()), "first");
+    if (isRolledBack) {
+      for (Path file : FileOperations.list(wal)) {
+        Files.copy(file, Files.createDirectories(old).resolve(wal.relativize(file)));
+      }
+    }
+    put(member(data).set("wal-dir", wal.toString()), "second");
+    Path file = directory.resolve("backup.db");
+    assertThatThrownBy(
+            () ->
+                new OfflineBackup(data, Optional.of(old))
+                    .saveTo(file, LogOptions.defaults(() -> 0)))
+        .hasMessageContaining("--without-log");
+
+    assertThat(snapshot("save", file, "--data-dir", data, "--wal-dir", old, "--without-log"))
+        .isZero();
+
+    Path restored = directory.resolve("restored");
+    assertThat(snapshot("restore", file, "--data-dir", restored)).isZero();
+    try (KvorumServer server = member(restored).start();
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
+      assertThat(client.kv().get(Get.prefix("")).join().getKvsList())
+          .extracting(pair -> pair.getValue().toStringUtf8())
+          .containsExactly(value("first"), value("second"));
     }
   }
 

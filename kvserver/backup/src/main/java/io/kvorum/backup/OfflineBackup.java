@@ -7,6 +7,7 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.UnusableLogException;
 import io.kvorum.replica.apply.LogReplayer;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.data.DataDirectory;
@@ -35,6 +36,9 @@ import java.util.stream.Stream;
 ///
 /// @param logDirectory the Raft log directory, if it is outside the data directory
 public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
+  private static final String LOST_LOG_REMEDY =
+      ". If the log is lost, 'kvorum snapshot save --without-log' saves the database alone";
+
   /// The number of log bytes read into memory at a time.
   private static final long READ_BATCH_BYTES = 4 << 20;
 
@@ -47,6 +51,20 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
   ///
   /// @throws DataDirectoryException if the member is running or its files are unusable
   public void saveTo(Path file, LogOptions logOptions) throws IOException, DataDirectoryException {
+    var unused = save(file, Optional.of(logOptions));
+  }
+
+  /// Like [#saveTo], for a member whose log is lost or damaged. The backup lacks the writes since
+  /// the database was last flushed, which a graceful shutdown does.
+  ///
+  /// @return the revision of the backup
+  public long saveDatabaseTo(Path file) throws IOException, DataDirectoryException {
+    return save(file, Optional.empty());
+  }
+
+  /// @param logOptions empty to ignore the log
+  private long save(Path file, Optional<LogOptions> logOptions)
+      throws IOException, DataDirectoryException {
     Path memberDirectory = dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
     if (StoreIdentity.read(memberDirectory.resolve(StoreIdentity.FILE_NAME))
         .filter(identity -> identity.state() == StoreIdentity.State.MEMBER)
@@ -56,10 +74,12 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     }
     Path parent = Objects.requireNonNull(file.toAbsolutePath().getParent()).toRealPath();
     Path wal = logDirectory.orElse(memberDirectory.resolve("wal"));
-    if (!DataDirectory.hasEntries(wal)) {
-      throw new DataDirectoryException("no WAL found in " + wal + "; pass the member's --wal-dir");
+    if (logOptions.isPresent() && !DataDirectory.hasEntries(wal)) {
+      throw new DataDirectoryException(
+          "no WAL found in " + wal + "; pass the member's --wal-dir" + LOST_LOG_REMEDY);
     }
-    if (parent.startsWith(memberDirectory.toRealPath()) || parent.startsWith(wal.toRealPath())) {
+    if (parent.startsWith(memberDirectory.toRealPath())
+        || (FileOperations.exists(wal) && parent.startsWith(wal.toRealPath()))) {
       throw new DataDirectoryException(
           "cannot save a backup inside the member's data or WAL directory: " + parent);
     }
@@ -69,12 +89,20 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
       try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.READ)) {
         DataDirectory.lockShared(channel, lock);
         copy(memberDirectory, scratch.resolve(DataDirectory.MEMBER_DIRECTORY));
-        copy(wal, scratch.resolve(DataDirectory.MEMBER_DIRECTORY).resolve("wal"));
+        if (logOptions.isPresent()) {
+          copy(wal, scratch.resolve(DataDirectory.MEMBER_DIRECTORY).resolve("wal"));
+        }
       }
       Path tempFile = scratch.resolve("backup");
-      replayAndSave(scratch, tempFile, logOptions);
+      long revision =
+          logOptions.isPresent()
+              ? replayAndSave(scratch, tempFile, logOptions.get())
+              : saveDatabase(scratch, tempFile);
       Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
       FileOperations.syncDirectory(parent);
+      return revision;
+    } catch (UnusableLogException e) {
+      throw new DataDirectoryException(e.getMessage() + LOST_LOG_REMEDY);
     } catch (StoreOpenException | StorageException | IncompatibleVersionException e) {
       throw new DataDirectoryException(e);
     } finally {
@@ -82,7 +110,14 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     }
   }
 
-  private void replayAndSave(Path scratch, Path file, LogOptions logOptions)
+  private long saveDatabase(Path scratch, Path file) throws IOException, DataDirectoryException {
+    Path database = DataDirectory.database(scratch.resolve(DataDirectory.MEMBER_DIRECTORY));
+    try (MvccStore store = MvccStore.open(database, storeOptions(scratch))) {
+      return write(store, scratch, file);
+    }
+  }
+
+  private long replayAndSave(Path scratch, Path file, LogOptions logOptions)
       throws IOException, DataDirectoryException {
     try (DataDirectory directory =
             DataDirectory.open(
@@ -96,9 +131,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
             StoreAndLog.open(
                 directory,
                 SnapshotFiles.open(directory),
-                StoreOptions.defaults()
-                    .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
-                    .withNativeLibraryDirectory(directory.tempDirectory()),
+                storeOptions(directory.tempDirectory()),
                 logOptions)) {
       MvccStore store = storage.store();
       long lastIndex = storage.openedLog().recoveredLog().lastIndex();
@@ -110,12 +143,24 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
                 .log()
                 .read(store.appliedIndex() + 1, lastIndex + 1, READ_BATCH_BYTES));
       }
-      if (store.appliedIndex() == 0) {
-        throw new DataDirectoryException(
-            "the member in " + dataDirectory + " has not received any data yet");
-      }
-      new OnlineBackupSource(store, directory.tempDirectory()).writeTo(file);
+      return write(store, directory.tempDirectory(), file);
     }
+  }
+
+  private static StoreOptions storeOptions(Path tempDirectory) {
+    return StoreOptions.defaults()
+        .withNativeBudgetBytes(MemoryDefaults.detect().storageBytes())
+        .withNativeLibraryDirectory(tempDirectory);
+  }
+
+  private long write(MvccStore store, Path tempDirectory, Path file)
+      throws IOException, DataDirectoryException {
+    if (store.appliedIndex() == 0) {
+      throw new DataDirectoryException(
+          "the member in " + dataDirectory + " has not received any data yet");
+    }
+    new OnlineBackupSource(store, tempDirectory).writeTo(file);
+    return store.currentRevision();
   }
 
   private static void copy(Path from, Path to) throws IOException {

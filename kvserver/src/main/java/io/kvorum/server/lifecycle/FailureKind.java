@@ -101,7 +101,8 @@ public enum FailureKind {
   /// recover.
   public Optional<String> remedy() {
     return switch (this) {
-      case DAMAGED_STORE, LOST_LOG, ROLLED_BACK_LOG -> Optional.of(Remedies.REPLACE_MEMBER);
+      case LOST_LOG -> Optional.of(Remedies.RECOVER_DATABASE);
+      case DAMAGED_STORE, ROLLED_BACK_LOG -> Optional.of(Remedies.REPLACE_MEMBER);
       case CHANGED_DIRECTORY -> Optional.of("mount the right volumes and restart the process");
       case DISK_FULL -> Optional.of("free up disk space and restart the member");
       case TOO_MANY_OPEN_FILES -> Optional.of("raise the open file limit and restart the member");

@@ -21,6 +21,12 @@ public final class Remedies {
   public static final String REPLACE_MEMBER =
       "if the other members have a quorum, " + REJOIN + "; " + RECOVER_QUORUM;
 
+  /// For a member that has lost its log, but may still have its database.
+  static final String RECOVER_DATABASE =
+      REPLACE_MEMBER
+          + "; if no member has a usable log, 'kvorum snapshot save FILE --data-dir=DIR --without-log'"
+          + " makes a backup of this member's database, which may lack the latest writes";
+
   /// For a member whose data is intact, but does not go with that of its peers.
   public static final String CHOOSE_DATA =
       "its data has not been changed. If the other members are serving the data that you want, "

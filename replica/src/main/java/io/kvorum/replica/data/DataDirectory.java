@@ -403,7 +403,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Returns the database with the highest index in its name. Installing a snapshot creates a
   /// database named after the snapshot's index (decision 10).
-  private static Path database(Path memberDirectory) throws IOException {
+  public static Path database(Path memberDirectory) throws IOException {
     return databases(memberDirectory).getLast();
   }
 
