@@ -122,6 +122,19 @@ final class KubeadmCluster implements AutoCloseable {
     }
   }
 
+  /// Starts etcd on this many initial members. Unlike those that join, they would derive the same
+  /// IDs again on empty volumes.
+  void bootstrap(int size) throws IOException {
+    while (nodes.size() < size) {
+      nodes.add(new Node());
+    }
+    for (Node node : nodes) {
+      addFlags(node);
+    }
+    restartEtcd();
+    awaitHealthy();
+  }
+
   private void addFlags(Node node) throws IOException {
     String clientUrl = "https://127.0.0.1:" + node.clientPort;
     node.flags.addAll(serverFiles.flags());

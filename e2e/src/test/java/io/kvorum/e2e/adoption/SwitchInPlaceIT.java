@@ -1,7 +1,9 @@
 package io.kvorum.e2e.adoption;
 
+import static com.google.protobuf.ByteString.copyFromUtf8;
 import static io.kvorum.e2e.ServerKind.ETCD;
 import static io.kvorum.e2e.ServerKind.KVORUM;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,11 +14,13 @@ import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.adoption.KubeadmCluster.Node;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
+import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -267,6 +271,96 @@ class SwitchInPlaceIT {
       empty.start(KVORUM, "--initial-cluster-state=new");
 
       assertThat(empty.process().awaitExit(Duration.ofMinutes(1))).isNotZero();
+    }
+  }
+
+  @Test
+  void sourceOnAnEmptyVolume_returnsBeforeItsSnapshotWasSent_isNotElected() throws Exception {
+    try (KubeadmCluster cluster = new KubeadmCluster(directory)) {
+      cluster.bootstrap(3);
+      writeAndKill(cluster);
+      cluster.startKvorum();
+      cluster.awaitHealthy();
+      cluster.killAll();
+      List<Node> others = new ArrayList<>();
+      for (Node node : cluster.nodes()) {
+        try (var snapshots = Files.newDirectoryStream(node.data().resolve("member"), "db-*")) {
+          if (snapshots.iterator().hasNext()) {
+            others.add(node);
+          }
+        }
+      }
+      Node source =
+          cluster.nodes().stream().filter(node -> !others.contains(node)).findFirst().orElseThrow();
+      Path volume = Files.move(source.data(), directory.resolve("unmounted"));
+
+      source.start(KVORUM);
+      awaitStatus(source, "quorum");
+      for (Node node : others) {
+        rewindToDecision(node);
+        node.start(KVORUM);
+      }
+
+      for (Node node : others) {
+        awaitStatus(node, "a peer has applied index");
+      }
+      source.process().kill();
+      Directories.delete(source.data());
+      Files.move(volume, source.data());
+      source.start(KVORUM);
+      verify(cluster);
+    }
+  }
+
+  /// Leaves the files of a member that was killed just after it had recorded the decision.
+  private static void rewindToDecision(Node node) throws IOException {
+    Path member = node.data().resolve("member");
+    Path later = Files.move(member, node.data().resolve("later"));
+    Files.createDirectories(member.resolve("wal"));
+    Files.move(later.resolve("etcd-original/wal"), member.resolve("wal/etcd-original"));
+    Files.move(later.resolve("etcd-original"), member.resolve("importing"));
+    Files.move(later.resolve("adoption"), member.resolve("adoption"));
+    Directories.delete(later);
+  }
+
+  @Test
+  void oneValueDiffers_switched_waitsWithEtcdsFilesInPlace() throws Exception {
+    try (KubeadmCluster cluster = new KubeadmCluster(directory)) {
+      cluster.bootstrap(3);
+      Node damaged = cluster.nodes().getFirst();
+      var put =
+          PutRequest.newBuilder().setKey(copyFromUtf8("k")).setValue(copyFromUtf8("right value"));
+      var _ = KVGrpc.newBlockingStub(damaged.connect()).put(put.build());
+      cluster.awaitHealthy(); // a linearizable read on each member
+      cluster.nodes().forEach(node -> node.process().terminate());
+      Path database = damaged.data().resolve("member/snap/db");
+      Files.writeString(
+          database,
+          Files.readString(database, ISO_8859_1).replace("right value", "wrong value"),
+          ISO_8859_1);
+
+      cluster.startKvorum();
+
+      cluster.nodes().forEach(node -> awaitStatus(node, "contradict each other"));
+      assertThat(cluster.nodes()).noneMatch(SwitchInPlaceIT::isFenced);
+    }
+  }
+
+  /// etcd 3.5 can leave the removed members in its database.
+  @Test
+  void clusterForcedByEtcd_switched_hasOnlyTheSurvivor() throws Exception {
+    try (KubeadmCluster cluster = new KubeadmCluster(directory)) {
+      cluster.bootstrap(3);
+      writeAndKill(cluster);
+      Node survivor = cluster.nodes().getFirst();
+      survivor.start(ETCD, "--force-new-cluster");
+      survivor.process().awaitHealthy();
+      var _ = survivor.process().terminate();
+
+      survivor.start(KVORUM);
+
+      survivor.process().awaitHealthy();
+      assertThat(members(cluster).getMembersList()).hasSize(1);
     }
   }
 

@@ -114,9 +114,9 @@ public final class Adoption {
           case Step.Install(var decision) -> {
             return decision;
           }
-          case Step.Convert(var membership) -> {
+          case Step.Convert(var membership, var revisions) -> {
             setStatus("this member is converting its data");
-            report = report.toBuilder().setConvertedRevision(importer.convert(membership)).build();
+            report = report.toBuilder().mergeFrom(importer.convert(membership, revisions)).build();
           }
           case Step.Fence() -> {
             importer.fence();

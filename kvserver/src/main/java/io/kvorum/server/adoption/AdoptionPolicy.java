@@ -14,14 +14,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /// Decides the next step of a member that has started on etcd's files. A pure function.
 ///
 /// ```
-/// source    report --> convert -------------> (all others are fenced) --> fence, install
-/// others    report --> (source has converted) --> fence --> (source has decided) --> install
+/// source    report --> convert --> compare --> (all others are fenced) --> fence, install
+/// others    report --> convert --> compare --> fence --> (source has decided) --> install
 /// ```
 ///
 /// The source is the voter with the most up-to-date log. A report can become outdated, because etcd
@@ -52,7 +54,8 @@ final class AdoptionPolicy {
     /// The reason says what is missing, and what an operator can do about it.
     record Wait(String reason) implements Step {}
 
-    record Convert(Membership membership) implements Step {}
+    /// @param revisions those of all voters, at which their keys are compared
+    record Convert(Membership membership, Set<Long> revisions) implements Step {}
 
     record Fence() implements Step {}
 
@@ -107,6 +110,10 @@ final class AdoptionPolicy {
               + RESTART_ETCD
               + ", compare them with 'etcdctl endpoint hashkv', and replace the one that differs");
     }
+    Optional<Step> comparison = compareKeys(self, membership, voters);
+    if (comparison.isPresent()) {
+      return comparison.get();
+    }
     return source.getMemberId() == self.getMemberId()
         ? lead(self, membership, voters, reports)
         : awaitSource(self, source, membership);
@@ -153,14 +160,44 @@ final class AdoptionPolicy {
     return states.stream().anyMatch(state -> state.getAppliedIndex() > source.getLastIndex());
   }
 
+  /// Returns the next step, or empty if the voters agree at every revision that two of them have.
+  private static Optional<Step> compareKeys(
+      AdoptionReport self, Membership membership, List<AdoptionReport> voters) {
+    Set<Long> revisions = new TreeSet<>(voters.stream().map(AdoptionReport::getRevision).toList());
+    List<AdoptionReport> pending =
+        voters.stream()
+            .filter(voter -> !voter.getKeyHashesMap().keySet().containsAll(revisions))
+            .toList();
+    if (!pending.isEmpty()) {
+      return Optional.of(
+          pending.contains(self)
+              ? new Step.Convert(membership, revisions)
+              : new Step.Wait(
+                  describe(membership, pending.getFirst()) + " is converting its data"));
+    }
+    for (long revision : revisions) {
+      Map<Long, List<String>> byHash = new TreeMap<>();
+      for (AdoptionReport voter : voters) {
+        byHash
+            .computeIfAbsent(voter.getKeyHashesOrThrow(revision), hash -> new ArrayList<>())
+            .add(describe(membership, voter));
+      }
+      byHash.remove(0L);
+      if (byHash.size() > 1) {
+        return Optional.of(
+            new Step.Wait(
+                "at revision %d, the keys of these groups contradict each other: %s; %s, and replace the one that differs"
+                    .formatted(revision, byHash.values(), RESTART_ETCD)));
+      }
+    }
+    return Optional.empty();
+  }
+
   private static Step lead(
       AdoptionReport self,
       Membership membership,
       List<AdoptionReport> voters,
       Map<Long, AdoptionReport> reports) {
-    if (self.getConvertedRevision() == 0) {
-      return new Step.Convert(membership);
-    }
     for (Member member : membership.getMembersList()) {
       AdoptionReport report = reports.get(member.getId());
       if (member.getId() != self.getMemberId() && report != null && !report.getFenced()) {
@@ -182,13 +219,9 @@ final class AdoptionPolicy {
 
   private static Step awaitSource(
       AdoptionReport self, AdoptionReport source, Membership membership) {
-    boolean isConverted = source.getConvertedRevision() > 0;
-    if (isConverted && !self.getFenced()) {
-      return new Step.Fence();
-    }
-    return new Step.Wait(
-        describe(find(membership, source.getMemberId()).orElseThrow())
-            + (isConverted ? " is waiting for the others" : " is converting its data"));
+    return self.getFenced()
+        ? new Step.Wait(describe(membership, source) + " is waiting for the others")
+        : new Step.Fence();
   }
 
   private static Step follow(AdoptionReport self, AdoptionDecision decision) {
@@ -226,5 +259,9 @@ final class AdoptionPolicy {
 
   private static String describe(Member member) {
     return "member %x at %s".formatted(member.getId(), String.join(",", member.getPeerUrlsList()));
+  }
+
+  private static String describe(Membership membership, AdoptionReport voter) {
+    return describe(find(membership, voter.getMemberId()).orElseThrow());
   }
 }

@@ -55,7 +55,8 @@ public sealed interface LifecycleEvent {
               + "; a peer has applied index "
               + peerAppliedIndex
               + ", and only a member with that entry can be elected."
-              + " If all such members are lost, restart the others to continue without it";
+              + " If all such members are lost, restart the others to continue without it,"
+              + " or during a switch from etcd, run 'kvorum snapshot revert' on them";
     }
 
     String summary() {

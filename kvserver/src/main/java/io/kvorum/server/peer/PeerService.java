@@ -58,6 +58,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   private final PeerTransport transport;
   private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
   private volatile long highestAppliedIndex;
+  private volatile EntryId adoptedEntry = EntryId.NONE;
 
   /// Notified of conditions that require this member to shut down.
   public interface ShutdownListener {
@@ -187,6 +188,9 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
       SnapshotConnectionHandler snapshots)
       throws IOException {
     Optional<String> adoption = AdoptionStatuses.stored(config.identity().dataDirectory());
+    adoptedEntry =
+        AdoptionStatuses.adoptedEntry(config.identity().dataDirectory()).orElse(EntryId.NONE);
+    reportPeerApplied(adoptedEntry);
     transport.links().setHistory(history);
     transport.links().updateIncarnation(cluster.get().incarnation());
     transport.serve(
@@ -205,6 +209,14 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
                 () ->
                     ClusterState.toConfiguration(cluster.get().membership().getMembersList())
                         .voters()));
+  }
+
+  /// A log that was adopted from etcd counts as applied by a peer, even if no peer has it any more.
+  /// The members that await it are empty, and would otherwise vote for any log (raft-M17).
+  private void reportPeerApplied(EntryId entry) {
+    EntryId required = entry.compareTo(adoptedEntry) > 0 ? entry : adoptedEntry;
+    highestAppliedIndex = required.index();
+    raft.reportPeerApplied(required);
   }
 
   private void onMessageReceived(Envelope envelope) {
@@ -264,8 +276,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
     @Override
     public void onPeerApplied(EntryId entry) {
-      highestAppliedIndex = entry.index();
-      raft.reportPeerApplied(entry);
+      reportPeerApplied(entry);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.server.adoption.AdoptionPolicy.Peer;
 import io.kvorum.server.adoption.AdoptionPolicy.Step;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -37,6 +38,7 @@ class AdoptionPolicyTest {
         .setMemberId(id)
         .setAppliedIndex(20)
         .setRevision(12)
+        .putKeyHashes(12, 0xabc)
         .setMembership(MEMBERS);
   }
 
@@ -60,9 +62,28 @@ class AdoptionPolicyTest {
   }
 
   @Test
-  void allVotersWaiting_decided_onlyTheBestLogIsConverted() {
-    assertThat(decide(first, second, third)).isEqualTo(new Step.Convert(MEMBERS));
-    assertWaits(decide(second, first, third), "member 1 at url1 is converting");
+  void allVotersWaiting_decided_eachConvertsBeforeAnyIsFenced() {
+    third.clearKeyHashes();
+
+    assertThat(decide(third, first, second)).isEqualTo(new Step.Convert(MEMBERS, Set.of(12L)));
+    assertWaits(decide(second, first, third), "member 3 at url3 is converting");
+  }
+
+  @Test
+  void keysDifferAtTheSameRevision_decided_nobodyIsFenced() {
+    first.setConvertedRevision(18).putKeyHashes(12, 0xbad);
+
+    assertWaits(
+        decide(second, first, third), "[[member 2 at url2, member 3 at url3], [member 1 at url1]]");
+  }
+
+  @Test
+  void voterLacksARevision_decided_isNotComparedThere() {
+    first.putKeyHashes(9, 0);
+    second.putKeyHashes(9, 0xdef);
+    third.setAppliedIndex(15).setRevision(9).putKeyHashes(9, 0xdef).putKeyHashes(12, 0);
+
+    assertThat(decide(second, first, third)).isEqualTo(new Step.Fence());
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.proto.storage.Member;
@@ -80,6 +81,14 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
   public StoreAndLog initialize(
       DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions)
       throws IOException {
+    return initialize(directory, storeOptions, logOptions, Incarnation.NONE.origin());
+  }
+
+  /// Like [#initialize(DataDirectory, StoreOptions, LogOptions)], for a member that may enter only
+  /// an incarnation with this origin.
+  public StoreAndLog initialize(
+      DataDirectory directory, StoreOptions storeOptions, LogOptions logOptions, long origin)
+      throws IOException {
     SnapshotMetadata initialSnapshot =
         switch (kind) {
           case NEW_CLUSTER ->
@@ -96,7 +105,7 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
             directory.database(),
             storeOptions,
             batch -> {
-              ClusterState.bootstrap(batch, members);
+              ClusterState.bootstrap(batch, members, origin);
               batch.commit(initialSnapshot.id().index(), initialSnapshot.id().term());
             });
     try {

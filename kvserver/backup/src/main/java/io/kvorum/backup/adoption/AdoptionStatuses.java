@@ -2,6 +2,7 @@ package io.kvorum.backup.adoption;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.common.FileOperations;
+import io.kvorum.raft.EntryId;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.proto.peer.AdoptionDecision;
 import io.kvorum.replica.proto.peer.AdoptionStatus;
@@ -37,6 +38,13 @@ public final class AdoptionStatuses {
   public static Optional<String> stored(Path dataDirectory) throws IOException {
     return readDecision(dataDirectory)
         .map(decision -> encode(AdoptionStatus.newBuilder().setDecision(decision)));
+  }
+
+  /// Returns the last entry of the log that the cluster continues, if it was adopted from etcd.
+  public static Optional<EntryId> adoptedEntry(Path dataDirectory) throws IOException {
+    return readDecision(dataDirectory)
+        .map(AdoptionDecision::getSource)
+        .map(source -> new EntryId(source.getLastTerm(), source.getLastIndex()));
   }
 
   static Optional<AdoptionDecision> readDecision(Path dataDirectory) throws IOException {

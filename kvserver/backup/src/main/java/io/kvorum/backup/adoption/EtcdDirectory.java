@@ -80,6 +80,19 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
         || !walFilesInPlace().isEmpty();
   }
 
+  /// Throws if a WAL of etcd has been put beside Kvorum's files, so that either may be newer.
+  void checkNotShared() throws IOException, DataDirectoryException {
+    for (Path logDirectory : List.of(wal, member().resolve("wal"))) {
+      if (!walFilesIn(logDirectory).isEmpty() && hasKvorumFiles()) {
+        throw new DataDirectoryException(
+            ("data directory %s has the files of both etcd and Kvorum, and each can have writes that the other lacks."
+                    + " Nothing was changed. Stop etcd, and move %s to NEW/member/snap and %s to NEW/member/wal."
+                    + " NEW then has etcd's data, and this directory has Kvorum's; start all members on the same kind")
+                .formatted(dataDirectory, member().resolve(SNAP), logDirectory.resolve("0*.wal")));
+      }
+    }
+  }
+
   List<Path> walFilesInPlace() throws IOException {
     return walFilesIn(wal);
   }

@@ -29,13 +29,14 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Turns one of etcd's data directories into a member's (decision 66). It never writes to etcd's
 /// files, and after a crash, the next start resumes at the same step:
 ///
-/// 1. [#convert] builds a store in a scratch directory, on the member with the best log.
+/// 1. [#convert] builds a store in a scratch directory, which the voters compare.
 /// 2. [#fence] moves etcd's files, so that etcd cannot start.
 /// 3. [#install] records the decision, and creates Kvorum's files. They become valid only when the
 ///    identity file marks them complete.
@@ -94,8 +95,8 @@ public final class EtcdImporter implements AutoCloseable {
     }
   }
 
-  /// etcd's files are ignored if Kvorum's are also present, because accidentally starting etcd on a
-  /// Kvorum directory leaves an empty `snap/db` behind (decision 41).
+  /// etcd's database is ignored if Kvorum's files are present, because accidentally starting etcd
+  /// on a Kvorum directory leaves an empty `snap/db` behind (decision 41).
   private static boolean belongsToEtcd(EtcdDirectory files)
       throws IOException, DataDirectoryException {
     if (!Files.isDirectory(files.member()) && !Files.isDirectory(files.wal())) {
@@ -106,6 +107,7 @@ public final class EtcdImporter implements AutoCloseable {
           "data directory %s is being handed back to etcd; run 'kvorum snapshot revert' again"
               .formatted(files.dataDirectory()));
     }
+    files.checkNotShared();
     return files.isImporting() || (!files.hasKvorumFiles() && files.hasEtcdFiles());
   }
 
@@ -187,16 +189,19 @@ public final class EtcdImporter implements AutoCloseable {
     lock.pin().check();
   }
 
-  /// Builds a store from the database and the whole WAL, and returns its revision. Closing the
-  /// importer deletes it, unless it has been installed.
-  public long convert(Membership membership) throws IOException, DataDirectoryException {
+  /// Builds a store from the database and the whole WAL, which closing the importer deletes unless
+  /// it has been installed.
+  ///
+  /// @param revisions those at which to hash the keys
+  /// @return the fields that the conversion adds to the [#report]
+  public AdoptionReport convert(Membership membership, Set<Long> revisions)
+      throws IOException, DataDirectoryException {
     checkDirectory();
     FileOperations.deleteTree(scratch());
     PrivateFiles.createDirectories(scratch());
     WalSummary summary = wal.summary();
     log.atInfo().addKeyValue("last-entry", summary.last()).log("converting etcd's data");
-    // It only has to differ from the origins of formations, of restores, and of other adoptions.
-    long origin = 1L << 62 | summary.last().term() << 40 | summary.last().index();
+    AdoptionReport.Builder result = AdoptionReport.newBuilder();
     IntSummaryStatistics keySizes = new IntSummaryStatistics();
     long revision;
     try (EtcdMember member = EtcdMember.open(files.snap(), wal)) {
@@ -204,8 +209,9 @@ public final class EtcdImporter implements AutoCloseable {
           member.convert(
               scratch().resolve("db"),
               storeOptions(scratch()).withFlushBytes(Long.MAX_VALUE), // flushed on close
-              membership.toBuilder().setIncarnationOrigin(origin).build(),
+              membership.toBuilder().setIncarnationOrigin(origin(member.lastEntry())).build(),
               options.minLeaseTtlSeconds(),
+              store -> revisions.forEach(at -> result.putKeyHashes(at, KeyHash.at(store, at))),
               keySizes);
     } catch (IOException e) {
       throw refusal(files, ErrorMessages.of(e), RETRY_WITH_ETCD);
@@ -216,7 +222,13 @@ public final class EtcdImporter implements AutoCloseable {
           .log("some keys can be written again only with a higher --max-key-bytes");
     }
     convertedMembership = Optional.of(membership);
-    return revision;
+    return result.setConvertedRevision(revision).build();
+  }
+
+  /// Returns the origin of the incarnation that continues a log. It only has to differ from the
+  /// origins of new clusters, of restores, and of other adoptions.
+  private static long origin(EntryId last) {
+    return 1L << 62 | last.term() << 40 | last.index();
   }
 
   private static StoreOptions storeOptions(Path tempDirectory) {
@@ -234,10 +246,11 @@ public final class EtcdImporter implements AutoCloseable {
   /// Durably creates the member. Unless it is the source, it is empty, and waits for a snapshot.
   public void install(AdoptionDecision decision) throws IOException, DataDirectoryException {
     AdoptionReport source = decision.getSource();
+    EntryId last = new EntryId(source.getLastTerm(), source.getLastIndex());
     long self = wal.summary().memberId();
     boolean isSource = source.getMemberId() == self;
     if (isSource && !convertedMembership.equals(Optional.of(decision.getMembership()))) {
-      var unused = convert(decision.getMembership());
+      var unused = convert(decision.getMembership(), Set.of());
     }
     fence();
     AdoptionStatuses.writeDecision(files.dataDirectory(), decision);
@@ -257,11 +270,11 @@ public final class EtcdImporter implements AutoCloseable {
     try (DataDirectory directory = openEmpty(bootstrap)) {
       if (isSource) {
         EtcdDirectory.move(scratch().resolve("db"), directory.database());
-        EntryId last = new EntryId(source.getLastTerm(), source.getLastIndex());
         BackupRestore.createLog(directory, bootstrap, last, options.log());
       } else {
         bootstrap
-            .initialize(directory, storeOptions(directory.tempDirectory()), options.log())
+            .initialize(
+                directory, storeOptions(directory.tempDirectory()), options.log(), origin(last))
             .close();
       }
       archive(files);

@@ -21,6 +21,7 @@ import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /// The state of a stopped etcd member: its database, and the entries in its WAL that follow.
@@ -80,7 +81,7 @@ record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements Auto
   }
 
   /// etcd applies committed entries while it writes them, so the database can be ahead of the WAL.
-  private EntryId lastEntry() throws IOException {
+  EntryId lastEntry() throws IOException {
     WalSummary log = wal.summary();
     EntryId applied = database.appliedEntry();
     if (log.last().index() < applied.index() && log.last().term() <= applied.term()) {
@@ -102,12 +103,14 @@ record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements Auto
 
   /// Creates a store that has applied the whole log, and returns its revision.
   ///
+  /// @param beforeReplay receives the store while it has only the contents of the database
   /// @param keySizes receives the size of each key in the database
   long convert(
       Path directory,
       StoreOptions options,
       Membership membership,
       long minLeaseTtlSeconds,
+      Consumer<MvccStore> beforeReplay,
       IntConsumer keySizes)
       throws IOException {
     BackupFile file = database.file();
@@ -126,6 +129,7 @@ record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements Auto
         }
       }
       batch.commit(applied.index(), applied.term());
+      beforeReplay.accept(store);
       wal.forEachEntryAfter(applied.index(), new TailReplayer(store, minLeaseTtlSeconds));
       store.newBatch().commit(last.index(), last.term());
       checkNotCorrupt(ClusterState.load(store::meta).alarms());

@@ -62,7 +62,9 @@ final class EtcdMembership {
     for (MembershipChange change : log.membershipChanges()) {
       if (change.index() > log.snapshot().id().index() && change.index() <= appliedIndex) {
         configured.add(change.memberId());
-        if (change.type() == MembershipChange.UPDATE) {
+        if (change.type() == MembershipChange.REMOVE) {
+          members.remove(change.memberId());
+        } else if (change.type() == MembershipChange.UPDATE) {
           change.members().stream()
               .filter(update -> !isRejected(update, members.values()))
               .forEach(update -> setPeerUrls(members, update));

@@ -16,7 +16,6 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.LockedDirectory;
 import io.kvorum.replica.data.StoreIdentity;
-import io.kvorum.replica.proto.peer.AdoptionDecision;
 import io.kvorum.replica.proto.peer.RevertRecord;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +73,7 @@ public final class Revert {
   public boolean tryCancelSwitch() throws IOException, DataDirectoryException {
     try (LockedDirectory directory = lock()) {
       Optional<StoreIdentity> identity = directory.identity();
-      Optional<EntryId> adopted = adoptedEntry();
+      Optional<EntryId> adopted = AdoptionStatuses.adoptedEntry(files.dataDirectory());
       boolean isUnused =
           identity.isEmpty()
               ? files.isImporting()
@@ -92,13 +91,6 @@ public final class Revert {
       files.unfence();
       return true;
     }
-  }
-
-  /// Returns the last entry of the log that the cluster continues, if it was adopted from etcd.
-  private Optional<EntryId> adoptedEntry() throws IOException {
-    return AdoptionStatuses.readDecision(files.dataDirectory())
-        .map(AdoptionDecision::getSource)
-        .map(source -> new EntryId(source.getLastTerm(), source.getLastIndex()));
   }
 
   private EntryId lastEntry(StoreIdentity identity) throws IOException {
@@ -136,6 +128,7 @@ public final class Revert {
     if (!FileOperations.isDirectory(files.member()) || !FileOperations.isDirectory(files.wal())) {
       throw notAMember();
     }
+    files.checkNotShared();
     return LockedDirectory.lock(files.dataDirectory(), files.wal()).orElseThrow(this::notAMember);
   }
 
@@ -148,7 +141,10 @@ public final class Revert {
   private RevertRecord describe(StoreIdentity identity) throws IOException {
     // Until its first snapshot arrives, the member's share of the adopted log is in etcd's files.
     EntryId last =
-        Collections.max(List.of(lastEntry(identity), adoptedEntry().orElse(EntryId.NONE)));
+        Collections.max(
+            List.of(
+                lastEntry(identity),
+                AdoptionStatuses.adoptedEntry(files.dataDirectory()).orElse(EntryId.NONE)));
     Incarnation incarnation = IncarnationFile.read(files.dataDirectory(), files.wal());
     return RevertRecord.newBuilder()
         .setClusterId(identity.clusterId())

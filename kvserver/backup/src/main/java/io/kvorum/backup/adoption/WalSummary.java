@@ -36,6 +36,7 @@ final class WalSummary {
     /// Adds a voter, or promotes a learner.
     static final long ADD_VOTER = 0;
 
+    static final long REMOVE = 1;
     static final long UPDATE = 2;
 
     /// Returns the member that `json` describes.

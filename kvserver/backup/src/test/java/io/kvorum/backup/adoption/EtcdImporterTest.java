@@ -326,6 +326,41 @@ class EtcdImporterTest {
   }
 
   @Test
+  void removalMissingFromDatabase_reported_leavesTheMemberOut() throws Exception {
+    database.put("meta", "consistent_index", number(11));
+    database.put("members", "b2", member(OTHER, false)).put("members", "b3", member(0xb3, false));
+    wal.removeMember(2, 11, OTHER).removeMember(2, 12, 0xb3);
+    write();
+
+    assertThat(report().getMembership().getMembersList())
+        .extracting(Member::getId)
+        .containsExactly(MEMBER, 0xb3L);
+  }
+
+  @Test
+  void etcdUnpackedOverKvorum_startedOrReverted_isRefusedUntilTheyAreSeparated() throws Exception {
+    write();
+    adopt();
+    wal.put(3, 11, "newer");
+    write();
+    Map<Path, Integer> before = contents(path(""));
+
+    assertThatThrownBy(this::tryOpen).hasMessageContaining("both etcd and Kvorum");
+    assertThatThrownBy(new Revert(data, Optional.empty())::tryCancelSwitch)
+        .hasMessageContaining("both etcd and Kvorum");
+
+    assertThat(contents(path(""))).isEqualTo(before);
+    Path movedWal = Files.createDirectories(elsewhere.resolve("member/wal"));
+    Files.move(path("wal").resolve(EtcdWal.FIRST_FILE), movedWal.resolve(EtcdWal.FIRST_FILE));
+    Files.move(path("snap"), movedWal.resolveSibling("snap"));
+    assertThat(tryOpen()).isEmpty();
+    assertThat(keys()).containsExactly("old@2");
+    data = elsewhere;
+    adopt();
+    assertThat(keys()).containsExactly("newer@3", "old@2");
+  }
+
+  @Test
   void snapshotReceivedButNotInstalled_adopted_replacesTheDatabase() throws Exception {
     wal.snapshot(2, 32, MEMBER).put(2, 33, "a").state(2, 32);
     write();

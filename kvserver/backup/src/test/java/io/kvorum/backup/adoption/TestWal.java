@@ -65,6 +65,10 @@ public final class TestWal {
     return entry(term, index, 1, EMPTY.with(2, 0).with(3, member));
   }
 
+  TestWal removeMember(long term, long index, long member) {
+    return entry(term, index, 1, EMPTY.with(2, 1).with(3, member));
+  }
+
   TestWal updateMember(long term, long index, long member, String peerUrl) {
     String json = "{\"id\":%d,\"peerURLs\":[\"%s\"]}".formatted(member, peerUrl);
     return entry(term, index, 1, EMPTY.with(2, 2).with(3, member).with(4, utf8(json)));
