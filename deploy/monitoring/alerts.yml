@@ -83,8 +83,8 @@ groups:
         expr: max without (instance, pod) (etcd_debugging_server_alarms{alarm_type="CORRUPT"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has diverged from the other members.'
-          description: 'The cluster rejects writes. Start any members that are down, so that a majority can repair the one that differs, or else replace it. Then run "kvorum ctl alarm disarm".'
+          summary: 'Member {{ $labels.server_id }} of {{ $labels.job }} has a CORRUPT alarm.'
+          description: 'The cluster rejects writes, because a member has diverged or a standby has fenced it. "kvorum ctl doctor" says which, and what to do. Do not disarm the alarm before that.'
           runbook: docs/operate/runbooks.md#corrupt-cluster
 
       - alert: KvorumScrubOverdue

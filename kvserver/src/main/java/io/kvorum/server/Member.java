@@ -195,7 +195,7 @@ final class Member implements AutoCloseable {
     replica.open();
     threads.scheduleAtFixedRate(TICK_MILLIS, replica::tick);
     cluster.start();
-    attach(services);
+    attach(services, cluster.standby);
 
     catchUp();
     if (checks.hasInitialCheck()) {
@@ -289,7 +289,7 @@ final class Member implements AutoCloseable {
     resources.setRemovalFilter(monitor::onRemoved);
   }
 
-  private void attach(ListenerSpec.GrpcServices services) {
+  private void attach(ListenerSpec.GrpcServices services, Standby standby) {
     metrics.register(
         new ServerMetrics.Sources(
             store,
@@ -310,13 +310,19 @@ final class Member implements AutoCloseable {
             () -> replica.clusterState().alarms(),
             replica.reads(),
             replica.disk(),
-            () -> progress().rejection()),
+            () -> unavailability(standby)),
         Map.of(
             "/version",
             () -> VersionJson.forClients(config.get(ETCD_VERSION), replica.clusterState()),
             "/debug/vars",
             () -> DebugVars.json(replica.raft().status())),
         () -> usesCertificates && store.auth(AuthState::of).isEnabled());
+  }
+
+  private Optional<String> unavailability(Standby standby) {
+    return standby.lacksUsers()
+        ? Optional.of("the standby has not copied its source yet; see 'kvorum ctl doctor'")
+        : progress().rejection().map(state -> "the member is " + state.description());
   }
 
   /// Publishes this member's attributes and waits until it has applied everything committed before

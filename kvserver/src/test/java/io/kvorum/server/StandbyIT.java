@@ -13,7 +13,9 @@ import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.Txn;
 import io.kvorum.common.FileOperations;
+import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.Finding;
+import io.kvorum.proto.admin.JoinRequest;
 import io.kvorum.proto.admin.PromoteRequest;
 import io.kvorum.proto.admin.PromoteRequest.Action;
 import io.kvorum.proto.admin.StandbyStatus;
@@ -34,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A standby of one member that follows another Kvorum. `SwitchoverIT` has etcd as the source, and
 /// the simulator has the faults.
@@ -103,7 +106,36 @@ class StandbyIT {
   private static void request(RpcClient standby, Action action) {
     var request = PromoteRequest.newBuilder().setAction(action).setRevisionBump(1_000);
     var _ =
-        standby.admin().promote(request.setFenceId(status(standby).getFenceId()).build()).join();
+        standby.admin().promote(request.setAttempt(status(standby).getAttempt()).build()).join();
+  }
+
+  /// Repeats a request until the standby has carried it out, as `kvorum promote` does.
+  private static void advance(RpcClient standby, Action action, Phase target) {
+    eventually(
+        () -> {
+          if (status(standby).getPhase() != target) {
+            request(standby, action);
+          }
+          assertThat(status(standby).getPhase()).isEqualTo(target);
+        });
+  }
+
+  /// Returns the error of a verification, by whose end the standby has handled earlier requests.
+  private static String verify(RpcClient standby) {
+    request(standby, Action.VERIFY);
+    eventually(() -> assertThat(status(standby).getVerificationPending()).isFalse());
+    return status(standby).getVerificationError();
+  }
+
+  private static List<AlarmMember> alarms(RpcClient cluster) {
+    return cluster.maintenance().alarms().join().getAlarmsList();
+  }
+
+  private static List<String> warnings(RpcClient cluster) {
+    return cluster.admin().doctor().join().getFindingsList().stream()
+        .filter(finding -> finding.getSeverity().compareTo(Finding.Severity.WARNING) >= 0)
+        .map(finding -> finding.getMessage() + " " + finding.getRemedy())
+        .toList();
   }
 
   private static void awaitPhase(RpcClient standby, Phase phase) {
@@ -175,11 +207,12 @@ class StandbyIT {
   }
 
   @Test
-  void source_compactsPastAStoppedStandby_isCopiedAgain() throws Exception {
+  void source_compactsPastAStoppedStandby_isCopiedAgainOnlyWithTheFlag() throws Exception {
     writeHistory("old");
     RunningMember member = startStandby("standby");
     RpcClient standby = connect(member);
     awaitCaughtUp(standby);
+    List<KeyValue> copy = keys(standby, 0);
     member.stop();
     var _ = primary.kv().delete(Delete.prefix("old/2/")).join();
     writeHistory("new");
@@ -187,6 +220,10 @@ class StandbyIT {
 
     member.launch();
 
+    awaitProblem(standby, "--standby-auto-resync");
+    assertThat(keys(standby, 0)).isEqualTo(copy);
+    member.stop();
+    member.launch(builder -> builder.set("standby-auto-resync", "true"));
     awaitCaughtUp(standby);
     eventually(
         () -> assertThat(status(standby).getVerifiedRevision()).isEqualTo(revision(primary)));
@@ -212,7 +249,7 @@ class StandbyIT {
       var _ = primary.kv().compact(revision(primary)).join();
     }
 
-    member.launch();
+    member.launch(builder -> builder.set("standby-auto-resync", "true"));
 
     awaitPhase(standby, Phase.STOPPED);
     assertThat(keys(standby, 0)).isEqualTo(copy);
@@ -231,7 +268,7 @@ class StandbyIT {
     awaitProblem(standby, "raise --max-key-bytes");
     assertThatThrownBy(() -> standby.kv().withTimeout(Duration.ofMillis(300)).get("k").join());
     assertThatThrownBy(() -> standby.maintenance().snapshot(_ -> {}).join())
-        .hasMessageContaining("no complete copy");
+        .hasMessageContaining("is copying");
     assertThatThrownBy(() -> request(standby, Action.FORCE)).hasMessageContaining("is copying");
   }
 
@@ -251,8 +288,7 @@ class StandbyIT {
   void promotion_abortedThenRepeated_carriesOverLeasesAndUsers() throws Exception {
     RpcClient standby = connect(startStandby("standby"));
     awaitPhase(standby, Phase.FOLLOWING);
-    request(standby, Action.FENCE);
-    awaitPhase(standby, Phase.DRAINED);
+    advance(standby, Action.FENCE, Phase.DRAINED);
     assertThatThrownBy(() -> put("k", "fenced")).hasMessageContaining("corrupt cluster");
     request(standby, Action.ABORT);
     eventually(() -> assertThat(status(standby).getSourceFenced()).isFalse());
@@ -262,9 +298,8 @@ class StandbyIT {
     long lease = primary.lease().grant(Duration.ofSeconds(777)).join().getID();
     long last = put("k", "last");
 
-    request(standby, Action.FENCE);
-    awaitPhase(standby, Phase.DRAINED);
-    request(standby, Action.COMMIT);
+    advance(standby, Action.FENCE, Phase.DRAINED);
+    advance(standby, Action.COMMIT, Phase.PROMOTED);
 
     assertThat(standby.kv().put("k", "first").join().getHeader().getRevision()).isEqualTo(last + 1);
     assertThat(standby.lease().renew(lease).join().getTTL()).isEqualTo(777);
@@ -273,37 +308,128 @@ class StandbyIT {
   }
 
   @Test
-  void fence_disarmedByAnOperator_isRaisedAgain() throws Exception {
-    RpcClient standby = connect(startStandby("standby"));
-    awaitPhase(standby, Phase.FOLLOWING);
-    request(standby, Action.FENCE);
-    awaitPhase(standby, Phase.DRAINED);
-    AlarmMember fence = primary.maintenance().alarms().join().getAlarms(0);
+  void source_differsOnlyInAnOlderValue_noneOfItsRevisionsIsApplied() throws Exception {
+    put("a", "right");
+    put("b", "same");
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    awaitCaughtUp(standby);
+    member.stop();
+    source.stop();
+    FileOperations.deleteTree(source.embedded().data());
+    source.launch();
+    put("a", "wrong");
+    put("b", "same");
+    put("c", "of the wrong history");
 
-    var _ = primary.maintenance().disarm(fence).join();
+    member.launch();
 
-    eventually(
-        () ->
-            assertThat(primary.maintenance().alarms().join().getAlarmsList())
-                .containsExactly(fence));
-    awaitPhase(standby, Phase.DRAINED);
+    awaitPhase(standby, Phase.STOPPED);
+    assertThat(revision(standby)).isEqualTo(3);
   }
 
   @Test
-  void secondStandby_fencesTheSameSource_neverDrains() throws Exception {
+  void standby_beforeItsFirstCopy_isNotReadyAndAdmitsNoMember() throws Exception {
+    source.stop();
+
+    RunningMember member = startStandby("standby");
+
+    var join = JoinRequest.newBuilder().addPeerUrls("http://127.0.0.1:1").build();
+    assertThatThrownBy(() -> AdminGrpc.newBlockingStub(member.channel()).join(join))
+        .hasMessageContaining("is copying");
+    assertThat(member.getWithStatus("/readyz")).startsWith("503");
+    assertThat(member.getWithStatus("/livez")).startsWith("200");
+    source.launch();
+    eventually(() -> assertThat(member.getWithStatus("/readyz")).startsWith("200"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fence_disarmedWhileTheStandbyIsDown_endsTheAttempt(boolean compacts) throws Exception {
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    advance(standby, Action.FENCE, Phase.DRAINED);
+    member.stop();
+    var _ = primary.maintenance().disarm(alarms(primary).getFirst()).join();
+    long last = put("k", "after the fence");
+    if (compacts) {
+      var _ = primary.kv().compact(last).join();
+    }
+    source.stop();
+    member.launch();
+    member.server();
+
+    request(standby, Action.COMMIT);
+
+    assertThat(status(standby).getPhase()).isEqualTo(Phase.DRAINED);
+    source.launch();
+    awaitPhase(standby, Phase.FOLLOWING);
+    eventually(() -> assertThat(status(standby).getSourceFenced()).isFalse());
+    assertThat(alarms(primary)).isEmpty();
+  }
+
+  @Test
+  void requestToFence_whileTheSourceIsDown_lapses() throws Exception {
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    awaitCaughtUp(standby);
+    member.stop();
+    source.stop();
+    member.launch();
+    member.server();
+
+    request(standby, Action.FENCE);
+
+    source.launch();
+    assertThat(verify(standby)).isEmpty();
+    assertThat(alarms(primary)).isEmpty();
+  }
+
+  @Test
+  void user_addedWhileTheSourceIsFenced_blocksTheCommitAndIsNotCopied() throws Exception {
+    RpcClient standby = connect(startStandby("standby"));
+    advance(standby, Action.FENCE, Phase.DRAINED);
+    var _ = primary.auth().addUser("stranger", "pw").join();
+
+    request(standby, Action.COMMIT);
+
+    assertThat(status(standby).getPhase()).isEqualTo(Phase.DRAINED);
+    assertThat(verify(standby)).contains("users or roles have changed");
+    request(standby, Action.COMMIT_UNCONFIRMED);
+    assertThat(standby.auth().users().join().getUsersList()).isEmpty();
+  }
+
+  @Test
+  void standbyOfAStandby_askedToFence_refuses() throws Exception {
+    source = startStandby("middle");
+    RpcClient middle = connect(source);
+    RpcClient last = connect(startStandby("last"));
+    awaitPhase(last, Phase.FOLLOWING);
+    assertThat(verify(last)).contains("itself a standby");
+
+    request(last, Action.FENCE);
+
+    assertThat(verify(last)).contains("itself a standby");
+    assertThat(alarms(middle)).isEmpty();
+  }
+
+  @Test
+  void firstStandbyPromoted_secondAndSource_sayThatTheyAreReplaced() throws Exception {
     RpcClient first = connect(startStandby("first"));
     RpcClient second = connect(startStandby("second"));
-    awaitPhase(first, Phase.FOLLOWING);
     awaitPhase(second, Phase.FOLLOWING);
-    request(first, Action.FENCE);
-    awaitPhase(first, Phase.DRAINED);
-    request(first, Action.COMMIT);
+    advance(first, Action.FENCE, Phase.DRAINED);
+    advance(first, Action.COMMIT, Phase.PROMOTED);
+    List<AlarmMember> fence = alarms(primary);
 
     request(second, Action.FENCE);
 
-    awaitProblem(second, "another standby has fenced it");
+    assertThat(warnings(primary)).anyMatch(text -> text.contains("Do not disarm"));
+    assertThat(verify(second)).contains("another standby has fenced");
+    assertThat(warnings(second)).anyMatch(text -> text.contains("another standby has fenced"));
+    assertThat(alarms(primary)).isEqualTo(fence);
     request(second, Action.ABORT);
-    eventually(() -> assertThat(status(second).getSourceFenced()).isFalse());
-    assertThatThrownBy(() -> put("k", "fenced")).hasMessageContaining("corrupt cluster");
+    assertThat(verify(second)).contains("another standby has fenced");
+    assertThat(alarms(primary)).isEqualTo(fence);
   }
 }

@@ -14,11 +14,11 @@ import io.kvorum.proto.admin.StandbyStatus;
 import io.kvorum.proto.admin.StandbyStatus.Phase;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,11 +35,20 @@ final class PromoteCommand implements Callable<Integer> {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(2);
 
+  /// For how long the source must be unreachable before it counts as gone.
+  private static final Duration MIN_DOWNTIME = Duration.ofSeconds(10);
+
   /// Exceeds the time that a standby needs to notice that its source is gone.
   private static final Duration DISCONNECT_TIMEOUT = Duration.ofSeconds(15);
 
+  /// How long `--discard-late-changes` waits for a confirmed commit.
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
+
   private static final String STILL_FENCED =
       ". The source stays fenced until you run this command again, or with --abort";
+
+  private static final String IF_STOPPED =
+      ". If the source was stopped with its alarm still active, add --discard-late-changes";
 
   private final CommandContext context;
 
@@ -57,6 +66,13 @@ final class PromoteCommand implements Callable<Integer> {
       description =
           "Abort if the standby has not caught up this long after the fence (default: 30s).")
   private Duration drainTimeout = Duration.ofSeconds(30);
+
+  @Option(
+      names = "--discard-late-changes",
+      description =
+          "Commit even if the source cannot be checked after the cutover. This loses any changes"
+              + " to its users since the fence, and any writes if its alarm was disarmed.")
+  private boolean discardLateChanges;
 
   @Option(names = "--dry-run", description = "Only verify that the standby is ready.")
   private boolean dryRun;
@@ -112,13 +128,13 @@ final class PromoteCommand implements Callable<Integer> {
           "--cutover is required: a fenced source still serves reads and renews leases, so clients must lose access to it");
     }
     boolean isResumed = isPromoting(initial);
-    long fenceId = isResumed ? initial.getFenceId() : verify(admin, initial).getFenceId();
+    long attempt =
+        (isResumed && discardLateChanges ? initial : verify(admin, initial)).getAttempt();
     context.warn(
-        isResumed
+        isResumed && attempt == initial.getAttempt()
             ? "resuming the promotion"
             : "fencing the source; writes are paused from here on");
-    Optional<StandbyStatus> drained =
-        advance(admin, fenceId, Phase.FOLLOWING, Action.FENCE, Phase.DRAINED);
+    Optional<StandbyStatus> drained = advance(admin, attempt, Action.FENCE, drainTimeout);
     if (drained.isEmpty()) {
       if (isResumed) { // clients may already have been moved
         throw new CommandException("the standby has not caught up" + STILL_FENCED);
@@ -132,9 +148,26 @@ final class PromoteCommand implements Callable<Integer> {
     if (drained.get().getPhase() != Phase.PROMOTED) {
       cutOver();
     }
-    return advance(admin, fenceId, Phase.DRAINED, Action.COMMIT, Phase.PROMOTED)
-        .orElseThrow(
-            () -> new CommandException("the commit is unconfirmed; run this command again"));
+    return commit(admin, attempt);
+  }
+
+  private StandbyStatus commit(AdminClient admin, long attempt) throws InterruptedException {
+    Optional<StandbyStatus> promoted =
+        advance(
+            admin,
+            attempt,
+            Action.COMMIT,
+            discardLateChanges ? CONFIRMATION_TIMEOUT : drainTimeout);
+    if (promoted.isEmpty() && discardLateChanges) {
+      context.warn("discarding any changes that the source has accepted since it was drained");
+      promoted = advance(admin, attempt, Action.COMMIT_UNCONFIRMED, drainTimeout);
+    }
+    return promoted.orElseThrow(
+        () ->
+            new CommandException(
+                "the commit is unconfirmed, so do not disarm the source's alarm. Run this command again"
+                    + " once the standby can reach the source"
+                    + IF_STOPPED));
   }
 
   private static boolean isPromoting(StandbyStatus status) {
@@ -144,45 +177,69 @@ final class PromoteCommand implements Callable<Integer> {
   private StandbyStatus verify(AdminClient admin, StandbyStatus initial)
       throws InterruptedException {
     checkNotStopped(initial);
-    if (isPromoting(initial)) {
-      throw new CommandException("a promotion is in progress" + STILL_FENCED);
-    }
     context.warn("comparing all keys with the source");
     await(admin.promote(PromoteRequest.newBuilder().setAction(Action.VERIFY).build()));
-    StandbyStatus verified =
-        poll(
-                admin,
-                ChronoUnit.CENTURIES.getDuration(),
-                status -> {
-                  checkNotStopped(status);
-                  return !status.getVerificationPending();
-                })
-            .orElseThrow();
-    if (!verified.getVerificationError().isEmpty()) {
-      throw new CommandException("the standby is not ready: " + verified.getVerificationError());
+    Optional<StandbyStatus> verified;
+    String error;
+    do { // a large store takes long, so only a standby that cannot follow times out
+      verified =
+          poll(
+              admin,
+              drainTimeout,
+              status -> {
+                checkNotStopped(status);
+                return !status.getVerificationPending();
+              },
+              progress -> {});
+      error =
+          verified
+              .map(StandbyStatus::getVerificationError)
+              .orElseGet(() -> progress(admin).getProblem());
+    } while (verified.isEmpty() && error.isEmpty());
+    if (!error.isEmpty()) {
+      boolean isStuck =
+          verified.isEmpty() && await(admin.standby()).getStatus().getPhase() == Phase.DRAINED;
+      throw new CommandException(
+          "the standby is not ready: " + error + (isStuck ? IF_STOPPED : ""));
     }
-    return verified;
+    return verified.orElseThrow();
   }
 
-  /// Requests `action` for as long as the attempt is in the phase `from`, and waits for the phase
-  /// `to`.
+  private static StandbyStatus.Progress progress(AdminClient admin) {
+    return await(admin.doctor()).getStandby().getProgress();
+  }
+
+  /// Repeats the request to fence or commit until the standby has carried it out. Returns empty
+  /// after the timeout.
   private Optional<StandbyStatus> advance(
-      AdminClient admin, long fenceId, Phase from, Action action, Phase to)
+      AdminClient admin, long attempt, Action action, Duration timeout)
       throws InterruptedException {
+    Phase from = action == Action.FENCE ? Phase.FOLLOWING : Phase.DRAINED;
     PromoteRequest request =
-        PromoteRequest.newBuilder().setAction(action).setFenceId(fenceId).build();
+        PromoteRequest.newBuilder().setAction(action).setAttempt(attempt).build();
     return poll(
         admin,
-        drainTimeout,
+        timeout,
         status -> {
           checkNotStopped(status);
-          if (status.getFenceId() != fenceId) {
-            throw new CommandException("someone has aborted the promotion");
+          if (status.getAttempt() != attempt) {
+            throw new CommandException(
+                "the promotion has ended, because it was aborted or the source's alarm is gone. The"
+                    + " source may be accepting writes; undo any cutover, or run this command again");
           }
           if (status.getPhase() == from) {
             await(admin.promote(request));
+            return false;
           }
-          return status.getPhase() == to || status.getPhase() == Phase.PROMOTED;
+          return status.getPhase() == Phase.DRAINED || status.getPhase() == Phase.PROMOTED;
+        },
+        progress -> {
+          if (action == Action.COMMIT
+              && !discardLateChanges
+              && !progress.getPromotionError().isEmpty()) {
+            throw new CommandException(
+                progress.getPromotionError() + ". The source is still fenced");
+          }
         });
   }
 
@@ -207,16 +264,23 @@ final class PromoteCommand implements Callable<Integer> {
 
   private void abort(AdminClient admin) throws InterruptedException {
     await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ABORT).build()));
-    if (poll(admin, drainTimeout, status -> !status.getSourceFenced()).isEmpty()) {
+    if (poll(admin, drainTimeout, status -> !status.getSourceFenced(), progress -> {}).isEmpty()) {
       throw new CommandException(
-          "the promotion was aborted, but the standby has not lifted the fence yet; `etcdctl alarm disarm` on the source does");
+          "the promotion was aborted, but the standby has not lifted the fence yet. Unless another standby has been promoted, you can run `etcdctl alarm disarm` on the source");
     }
   }
 
   private StandbyStatus force(AdminClient admin) throws InterruptedException {
     long startNanos = System.nanoTime();
-    while (isSourceAlive(await(admin.doctor()).getStandby())) {
-      if (System.nanoTime() - startNanos > DISCONNECT_TIMEOUT.toNanos()) {
+    long aliveNanos = startNanos;
+    while (System.nanoTime() - aliveNanos < MIN_DOWNTIME.toNanos()) {
+      StandbyStatus current = await(admin.doctor()).getStandby();
+      if (current.getPhase() == Phase.STOPPED) {
+        break;
+      } else if (isSourceAlive(current.getProgress())) {
+        aliveNanos = System.nanoTime();
+      }
+      if (aliveNanos - startNanos > DISCONNECT_TIMEOUT.toNanos()) {
         throw new CommandException(
             "the source still responds; stop it, or promote without --force");
       }
@@ -234,10 +298,8 @@ final class PromoteCommand implements Callable<Integer> {
   }
 
   /// A leader that has neither reached the source nor failed to is still trying.
-  private static boolean isSourceAlive(StandbyStatus status) {
-    StandbyStatus.Progress progress = status.getProgress();
-    return status.getPhase() != Phase.STOPPED
-        && (progress.getConnected() || progress.getProblem().isEmpty());
+  private static boolean isSourceAlive(StandbyStatus.Progress progress) {
+    return progress.getConnected() || progress.getProblem().isEmpty();
   }
 
   private static void checkNotStopped(StandbyStatus status) {
@@ -249,7 +311,10 @@ final class PromoteCommand implements Callable<Integer> {
   /// Returns the first status that satisfies `isDone`, or empty after the timeout. It rides out
   /// elections and restarts, and reports what keeps the standby from making progress.
   private Optional<StandbyStatus> poll(
-      AdminClient admin, Duration timeout, Predicate<StandbyStatus> isDone)
+      AdminClient admin,
+      Duration timeout,
+      Predicate<StandbyStatus> isDone,
+      Consumer<StandbyStatus.Progress> onProgress)
       throws InterruptedException {
     long startNanos = System.nanoTime();
     long reportedNanos = startNanos;
@@ -262,14 +327,21 @@ final class PromoteCommand implements Callable<Integer> {
           return Optional.of(status);
         }
         if (System.nanoTime() - reportedNanos > REPORT_INTERVAL.toNanos()) {
-          problem = await(admin.doctor()).getStandby().getProgress().getProblem();
+          StandbyStatus.Progress progress = progress(admin);
+          onProgress.accept(progress);
+          problem =
+              progress.getProblem().isEmpty()
+                  ? progress.getPromotionError()
+                  : progress.getProblem();
           reportedNanos = System.nanoTime();
         }
       } catch (RpcException e) {
         if (e.code() == Status.Code.PERMISSION_DENIED || e.code() == Status.Code.UNAUTHENTICATED) {
           throw e;
         }
-        problem = Rpcs.describe(e);
+        if (e.code() != Status.Code.FAILED_PRECONDITION) { // or the phase has just changed
+          problem = Rpcs.describe(e);
+        }
       }
       if (!problem.isEmpty() && !problem.equals(reported)) {
         context.warn("waiting: " + problem);

@@ -11,12 +11,16 @@ import io.kvorum.proto.admin.StandbyRequest;
 import io.kvorum.proto.admin.StandbyResponse;
 import io.kvorum.proto.admin.StandbyStatus;
 import io.kvorum.proto.admin.StandbyStatus.Phase;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.AlarmRequest;
+import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -31,6 +35,7 @@ import io.kvorum.simulation.workload.AuthWorkload;
 import io.kvorum.simulation.workload.Client;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +45,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// One run of a standby and its source, both under faults. An operator starts and aborts
-/// promotions, and finally commits one. Clients try to write to both clusters throughout.
+/// promotions, disarms the source's alarm, and finally commits a promotion. Clients try to write to
+/// both clusters throughout.
 ///
 /// Every read of the standby must equal the source's keys at that revision. Once the standby has
 /// accepted a write, the source must never create another revision.
@@ -61,8 +67,9 @@ final class StandbySimulation {
   private final SimulatedCluster source;
   private final SimulatedCluster standby;
   private final SimulatedProcess process;
-  private final Map<Long, Long> drainedRevisions = new HashMap<>(); // by fence ID
+  private final Map<Long, Long> drainedRevisions = new HashMap<>(); // by attempt
   private long firstOwnRevision = Long.MAX_VALUE;
+  private final Map<Action, Long> lastAttempts = new EnumMap<>(Action.class); // as requested
 
   private StandbySimulation(long seed, Timeline timeline) {
     this.scheduler = Scheduler.activate(seed, timeline);
@@ -74,6 +81,7 @@ final class StandbySimulation {
         source.nodes().stream().map(Node::clientUrl).collect(Collectors.joining(","));
     for (Node node : standby.nodes()) {
       node.settings().put("standby-of", endpoints);
+      node.settings().put("standby-auto-resync", "true");
       node.settings().put("standby-user", "root:" + Client.PASSWORD);
     }
   }
@@ -117,7 +125,7 @@ final class StandbySimulation {
     }
     long commitNanos = scheduler.nowNanos() + scheduler.random().nextLong(2 * FAULT_TIME.toNanos());
     while (faults.stream().anyMatch(Thread::isAlive)) {
-      operate(operator, scheduler.nowNanos() > commitNanos);
+      operate(primary, operator, scheduler.nowNanos() > commitNanos);
     }
     scheduler.timeline().print(() -> "the faults have ended");
     finish(primary, operator);
@@ -247,24 +255,25 @@ final class StandbySimulation {
     STANDBY.check(
         status.getPhase() != Phase.STOPPED, "the standby has rejected its source: %s", status);
     if (status.getPhase() == Phase.DRAINED) {
-      drainedRevisions.putIfAbsent(status.getFenceId(), status.getRevision());
+      drainedRevisions.putIfAbsent(status.getAttempt(), status.getRevision());
     }
     STANDBY.check(
-        sourceRevision <= drainedRevisions.getOrDefault(status.getFenceId(), Long.MAX_VALUE),
+        sourceRevision <= drainedRevisions.getOrDefault(status.getAttempt(), Long.MAX_VALUE),
         "the source has reached revision %s through the fence of %s",
         sourceRevision,
         status);
   }
 
   private void request(Client operator, Action action, StandbyStatus status) {
-    var request = PromoteRequest.newBuilder().setAction(action).setFenceId(status.getFenceId());
+    lastAttempts.put(action, status.getAttempt());
+    var request = PromoteRequest.newBuilder().setAction(action).setAttempt(status.getAttempt());
     if (operator.call(AdminGrpc.getPromoteMethod(), request.build()).isOk()) {
       scheduler.timeline().record("promotion " + action, () -> "");
     }
   }
 
   /// Acts on a status that can be old, as two operators would.
-  private void operate(Client operator, boolean mayCommit) {
+  private void operate(Client primary, Client operator, boolean mayCommit) {
     Optional<StandbyStatus> status = status(operator);
     scheduler.sleep(scheduler.logUniform(10_000_000, 3_000_000_000L));
     if (status.isEmpty()) {
@@ -276,9 +285,42 @@ final class StandbySimulation {
       }
     } else if (scheduler.chance(0.1)) {
       request(operator, Action.ABORT, status.get());
+    } else if (scheduler.chance(0.2)
+        && lastAttempts.getOrDefault(Action.COMMIT, -1L) < status.get().getAttempt()) {
+      disarm(primary);
+      scheduler.sleep(scheduler.logUniform(1_000_000, 3_000_000_000L));
+      if (status.get().getPhase() == Phase.DRAINED) {
+        request(operator, Action.COMMIT, status.get()); // which must not succeed
+      }
     } else if (mayCommit && scheduler.chance(0.3)) {
       request(operator, Action.COMMIT, status.get());
     }
+  }
+
+  /// Lifts the fence behind the standby's back. The operator does that only before it has requested
+  /// the commit, because no standby can notice it afterward.
+  private void disarm(Client primary) {
+    drainedRevisions.put(lastAttempts.getOrDefault(Action.FENCE, -1L), Long.MAX_VALUE);
+    scheduler.timeline().record("fault disarm", () -> "");
+    eventually(
+        "the alarm cannot be disarmed",
+        () -> {
+          var active =
+              primary
+                  .call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
+                  .response()
+                  .map(AlarmResponse::getAlarmsList);
+          for (AlarmMember alarm : active.orElse(List.of())) {
+            primary.call(
+                MaintenanceGrpc.getAlarmMethod(),
+                AlarmRequest.newBuilder()
+                    .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                    .setAlarm(alarm.getAlarm())
+                    .setMemberID(alarm.getMemberID())
+                    .build());
+          }
+          return active.filter(List::isEmpty).isPresent();
+        });
   }
 
   private void finish(Client primary, Client operator) {

@@ -79,9 +79,14 @@ class SwitchoverIT {
         track(Cluster.builder(directory.resolve("source")).size(3).server(ServerKind.ETCD).start());
   }
 
-  private void startStandby(int size) throws IOException {
+  private void startStandby(int size, String... flags) throws IOException {
     String flag = "--standby-of=" + String.join(",", source.endpoints());
-    standby = track(Cluster.builder(directory.resolve("standby")).size(size).flags(flag).start());
+    standby =
+        track(
+            Cluster.builder(directory.resolve("standby"))
+                .size(size)
+                .flags(Stream.concat(Stream.of(flag), Stream.of(flags)).toArray(String[]::new))
+                .start());
   }
 
   @AfterEach
@@ -276,7 +281,7 @@ class SwitchoverIT {
   void etcd_compactsPastTheStandbyAndIsThenRestored_isFollowedOnlyTheFirstTime() throws Exception {
     RpcClient primary = connect(source.endpoints());
     var _ = primary.kv().put("kept", "1").join();
-    startStandby(1);
+    startStandby(1, "--standby-auto-resync");
     RpcClient copy = connect(standby.endpoints());
     await("the first copy")
         .ignoreExceptions()
@@ -305,6 +310,47 @@ class SwitchoverIT {
     assertThat(new String(forced.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
         .contains("NOT fenced", "promoted revision=1000000004");
     assertThat(copy.kv().get(Get.of(KeyRange.all())).join().getCount()).isEqualTo(3);
+  }
+
+  private String runPromote(int expectedStatus, String... flags) throws Exception {
+    Process process = startPromote(flags);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isEqualTo(expectedStatus);
+    return output;
+  }
+
+  @Test
+  @Tag("full")
+  void failedCutover_etcdIsDisarmedAndCompacts_secondRunFailsAndEtcdStaysWritable()
+      throws Exception {
+    RpcClient primary = connect(source.endpoints());
+    startStandby(1);
+    assertThat(runPromote(1, "--cutover=false")).contains("stays fenced");
+    standby.stop();
+    run(OptionalProgram.ETCDCTL, "--endpoints=" + source.member(0).endpoint(), "alarm", "disarm");
+    var _ = primary.kv().put("late", "1").join();
+    var _ = primary.kv().compactPhysically(2).join();
+    standby.start();
+
+    assertThat(runPromote(1, "--cutover=true", "--drain-timeout=5s"))
+        .contains("--standby-auto-resync");
+
+    assertThat(primary.kv().put("later", "2").join().getHeader().getRevision()).isEqualTo(3);
+  }
+
+  @Test
+  @Tag("full")
+  void drainedStandby_sourceIsGone_commitsOnlyWithTheFlag() throws Exception {
+    var _ = connect(source.endpoints()).kv().put("kept", "1").join();
+    startStandby(1);
+    assertThat(runPromote(1, "--cutover=false")).contains("stays fenced");
+    source.members().forEach(ClusterMember::kill);
+
+    assertThat(runPromote(1, "--cutover=true", "--drain-timeout=2s"))
+        .contains("--discard-late-changes");
+
+    assertThat(runPromote(0, "--cutover=true", "--discard-late-changes"))
+        .contains("promoted revision=2");
   }
 
   private void restoreSource() throws Exception {

@@ -16,6 +16,7 @@ import static io.kvorum.server.api.RpcTable.Trait.NEEDS_DEADLINES;
 import static io.kvorum.server.api.RpcTable.Trait.NO_QUORUM;
 import static io.kvorum.server.api.RpcTable.Trait.NO_QUORUM_READ;
 import static io.kvorum.server.api.RpcTable.Trait.ON_LEARNER;
+import static io.kvorum.server.api.RpcTable.Trait.WITHOUT_USERS;
 
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
@@ -47,6 +48,8 @@ public final class RpcTable {
     /// Like [#NO_QUORUM], but it reads keys, so the member must have applied its whole log.
     NO_QUORUM_READ,
 
+    /// A standby serves it before it has its source's users. It reads no data, and changes nothing.
+    WITHOUT_USERS,
     /// It needs lease deadlines, which a standby does not have.
     NEEDS_DEADLINES
   }
@@ -94,7 +97,7 @@ public final class RpcTable {
     cluster.add("MemberPromote", "member/promote", ROOT_MUTATION, ALWAYS, CRITICAL);
 
     var maint = new Service("etcdserverpb.Maintenance", "/v3/maintenance/");
-    maint.add("Status", "status", ANY_USER, IF_DENIED, ON_LEARNER, NO_QUORUM);
+    maint.add("Status", "status", ANY_USER, IF_DENIED, ON_LEARNER, NO_QUORUM, WITHOUT_USERS);
     maint.add("Alarm", "alarm", ON_APPLY, ALWAYS);
     maint.add("Hash", "hash", ROOT, ALWAYS);
     maint.add("HashKV", "hashkv", ROOT, ALWAYS);
@@ -104,8 +107,8 @@ public final class RpcTable {
     maint.add("Downgrade", "downgrade", ROOT_MUTATION, ALWAYS);
 
     var auth = new Service("etcdserverpb.Auth", "/v3/auth/");
-    auth.add("AuthStatus", "status", PUBLIC, IF_DENIED);
-    auth.add("Authenticate", "authenticate", PUBLIC, IF_DENIED);
+    auth.add("AuthStatus", "status", PUBLIC, IF_DENIED, WITHOUT_USERS);
+    auth.add("Authenticate", "authenticate", PUBLIC, IF_DENIED, WITHOUT_USERS);
     auth.add("UserGet", "user/get", ON_READ, ALWAYS);
     auth.add("UserList", "user/list", ON_READ, ALWAYS);
     auth.add("RoleGet", "role/get", ON_READ, ALWAYS);
@@ -149,9 +152,10 @@ public final class RpcTable {
     admin.add("Clients", "clients", ROOT, ALWAYS, NO_QUORUM);
     admin.add("Disconnect", "disconnect", ROOT_MUTATION, ALWAYS);
     admin.add("Join", "join", ROOT_MUTATION, ALWAYS);
-    admin.add("Standby", "standby", ANY_USER, IF_DENIED);
+    admin.add("Standby", "standby", ANY_USER, IF_DENIED, WITHOUT_USERS);
     admin.add("Promote", "promote", ROOT_MUTATION, ALWAYS, CRITICAL);
-    admin.add("Doctor", "doctor", ON_READ, IF_DENIED, ON_LEARNER, CRITICAL, IN_ANY_STATE);
+    admin.add(
+        "Doctor", "doctor", ON_READ, IF_DENIED, ON_LEARNER, CRITICAL, IN_ANY_STATE, WITHOUT_USERS);
 
     var health = new Service("grpc.health.v1.Health", "");
     health.add("Check", "", PUBLIC, IF_DENIED, CRITICAL, IN_ANY_STATE);

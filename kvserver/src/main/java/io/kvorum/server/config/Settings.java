@@ -598,6 +598,12 @@ public final class Settings {
           "User with the `root` role on `--standby-of`, as `name` or `name:password`.");
   public static final Setting<String> STANDBY_PASSWORD =
       KVORUM.add("standby-password", TEXT, "", "Password for `--standby-user`.");
+  public static final Setting<Boolean> STANDBY_AUTO_RESYNC =
+      KVORUM.add(
+          "standby-auto-resync",
+          BOOL,
+          "false",
+          "Let a standby replace its copy if the source has compacted revisions that it lacks. Any writes that the source has lost are then lost on the standby too.");
   public static final Setting<String> ARCHIVE =
       KVORUM.add(
           "archive", TEXT, "", "Directory or `s3://bucket/prefix` to back up to continuously.");

@@ -12,7 +12,6 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ServingState;
-import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.rpc.GrpcErrors;
 import java.util.List;
 import java.util.Optional;
@@ -21,14 +20,14 @@ import java.util.function.Supplier;
 
 /// Implements the health probes against the member's local state.
 ///
-/// @param rejection supplies the diagnosis if the peers have come to reject the member's data
+/// @param unavailability supplies any other reason why the member cannot serve clients
 public record MemberProbes(
     MvccStore store,
     ServingState servingState,
     Supplier<Alarms> activeAlarms,
     LinearizableReads reads,
     DiskMonitor disk,
-    Supplier<Optional<ServerState>> rejection)
+    Supplier<Optional<String>> unavailability)
     implements HealthProbes {
   private static final RangeQuery PROBE_QUERY =
       RangeQuery.all(KeyRange.of(ByteString.copyFromUtf8("health"), ByteString.EMPTY))
@@ -71,9 +70,7 @@ public record MemberProbes(
 
   @Override
   public void checkLinearizableRead(Consumer<Optional<String>> callback) {
-    Optional<String> obstacle =
-        disk.checkReadiness()
-            .or(() -> rejection.get().map(state -> "the member is " + state.description()));
+    Optional<String> obstacle = disk.checkReadiness().or(unavailability);
     if (obstacle.isPresent()) {
       callback.accept(obstacle); // the read would block past the probe timeout
       return;

@@ -1,5 +1,6 @@
 package io.kvorum.server.standby;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.kvorum.client.core.Get;
@@ -8,13 +9,11 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.RevisionCursor;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.kv.RangeConverter;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +23,6 @@ import org.slf4j.LoggerFactory;
 final class CopyVerifier {
   private static final Logger log = LoggerFactory.getLogger(CopyVerifier.class);
   private static final int PAGE_BYTES = 1 << 20;
-  private static final int PROBED_CHANGES = 16;
   private static final ByteString NUL = ByteString.copyFrom(new byte[1]);
 
   private final MvccStore store;
@@ -48,8 +46,9 @@ final class CopyVerifier {
     return isDone;
   }
 
-  /// Compares the next page, unless the source has already compacted the standby's revision.
-  void comparePage(SourceCluster source) {
+  /// Compares the next page. Returns false if the source has compacted the standby's revision.
+  @CanIgnoreReturnValue
+  boolean comparePage(SourceCluster source) {
     long revision;
     List<KeyValue> expected;
     boolean isLast;
@@ -61,51 +60,23 @@ final class CopyVerifier {
     }
     ByteString end = isLast ? NUL : KeyRange.successor(expected.getLast().getKey());
     Get page = Get.of(new KeyRange(nextKey, end)).limit(expected.size() + 1L);
-    source
-        .read(page, revision)
-        .ifPresent(
-            actual -> {
-              compare(expected, actual.getKvsList(), revision);
-              nextKey = end;
-              isDone = isLast;
-            });
+    Optional<RangeResponse> actual = source.read(page, revision);
+    if (actual.isPresent()) {
+      compare(expected, actual.get().getKvsList(), revision);
+      nextKey = end;
+      isDone = isLast;
+    }
+    return actual.isPresent();
   }
 
-  /// Compares the number of keys, and the results of the latest revision. Returns false if the
-  /// source has compacted that.
-  static boolean probe(MvccStore store, SourceCluster source) {
+  /// Compares the number of keys, unless the source has compacted the standby's revision.
+  void compareCount(SourceCluster source) {
     long revision = store.currentRevision();
     Optional<RangeResponse> count = source.read(Get.of(KeyRange.all()).countOnly(), revision);
-    if (count.isEmpty()) {
-      return false;
-    }
-    if (count.get().getCount() != store.liveKeyCount()) {
+    if (count.isPresent() && count.get().getCount() != store.liveKeyCount()) {
       throw new SourceMismatchException(
           "at revision %d, the source has %d keys and the standby has %d"
               .formatted(revision, count.get().getCount(), store.liveKeyCount()));
-    }
-    for (ByteString key : changedKeys(store, revision)) {
-      Optional<RangeResponse> actual = source.read(Get.of(KeyRange.key(key)), revision);
-      if (actual.isEmpty()) {
-        return false;
-      }
-      compare(read(store, key), actual.get().getKvsList(), revision);
-    }
-    return true;
-  }
-
-  private static List<ByteString> changedKeys(MvccStore store, long revision) {
-    if (revision == 1) {
-      return List.of();
-    }
-    try (RevisionCursor cursor =
-        store.openRevisionCursor(revision, RevisionCursor.PrevKvMode.OMIT)) {
-      return Stream.generate(cursor::next)
-          .takeWhile(Optional::isPresent)
-          .limit(PROBED_CHANGES)
-          .map(change -> change.orElseThrow().keyValue().key())
-          .filter(key -> !key.isEmpty()) // the placeholder at a restored revision
-          .toList();
     }
   }
 

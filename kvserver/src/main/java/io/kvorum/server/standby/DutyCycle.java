@@ -21,6 +21,10 @@ final class DutyCycle {
     return nanoClock.getAsLong() - dueNanos >= 0;
   }
 
+  void restartDelay() {
+    dueNanos = nanoClock.getAsLong() + minPause.toNanos();
+  }
+
   void runIfDue(Runnable task) {
     if (isDue()) {
       run(task);

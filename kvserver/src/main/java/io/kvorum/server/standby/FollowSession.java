@@ -45,7 +45,7 @@ final class FollowSession {
     this.store = environment.store();
     this.source = source;
     this.steps = source.steps();
-    this.fence = new SourceFence(source, steps.fenceId());
+    this.fence = new SourceFence(source);
     this.snapshots = new SnapshotCopier(environment, source, this::confirmSource);
     this.leases = new LeaseReconciler(store, environment.capacity(), source, this::confirmSource);
     this.everySecond = new DutyCycle(Duration.ofSeconds(1), environment.nanoClock());
@@ -53,7 +53,9 @@ final class FollowSession {
 
   /// Returns only if the standby has stopped following.
   void run() {
-    liftAbortedFences();
+    if (source.head().getClusterId() == steps.record().getSnapshot().getClusterId()) {
+      fence.reconcile();
+    }
     if (steps.record().getPhase() == Phase.STOPPED) {
       return;
     }
@@ -61,23 +63,13 @@ final class FollowSession {
     if (!steps.record().hasSnapshot() || !source.retains(store.currentRevision())) {
       copySnapshot();
     }
-    // The watch comes first, because a restore after the probe would break it.
+    // The watch comes first, because a restore after the comparison would break it.
     try (SourceWatch opened =
         new SourceWatch(source, store.currentRevision() + 1, environment.watches())) {
       watch = Optional.of(opened);
-      probe();
+      environment.verification().verifyNow(source);
       log.atInfo().addKeyValue("revision", store.currentRevision()).log("following the source");
       follow(opened);
-    }
-  }
-
-  private void liftAbortedFences() {
-    StandbyRecord record = steps.record();
-    if (source.head().getClusterId() == record.getSnapshot().getClusterId()) {
-      fence.liftAborted();
-      if (record.getSourceFenced() && !StandbyCommands.isPromoting(record.getPhase())) {
-        fence.report(StandbyStep.Fence.State.LIFTED);
-      }
     }
   }
 
@@ -113,18 +105,17 @@ final class FollowSession {
       throw new StallException(
           "the source has compacted revisions that the standby lacks; abort the promotion");
     }
+    if (steps.record().getHasCopy() && !environment.autoResync()) {
+      throw new StallException(
+          "the source has compacted revisions that the standby lacks, so the standby cannot tell"
+              + " whether the source has lost data, and keeps its copy. To replace the copy, save a"
+              + " backup of the standby, and restart its members with --standby-auto-resync");
+    }
     while (!environment.copies().isDue()) {
       everySecond.runIfDue(this::confirmSource);
       steps.pause();
     }
     environment.copies().run(snapshots::copyAll);
-  }
-
-  private void probe() {
-    if (!CopyVerifier.probe(store, source)) {
-      throw new StallException(
-          "the source compacts revisions before the standby has copied them; have it keep more history");
-    }
   }
 
   private void follow(SourceWatch events) {
@@ -136,20 +127,23 @@ final class FollowSession {
             steps::propose);
     DutyCycle occasionally = new DutyCycle(Duration.ofSeconds(10), environment.nanoClock());
     VerificationSchedule verification = environment.verification();
+    // The session has taken a step, so all requests from earlier terms have been applied.
+    PromotionRequests requests = new PromotionRequests(steps.record(), now());
     lastActiveNanos = now();
     while (true) {
       replay(events.poll(!verification.isDue(steps.record())), batcher);
+      StandbyRecord record = steps.record();
       steps.checkCurrent();
-      Phase phase = steps.record().getPhase();
-      if (phase == Phase.STOPPED) {
+      if (record.getPhase() == Phase.STOPPED) {
         return;
-      } else if (phase == Phase.FENCING) {
+      } else if (requests.take(record, now())) {
+        onRequest(record.getPhase());
+      } else if (record.getPhase() == Phase.FENCING) {
         drain();
-      } else {
-        occasionally.runIfDue(this::pollThroughLog);
-        if (verification.isDue(steps.record())) {
-          verification.advance(source, this::checkPromotable);
-        }
+      }
+      occasionally.runIfDue(this::pollThroughLog);
+      if (verification.isDue(steps.record())) {
+        verification.advance(source, this::checkPromotable);
       }
       everySecond.runIfDue(this::poll);
       environment.lag().onFollowing(store.currentRevision());
@@ -195,10 +189,8 @@ final class FollowSession {
       policy.onStalled();
       throw new StallException("the source's watch has stalled");
     }
-    if (steps.record().getPhase() == Phase.DRAINED
-        && !(fence.isRaised()
-            && snapshots.isAuthCurrent())) { // an alarm does not block auth changes
-      fence.report(StandbyStep.Fence.State.LOST);
+    if (isPromoting()) {
+      findPromotionError();
     }
     leases.reconcileIds();
     followCompaction();
@@ -218,14 +210,36 @@ final class FollowSession {
 
   /// Makes the calls for which etcd appends an entry to its log.
   private void pollThroughLog() {
-    fence.liftAborted(); // a request to raise one can arrive after the abort
+    findPromotionError();
     if (environment.authCopies().isDue()) {
       copyAuthIfChanged();
     }
   }
 
+  private boolean isPromoting() {
+    return StandbyCommands.isPromoting(steps.record().getPhase());
+  }
+
+  /// Reconciles the fence, and returns what rules out a promotion. The status reports the result.
+  @CanIgnoreReturnValue
+  private Optional<String> findPromotionError() {
+    Optional<String> error = fence.reconcile();
+    if (error.isEmpty() && isPromoting() && !snapshots.isAuthCurrent()) {
+      error =
+          Optional.of(
+              "the source's users or roles have changed while it was fenced, which etcd 3.5 lets anyone do."
+                  + " Review them, and then either abort the promotion, which copies them, or run it again with --discard-late-changes");
+    } else if (error.isEmpty() && !isPromoting() && source.isStandby()) {
+      error =
+          Optional.of(
+              "the source is itself a standby, so its lag is unknown, and fencing it would stop no writes; promote the source first");
+    }
+    environment.lag().setPromotionError(error);
+    return error;
+  }
+
   private void copyAuthIfChanged() {
-    if (!snapshots.isAuthCurrent()) {
+    if (!snapshots.isAuthCurrent() && source.corruptAlarms().isEmpty()) {
       environment.authCopies().run(snapshots::copyAuth);
       lastActiveNanos = now();
     }
@@ -233,32 +247,53 @@ final class FollowSession {
 
   /// Does whatever could take long, or fail, once the source is fenced.
   private void checkPromotable() {
+    Optional<String> error = findPromotionError();
+    if (error.isPresent()) {
+      throw new StallException(error.get());
+    }
     copyAuthIfChanged();
     followCompaction();
     environment.capacity().checkSize(store.sizeBytes());
   }
 
+  /// Fences the source or commits, if everything that it observes from now on allows that.
+  private void onRequest(Phase phase) {
+    if (findPromotionError().isPresent()) {
+      return;
+    }
+    long sourceRevision = confirmSource().getRevision();
+    if (phase == Phase.DRAINED) {
+      if (sourceRevision == store.currentRevision()) {
+        fence.report(StandbyStep.Fence.State.CONFIRMED);
+        steps.checkCurrent();
+      }
+    } else if (snapshots.isAuthCurrent()) {
+      fence.raise();
+    } else {
+      copyAuthIfChanged(); // which can take long, so the fence waits for another request
+    }
+  }
+
   /// Takes the next step from `FENCING` to `DRAINED`.
   private void drain() {
     if (fencedRevision.isEmpty()) {
-      fence.raise();
       fencedRevision = OptionalLong.of(confirmSource().getRevision());
     }
     if (store.currentRevision() < fencedRevision.getAsLong()) {
       return;
     }
-    fencedRevision = OptionalLong.empty(); // the next attempt, if any, starts over
-    copyAuthIfChanged();
+    fencedRevision = OptionalLong.empty(); // the next call, if any, starts over
+    if (fence.reconcile().isPresent()) {
+      return;
+    }
     leases.reconcileAll();
-    probe();
     CopyVerifier keys = new CopyVerifier(store, environment.limits().pageKeys());
+    keys.compareCount(source);
     long endNanos = now() + FENCED_VERIFICATION_TIME.toNanos();
     while (!keys.isDone() && now() - endNanos < 0) {
       keys.comparePage(source);
     }
-    if (snapshots.isAuthCurrent()
-        && fence.isRaised()
-        && confirmSource().getRevision() == store.currentRevision()) {
+    if (confirmSource().getRevision() == store.currentRevision()) {
       fence.report(StandbyStep.Fence.State.DRAINED);
       log.atInfo()
           .addKeyValue("revision", store.currentRevision())

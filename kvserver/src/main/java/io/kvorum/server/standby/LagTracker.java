@@ -13,6 +13,7 @@ final class LagTracker {
   private volatile long sourceRevision;
   private volatile boolean isConnected;
   private volatile String problem = "";
+  private volatile String promotionError = "";
   private Optional<Sample> oldestUnmet = Optional.empty();
 
   private record Sample(long requestedNanos, long revision) {}
@@ -27,6 +28,7 @@ final class LagTracker {
     caughtUpNanos = nanoClock.getAsLong();
     sourceRevision = 0;
     isConnected = false;
+    promotionError = "";
     problem = "";
     oldestUnmet = Optional.empty();
   }
@@ -48,6 +50,10 @@ final class LagTracker {
     }
   }
 
+  void setPromotionError(Optional<String> error) {
+    promotionError = error.orElse("");
+  }
+
   void setConnected(boolean connected) {
     isConnected = connected;
   }
@@ -65,6 +71,7 @@ final class LagTracker {
         .setLagMillis(Duration.ofNanos(nanoClock.getAsLong() - caughtUpNanos).toMillis())
         .setLagRevisions(Math.max(0, sourceRevision - revision))
         .setProblem(problem)
+        .setPromotionError(promotionError)
         .build();
   }
 }

@@ -107,7 +107,9 @@ final class SnapshotCopier {
       try {
         log.atInfo().log("downloading a snapshot of the source");
         long clusterId = confirmSource.get().getClusterId();
+        checkNoAlarm();
         source.download(file);
+        checkNoAlarm();
         if (confirmSource.get().getClusterId() != clusterId) {
           throw new StallException("the source was replaced during a download");
         }
@@ -128,6 +130,14 @@ final class SnapshotCopier {
       }
     } catch (IOException e) {
       throw new StallException("cannot use the source's snapshot: " + ErrorMessages.of(e));
+    }
+  }
+
+  /// During a CORRUPT alarm, etcd 3.5 lets anyone change its users.
+  private void checkNoAlarm() {
+    if (!source.corruptAlarms().isEmpty()) {
+      throw new StallException(
+          "the source has a CORRUPT alarm; it is damaged, or a standby has fenced it");
     }
   }
 

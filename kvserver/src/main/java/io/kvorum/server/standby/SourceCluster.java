@@ -4,12 +4,15 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
+import io.grpc.Status;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
+import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -94,6 +97,28 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
       }
     }
     return high;
+  }
+
+  /// Returns the member IDs of the active CORRUPT alarms.
+  List<Long> corruptAlarms() {
+    return call(client.maintenance().alarms()).getAlarmsList().stream()
+        .filter(alarm -> alarm.getAlarm() == AlarmType.CORRUPT)
+        .map(AlarmMember::getMemberID)
+        .toList();
+  }
+
+  /// Returns whether the source is itself a standby. It makes a call that only a standby rejects,
+  /// because a proxy may not forward the admin API.
+  boolean isStandby() {
+    try {
+      var unused = call(client.lease().timeToLive(0));
+      return false;
+    } catch (RpcException e) {
+      if (e.code() == Status.Code.FAILED_PRECONDITION) {
+        return true;
+      }
+      throw e;
+    }
   }
 
   /// Returns the IDs of all leases that were granted before this call and still exist. A member

@@ -1,55 +1,58 @@
 package io.kvorum.server.standby;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.replica.proto.command.StandbyStep;
+import io.kvorum.replica.proto.command.StandbyStep.Fence.State;
+import io.kvorum.replica.proto.storage.StandbyRecord;
+import io.kvorum.replica.standby.FenceIds;
 import io.kvorum.replica.standby.StandbyCommands;
+import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 
 /// The CORRUPT alarm with which one attempt at a promotion blocks the source's writes.
 ///
-/// The alarm's member ID is the attempt's fence ID. Only the alarms of aborted attempts are ever
+/// The alarm's member ID is the attempt's fence ID. Only the alarms of ended attempts are ever
 /// disarmed, so no request, however late, can lift the fence of an attempt that commits.
-record SourceFence(SourceCluster source, long id) {
-  /// Raises the alarm.
-  ///
-  /// @throws StallException if the source has another, which may be that of another standby
+record SourceFence(SourceCluster source) {
+  /// Begins the attempt, and raises its alarm.
   void raise() {
+    long id = FenceIds.next(new SecureRandom());
+    report(StandbyStep.Fence.newBuilder().setState(State.RAISING).setId(id));
     var unused = source.call(source.client().maintenance().raise(alarm(id)));
-    for (long other : activeIds()) {
-      if (other != id && !isAborted(other)) {
-        throw new StallException(
-            "the source has another CORRUPT alarm, for member %x; it is damaged, or another standby has fenced it"
-                .formatted(other));
+  }
+
+  /// Disarms the alarms of ended attempts. If the current attempt's is not active, this ends the
+  /// attempt, and with it the session.
+  ///
+  /// @return a description of any CORRUPT alarm that is not this standby's
+  @CanIgnoreReturnValue
+  Optional<String> reconcile() {
+    StandbyRecord record = source.steps().record();
+    List<Long> own = record.getFenceIdsList();
+    List<Long> active = source.corruptAlarms();
+    boolean isPromoting = StandbyCommands.isPromoting(record.getPhase());
+    if (isPromoting && !active.contains(own.getLast())) {
+      report(State.LOST);
+      throw new StallException("the source's alarm is gone, which has ended the promotion");
+    }
+    for (long id : isPromoting ? own.subList(0, own.size() - 1) : own) {
+      if (active.contains(id)) {
+        var unused = source.call(source.client().maintenance().disarm(alarm(id)));
       }
     }
-  }
-
-  boolean isRaised() {
-    return activeIds().contains(id);
-  }
-
-  /// Disarms the alarms of the aborted attempts.
-  void liftAborted() {
-    if ((id & StandbyCommands.ATTEMPT_MASK) != 0) {
-      for (long other : activeIds()) {
-        if (isAborted(other)) {
-          var unused = source.call(source.client().maintenance().disarm(alarm(other)));
-        }
-      }
+    if (record.getSourceFenced() && !isPromoting) {
+      report(State.LIFTED);
     }
+    return active.stream().filter(id -> !own.contains(id)).findFirst().map(SourceFence::describe);
   }
 
-  private boolean isAborted(long other) {
-    return (other & ~StandbyCommands.ATTEMPT_MASK) == (id & ~StandbyCommands.ATTEMPT_MASK)
-        && other < id;
-  }
-
-  private List<Long> activeIds() {
-    return source.call(source.client().maintenance().alarms()).getAlarmsList().stream()
-        .filter(alarm -> alarm.getAlarm() == AlarmType.CORRUPT)
-        .map(AlarmMember::getMemberID)
-        .toList();
+  private static String describe(long alarmId) {
+    return FenceIds.isFence(alarmId)
+        ? "another standby has fenced the source, and may have taken its place; do not disarm the alarm"
+        : "the source has a CORRUPT alarm for member %x".formatted(alarmId);
   }
 
   private static AlarmMember alarm(long memberId) {
@@ -57,8 +60,12 @@ record SourceFence(SourceCluster source, long id) {
   }
 
   /// Records what has become of the fence.
-  void report(StandbyStep.Fence.State state) {
-    var fence = StandbyStep.Fence.newBuilder().setId(id).setState(state);
-    source.steps().propose(StandbyStep.newBuilder().setFence(fence));
+  void report(State state) {
+    report(StandbyStep.Fence.newBuilder().setState(state));
+  }
+
+  private void report(StandbyStep.Fence.Builder fence) {
+    StepLog steps = source.steps();
+    steps.propose(StandbyStep.newBuilder().setFence(fence.setAttempt(steps.attempt())));
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.Settings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -48,6 +49,7 @@ public final class Standby implements AutoCloseable {
         new StandbyAgent.Environment(
             storage.store(),
             storage.identity().clusterId(),
+            config.get(Settings.STANDBY_AUTO_RESYNC),
             storage.tempDirectory(),
             limits,
             Capacity.of(config),
@@ -68,7 +70,7 @@ public final class Standby implements AutoCloseable {
   /// @return false if the cluster has data of its own
   public boolean begin() throws InterruptedException {
     while (isConfigured && member.cluster().get().standby().isEmpty()) {
-      var begin = StandbyStep.newBuilder().setBegin(member.cluster().get().incarnation().id());
+      var begin = StandbyStep.newBuilder().setBegin(true);
       try {
         var command = LogCommand.newBuilder().setStandbyStep(begin);
         if (member.proposals().propose("become a standby", command).get()
@@ -87,6 +89,13 @@ public final class Standby implements AutoCloseable {
     if (member.cluster().get().isStandby()) {
       thread.start();
     }
+  }
+
+  /// Returns whether the cluster is a standby, or about to become one, that has not copied its
+  /// source's users yet. It cannot authorize anyone until then.
+  public boolean lacksUsers() {
+    Optional<StandbyRecord> record = member.cluster().get().standby();
+    return record.isPresent() ? !record.get().hasSnapshot() : isConfigured;
   }
 
   /// Returns the status as this member knows it.
@@ -116,7 +125,7 @@ public final class Standby implements AutoCloseable {
         .setVerificationPending(
             record.getRequestedVerifications() > record.getCompletedVerifications())
         .setVerificationError(record.getVerificationError())
-        .setFenceId(record.getFenceId())
+        .setAttempt(record.getAttempt())
         .setSourceFenced(record.getSourceFenced())
         .setStopReason(record.getStopReason());
   }

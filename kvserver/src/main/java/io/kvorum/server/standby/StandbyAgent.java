@@ -41,11 +41,13 @@ final class StandbyAgent implements Runnable {
   /// What outlasts a session.
   ///
   /// @param clusterId the standby's own
+  /// @param autoResync whether a snapshot may replace a complete copy
   /// @param copies limits how often a snapshot is requested for its keys
   /// @param authCopies limits how often one is requested for its users
   record Environment(
       MvccStore store,
       long clusterId,
+      boolean autoResync,
       Path tempDirectory,
       StandbyLimits limits,
       Capacity capacity,

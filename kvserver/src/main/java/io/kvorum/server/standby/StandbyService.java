@@ -54,7 +54,7 @@ public record StandbyService(ServiceContext context, Standby standby) implements
       PromoteRequest known =
           PromoteRequest.newBuilder()
               .setAction(request.getAction())
-              .setFenceId(request.getFenceId())
+              .setAttempt(request.getAttempt())
               .setRevisionBump(bump)
               .build(); // without unknown fields, which would enter the log
       context
@@ -73,9 +73,10 @@ public record StandbyService(ServiceContext context, Standby standby) implements
   @Override
   public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
       ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    boolean lacksUsers = standby.lacksUsers();
     ClusterState cluster = context.clusterState().get();
     Optional<StandbyError> error =
-        cluster.isStandby()
+        lacksUsers || cluster.isStandby()
             ? check(RpcTable.row(call.getMethodDescriptor()), cluster)
             : Optional.empty();
     if (error.isEmpty()) {
@@ -85,7 +86,12 @@ public record StandbyService(ServiceContext context, Standby standby) implements
     return new ServerCall.Listener<>() {};
   }
 
-  private static Optional<StandbyError> check(RpcTable.Row row, ClusterState cluster) {
+  private Optional<StandbyError> check(RpcTable.Row row, ClusterState cluster) {
+    if (cluster.standby().filter(StandbyRecord::hasSnapshot).isEmpty()) {
+      return row.is(RpcTable.Trait.WITHOUT_USERS)
+          ? Optional.empty()
+          : Optional.of(StandbyError.COPYING);
+    }
     if (row.is(RpcTable.Trait.NEEDS_DEADLINES)) {
       boolean isPromoting = StandbyCommands.isPromoting(cluster.standby().orElseThrow().getPhase());
       return Optional.of(isPromoting ? StandbyError.PROMOTING : StandbyError.READ_ONLY);

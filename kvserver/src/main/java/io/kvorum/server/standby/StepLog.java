@@ -26,13 +26,13 @@ final class StepLog {
   static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private final Standby.Replication member;
-  private final long fenceId;
+  private final long attempt;
   private long sequence;
 
   StepLog(Standby.Replication member) {
     this.member = member;
     StandbyRecord initial = record();
-    this.fenceId = initial.getFenceId();
+    this.attempt = initial.getAttempt();
     this.sequence = initial.getNextStep();
   }
 
@@ -40,9 +40,9 @@ final class StepLog {
     return member.cluster().get().standby().orElseThrow();
   }
 
-  /// Returns the fence ID, which does not change during a session.
-  long fenceId() {
-    return fenceId;
+  /// Returns the attempt at a promotion, which does not change during a session.
+  long attempt() {
+    return attempt;
   }
 
   void propose(StandbyStep.Builder step) {
@@ -107,6 +107,6 @@ final class StepLog {
     return !Thread.currentThread().isInterrupted()
         && member.isLeader().getAsBoolean()
         && member.cluster().get().isStandby()
-        && record().getFenceId() == fenceId;
+        && record().getAttempt() == attempt;
   }
 }

@@ -30,7 +30,8 @@ final class VerificationSchedule {
   }
 
   boolean isDue(StandbyRecord record) {
-    if (!record.getHasCopy() || StandbyCommands.isPromoting(record.getPhase())) {
+    if (!record.getHasCopy()
+        || (StandbyCommands.isPromoting(record.getPhase()) && !isRequested(record))) {
       return false;
     }
     if (pass.isEmpty() || pass.get().requests() != record.getRequestedVerifications()) {
@@ -61,18 +62,38 @@ final class VerificationSchedule {
       pages.run(() -> current.keys().comparePage(source));
       return;
     }
-    pass = Optional.empty();
-    passes.run(() -> {});
-    var result =
-        StandbyStep.Verification.newBuilder()
-            .setRevision(Math.max(current.keys().startRevision(), record.getVerifiedRevision()))
-            .setRequests(record.getCompletedVerifications())
-            .setError(record.getVerificationError());
-    source.steps().propose(StandbyStep.newBuilder().setVerification(result));
+    StandbyStep.Verification.Builder result = finish(current.keys(), source.steps());
     if (isRequested(record)) {
       result.setRequests(current.requests()).setError(findError(onRequest));
       source.steps().propose(StandbyStep.newBuilder().setVerification(result));
     }
+  }
+
+  /// Compares all keys at the standby's current revision.
+  void verifyNow(SourceCluster source) {
+    CopyVerifier keys = new CopyVerifier(store, limits.pageKeys());
+    while (!keys.isDone()) {
+      source.steps().checkCurrent();
+      if (!keys.comparePage(source)) {
+        throw new StallException(
+            "the source compacts revisions before the standby has copied them; have it keep more history");
+      }
+    }
+    var unused = finish(keys, source.steps());
+  }
+
+  /// Records a complete pass, and returns what it has recorded.
+  private StandbyStep.Verification.Builder finish(CopyVerifier keys, StepLog steps) {
+    StandbyRecord record = steps.record();
+    pass = Optional.empty();
+    passes.restartDelay();
+    var result =
+        StandbyStep.Verification.newBuilder()
+            .setRevision(Math.max(keys.startRevision(), record.getVerifiedRevision()))
+            .setRequests(record.getCompletedVerifications())
+            .setError(record.getVerificationError());
+    steps.propose(StandbyStep.newBuilder().setVerification(result));
+    return result;
   }
 
   private static String findError(Runnable check) {

@@ -21,6 +21,7 @@ import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
+import java.util.List;
 import java.util.Optional;
 
 /// Moves a standby through its phases, and rejects the commands that would change its copy. Every
@@ -29,14 +30,14 @@ import java.util.Optional;
 /// ```
 ///              ┌──────── abort ───────┬────────────┐
 ///              ▼                      │            │
-/// begin ─▶ FOLLOWING ─── fence ──▶ FENCING ◀──▶ DRAINED ── commit ──▶ PROMOTED
+/// begin ─▶ FOLLOWING ─── fence ──▶ FENCING ───▶ DRAINED ── commit ──▶ PROMOTED
 /// ```
 ///
 /// A mismatch with the source leads from any of the first three to `STOPPED`, and a forced
 /// promotion from any phase to `PROMOTED`. Confined to the `apply` thread.
 public final class StandbyCommands {
-  /// The bits of a fence ID that count the aborted attempts. The rest identify the standby.
-  public static final long ATTEMPT_MASK = (1 << 20) - 1;
+  /// The fence IDs of ended attempts are kept because a request to raise an alarm can arrive late.
+  private static final int MAX_FENCE_IDS = 64;
 
   private final LeaseCommands leases;
   private final AuthCommands auth;
@@ -103,7 +104,7 @@ public final class StandbyCommands {
   /// Executes a step of the standby's leader.
   public ApplyResult execute(StandbyStep step, ApplyContext context) {
     if (step.hasBegin()) {
-      return begin(step.getBegin(), context);
+      return begin(context);
     }
     if (record.isEmpty() || !isInOrder(step, record.get(), context)) {
       return rejected(StandbyError.OUT_OF_ORDER);
@@ -112,7 +113,9 @@ public final class StandbyCommands {
     CopyWriter copy = new CopyWriter(next, leases, auth, context);
     switch (step.getStepCase()) {
       case REVISIONS -> {
-        undrain(next);
+        if (next.getPhase() == DRAINED) {
+          abort(next); // the fence has not held
+        }
         if (!copy.replay(step.getRevisions())) {
           stop(
               "the source's revision %d contradicts the standby's keys"
@@ -131,7 +134,7 @@ public final class StandbyCommands {
               .setVerifiedTimeMillis(context.command().getTimeMillis())
               .setCompletedVerifications(step.getVerification().getRequests())
               .setVerificationError(step.getVerification().getError());
-      case FENCE -> onFence(step.getFence().getState(), next);
+      case FENCE -> onFence(step.getFence(), next, context);
       case STOP -> stop(step.getStop(), next);
       case BEGIN, STEP_NOT_SET -> throw unknown(context);
     }
@@ -143,7 +146,7 @@ public final class StandbyCommands {
     return store(next, context);
   }
 
-  private ApplyResult begin(long seed, ApplyContext context) {
+  private ApplyResult begin(ApplyContext context) {
     if (record.isPresent()) {
       return new ApplyResult.Applied(record.get(), context.batch().currentRevision());
     }
@@ -151,10 +154,7 @@ public final class StandbyCommands {
       return rejected(StandbyError.IN_USE);
     }
     return store(
-        StandbyRecord.newBuilder()
-            .setVersion(ClusterState.FORMAT_VERSION)
-            .setPhase(FOLLOWING)
-            .setFenceId(seed & ~ATTEMPT_MASK),
+        StandbyRecord.newBuilder().setVersion(ClusterState.FORMAT_VERSION).setPhase(FOLLOWING),
         context);
   }
 
@@ -166,8 +166,15 @@ public final class StandbyCommands {
       return false;
     }
     if (step.hasFence()) {
-      boolean isLifted = step.getFence().getState() == StandbyStep.Fence.State.LIFTED;
-      return step.getFence().getId() == current.getFenceId() && isLifted != isPromoting(phase);
+      return step.getFence().getAttempt() == current.getAttempt()
+          && switch (step.getFence().getState()) {
+            case RAISING -> phase == FOLLOWING && current.getRequestIndex() != 0;
+            case DRAINED -> phase == FENCING;
+            case CONFIRMED -> phase == DRAINED && current.getRequestIndex() != 0;
+            case LOST -> isPromoting(phase);
+            case LIFTED -> !isPromoting(phase);
+            case UNRECOGNIZED -> throw unknown(context);
+          };
     }
     if (step.hasRebase()) {
       return phase == FOLLOWING
@@ -177,17 +184,22 @@ public final class StandbyCommands {
     return phase != STOPPED;
   }
 
-  private static void onFence(StandbyStep.Fence.State state, StandbyRecord.Builder next) {
-    switch (state) {
-      case LIFTED -> next.setSourceFenced(false);
+  private static void onFence(
+      StandbyStep.Fence fence, StandbyRecord.Builder next, ApplyContext context) {
+    switch (fence.getState()) {
+      case RAISING -> {
+        List<Long> kept =
+            next.getFenceIdsList().stream()
+                .skip(Math.max(0, next.getFenceIdsCount() + 1 - MAX_FENCE_IDS))
+                .toList();
+        next.clearFenceIds().addAllFenceIds(kept).addFenceIds(fence.getId());
+        next.setPhase(FENCING).setSourceFenced(true).clearRequestIndex();
+      }
       case DRAINED -> next.setPhase(DRAINED);
-      case LOST, UNRECOGNIZED -> undrain(next);
-    }
-  }
-
-  private static void undrain(StandbyRecord.Builder next) {
-    if (next.getPhase() == DRAINED) {
-      next.setPhase(FENCING);
+      case CONFIRMED -> promote(next, context);
+      case LOST -> abort(next);
+      case LIFTED -> next.setSourceFenced(false);
+      case UNRECOGNIZED -> throw unknown(context);
     }
   }
 
@@ -196,10 +208,9 @@ public final class StandbyCommands {
     next.setPhase(STOPPED).setStopReason(reason);
   }
 
-  /// Retires the fence ID in any phase, which also cancels a request to fence that is still in
-  /// flight.
+  /// Ends the attempt in any phase, which also cancels a request to fence that is still in flight.
   private static void abort(StandbyRecord.Builder next) {
-    next.setFenceId(next.getFenceId() + 1);
+    next.setAttempt(next.getAttempt() + 1).clearRequestIndex();
     if (isPromoting(next.getPhase())) {
       next.setPhase(FOLLOWING);
     }
@@ -215,12 +226,12 @@ public final class StandbyCommands {
     if (action != PromoteRequest.Action.ABORT && (!current.getHasCopy() || current.hasLoad())) {
       return rejected(StandbyError.COPYING);
     }
-    boolean isCurrentAttempt = request.getFenceId() == current.getFenceId();
+    boolean isCurrentAttempt = request.getAttempt() == current.getAttempt();
     boolean isInOrder =
         switch (action) {
           case VERIFY -> current.getPhase() != STOPPED;
           case FENCE -> isCurrentAttempt && current.getPhase() == FOLLOWING;
-          case COMMIT -> isCurrentAttempt && current.getPhase() == DRAINED;
+          case COMMIT, COMMIT_UNCONFIRMED -> isCurrentAttempt && current.getPhase() == DRAINED;
           case ABORT, FORCE -> true;
           case UNRECOGNIZED -> throw unknown(context);
         };
@@ -230,9 +241,9 @@ public final class StandbyCommands {
     StandbyRecord.Builder next = current.toBuilder();
     switch (action) {
       case VERIFY -> next.setRequestedVerifications(current.getRequestedVerifications() + 1);
-      case FENCE -> next.setPhase(FENCING).setSourceFenced(true);
+      case FENCE, COMMIT -> next.setRequestIndex(context.entry().index());
       case ABORT -> abort(next);
-      case COMMIT -> promote(next, context);
+      case COMMIT_UNCONFIRMED -> promote(next, context);
       case FORCE -> {
         StoreRebase rebase = context.batch().rebase();
         rebase.begin(context.batch().currentRevision() + request.getRevisionBump());

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class StandbyCommandsTest {
-  private static final long FENCE_ID = 5L << 20;
   private static final Rejection OUT_OF_ORDER = new Rejection.Standby(StandbyError.OUT_OF_ORDER);
 
   @TempDir private Path directory;
@@ -58,7 +57,7 @@ class StandbyCommandsTest {
   }
 
   private void followEmptySource() {
-    run(command(StandbyStep.newBuilder().setBegin(FENCE_ID + 77)));
+    run(command(StandbyStep.newBuilder().setBegin(true)));
     run(rebase(1));
   }
 
@@ -91,28 +90,29 @@ class StandbyCommandsTest {
     return next(StandbyStep.newBuilder().setStage(StandbyStep.Chunk.newBuilder().addEvents(event)));
   }
 
-  private LogCommand.Builder fence(long id, StandbyStep.Fence.State state) {
+  private LogCommand.Builder fence(long attempt, StandbyStep.Fence.State state) {
     return next(
         StandbyStep.newBuilder()
-            .setFence(StandbyStep.Fence.newBuilder().setId(id).setState(state)));
+            .setFence(StandbyStep.Fence.newBuilder().setAttempt(attempt).setState(state)));
   }
 
-  private static LogCommand.Builder request(Action action, long fenceId) {
+  private static LogCommand.Builder request(Action action, long attempt) {
     return LogCommand.newBuilder()
         .setPromotion(
-            PromoteRequest.newBuilder().setAction(action).setFenceId(fenceId).setRevisionBump(100));
+            PromoteRequest.newBuilder().setAction(action).setAttempt(attempt).setRevisionBump(100));
   }
 
   private void drain() {
-    run(request(Action.FENCE, record().getFenceId()));
-    run(fence(record().getFenceId(), StandbyStep.Fence.State.DRAINED));
+    run(request(Action.FENCE, record().getAttempt()));
+    run(fence(record().getAttempt(), StandbyStep.Fence.State.RAISING));
+    run(fence(record().getAttempt(), StandbyStep.Fence.State.DRAINED));
   }
 
   @Test
   void clusterWithAKey_begins_isRejected() {
     var _ = member.put("a", "1");
 
-    assertThat(member.executeRejected(command(StandbyStep.newBuilder().setBegin(1))))
+    assertThat(member.executeRejected(command(StandbyStep.newBuilder().setBegin(true))))
         .isEqualTo(new Rejection.Standby(StandbyError.IN_USE));
   }
 
@@ -178,15 +178,16 @@ class StandbyCommandsTest {
     followEmptySource();
     drain();
     run(request(Action.ABORT, 0));
-    assertThat(member.executeRejected(request(Action.FENCE, FENCE_ID))).isEqualTo(OUT_OF_ORDER);
-    run(request(Action.FENCE, FENCE_ID + 1));
+    assertThat(member.executeRejected(request(Action.FENCE, 0))).isEqualTo(OUT_OF_ORDER);
+    run(request(Action.FENCE, 1));
+    run(fence(1, StandbyStep.Fence.State.RAISING));
 
-    assertThat(member.executeRejected(fence(FENCE_ID, StandbyStep.Fence.State.DRAINED)))
+    assertThat(member.executeRejected(fence(0, StandbyStep.Fence.State.DRAINED)))
         .isEqualTo(OUT_OF_ORDER);
-    assertThat(member.executeRejected(fence(FENCE_ID + 1, StandbyStep.Fence.State.LIFTED)))
+    assertThat(member.executeRejected(fence(1, StandbyStep.Fence.State.LIFTED)))
         .isEqualTo(OUT_OF_ORDER);
-    run(fence(FENCE_ID + 1, StandbyStep.Fence.State.DRAINED));
-    assertThat(member.executeRejected(request(Action.COMMIT, FENCE_ID))).isEqualTo(OUT_OF_ORDER);
+    run(fence(1, StandbyStep.Fence.State.DRAINED));
+    assertThat(member.executeRejected(request(Action.COMMIT, 0))).isEqualTo(OUT_OF_ORDER);
   }
 
   @Test
@@ -196,16 +197,34 @@ class StandbyCommandsTest {
 
     run(revisions(put("a", 2, 2, 1)));
 
-    assertThat(member.executeRejected(request(Action.COMMIT, FENCE_ID))).isEqualTo(OUT_OF_ORDER);
+    assertThat(member.executeRejected(request(Action.COMMIT, 0))).isEqualTo(OUT_OF_ORDER);
+  }
+
+  @Test
+  void fenceAndCommit_requestOrStepAlone_changeNoPhase() {
+    followEmptySource();
+    assertThat(member.executeRejected(fence(0, StandbyStep.Fence.State.RAISING)))
+        .isEqualTo(OUT_OF_ORDER);
+    run(request(Action.FENCE, 0));
+    assertThat(record().getPhase()).isEqualTo(Phase.FOLLOWING);
+    drain();
+
+    assertThat(member.executeRejected(fence(0, StandbyStep.Fence.State.CONFIRMED)))
+        .isEqualTo(OUT_OF_ORDER);
+    run(request(Action.COMMIT, 0));
+    assertThat(record().getPhase()).isEqualTo(Phase.DRAINED);
+
+    run(fence(0, StandbyStep.Fence.State.CONFIRMED));
+    assertThat(record().getPhase()).isEqualTo(Phase.PROMOTED);
   }
 
   @Test
   void committedPromotion_abort_isRejected() {
     followEmptySource();
     drain();
-    run(request(Action.COMMIT, FENCE_ID));
+    run(request(Action.COMMIT_UNCONFIRMED, 0));
 
-    assertThat(member.executeRejected(request(Action.ABORT, FENCE_ID)))
+    assertThat(member.executeRejected(request(Action.ABORT, 0)))
         .isEqualTo(new Rejection.Standby(StandbyError.NOT_A_STANDBY));
   }
 
@@ -220,7 +239,7 @@ class StandbyCommandsTest {
     member.tick(Duration.ofHours(1));
     drain();
 
-    run(request(Action.COMMIT, FENCE_ID));
+    run(request(Action.COMMIT_UNCONFIRMED, 0));
 
     member.tick(Duration.ofSeconds(9));
     assertThat(member.store.leaseCount()).isOne();

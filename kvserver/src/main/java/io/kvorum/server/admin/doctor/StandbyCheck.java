@@ -41,7 +41,7 @@ final class StandbyCheck {
     if (status.getSourceFenced()) {
       findings.add(
           Severity.CRITICAL,
-          "A promotion has fenced the source, and the standby does not accept writes yet.",
+          "A promotion is unfinished: the source may be fenced, and the standby does not accept writes.",
           "Run `kvorum promote` again to finish it, or `kvorum promote --abort` to lift the fence.");
     }
     if (status.getPhase() == Phase.STOPPED) {
@@ -59,6 +59,12 @@ final class StandbyCheck {
           Severity.WARNING,
           "The standby cannot follow its source: %s.".formatted(progress.getProblem()),
           "It keeps trying. Check the source, and the --standby-* flags of all members.");
+    }
+    if (!progress.getPromotionError().isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "The standby cannot be promoted: %s.".formatted(progress.getPromotionError()),
+          "If another cluster is taking the writes, this copy is out of date; create a standby of that cluster.");
     }
     if (status.getPhase() == Phase.COPYING) {
       findings.add(

@@ -7,15 +7,18 @@ import static io.kvorum.server.admin.doctor.Phrases.size;
 
 import io.kvorum.proto.admin.Finding.Severity;
 import io.kvorum.proto.admin.MemberHealth;
+import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.replica.integrity.CorruptAlarm;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.standby.FenceIds;
 import io.kvorum.server.admin.inspect.HistoryBreakdown;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Checks the alarms, the storage quota, the history, and the undo window.
 final class StorageChecks {
@@ -32,6 +35,15 @@ final class StorageChecks {
 
   static Findings alarms(ClusterReport cluster) {
     Findings findings = new Findings("alarms");
+    if (alarmIds(cluster, AlarmType.CORRUPT).anyMatch(FenceIds::isFence)) {
+      findings.add(
+          Severity.CRITICAL,
+          "A standby has fenced this cluster in order to take its place, and writes are rejected.",
+          "Do not disarm any alarm, or both clusters may accept writes. If the standby has been"
+              + " promoted, shut this cluster down. Otherwise, finish the promotion, or run"
+              + " `kvorum promote --abort` against the standby.");
+      return findings; // the other remedies would lift the fence
+    }
     List<String> corrupt = membersWithAlarm(cluster, AlarmType.CORRUPT);
     if (!corrupt.isEmpty()) {
       findings.add(
@@ -59,11 +71,14 @@ final class StorageChecks {
 
   /// The member ID is 0 if a corruption check cannot tell which member differs.
   private static List<String> membersWithAlarm(ClusterReport cluster, AlarmType type) {
+    return alarmIds(cluster, type).map(id -> id == 0 ? "the cluster" : cluster.name(id)).toList();
+  }
+
+  private static Stream<Long> alarmIds(ClusterReport cluster, AlarmType type) {
     return cluster.mostRecent().stream()
         .flatMap(report -> report.getAlarmsList().stream())
         .filter(alarm -> alarm.getAlarm() == type)
-        .map(alarm -> alarm.getMemberID() == 0 ? "the cluster" : cluster.name(alarm.getMemberID()))
-        .toList();
+        .map(AlarmMember::getMemberID);
   }
 
   /// All members store the same data, so only the one that is closest to its quota matters.
