@@ -843,6 +843,8 @@
                   <!-- javac exits before C2 pays off, so disabling it saves CPU time. -->
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
+                  <!-- javac starts with a heap of 8 MB, which only full collections enlarge. -->
+                  <arg>-J-Xms384m</arg>
                   <arg>-Xlint:all,-serial,-processing</arg>
                   <arg>-Werror</arg>
                 </compilerArgs>
