@@ -71,8 +71,12 @@ final class CatchUpWorkload {
       revision = put(others.getFirst(), "k" + i % 50, values.apply(new SplittableRandom(i)));
     }
     // A member truncates its log only up to the state it has flushed; defragmenting forces a flush.
-    for (ClusterMember member : others) {
-      var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+    // The leader waits two flushes for a follower that is paused but still connected.
+    for (int flush = 0; flush < 3; flush++) {
+      revision = put(others.getFirst(), "flush", ByteString.EMPTY);
+      for (ClusterMember member : others) {
+        var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+      }
     }
     return put(others.getFirst(), "last", ByteString.copyFromUtf8(Long.toString(revision + 1)));
   }

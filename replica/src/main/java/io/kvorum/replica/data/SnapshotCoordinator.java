@@ -23,6 +23,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
   private final RaftNode raft;
   private final MvccStore store;
   private final long catchUpEntries;
+  private final LogRetention retention = new LogRetention();
   private final OutgoingSnapshotRegistry outgoing;
   private final SnapshotSender sender;
   private final SnapshotReceiver receiver;
@@ -74,7 +75,8 @@ public final class SnapshotCoordinator implements AutoCloseable {
   /// Allows Raft to discard the log up to `index`, which is now durable in the store. Entries are
   /// retained if an outgoing snapshot has pinned them or slow followers may need them.
   public void onStateDurable(long index) {
-    long discardIndex = Math.min(index, outgoing.pinnedIndex());
+    long discardIndex =
+        Math.min(retention.onFlush(index, raft.followers()), outgoing.pinnedIndex());
     if (catchUpEntries > IN_MEMORY_ENTRIES) {
       discardIndex = Math.min(discardIndex, Math.max(0, store.appliedIndex() - catchUpEntries));
     }
