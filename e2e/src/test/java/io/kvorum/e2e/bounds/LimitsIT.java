@@ -67,13 +67,14 @@ class LimitsIT {
     }
   }
 
-  /// The long election timeout lengthens the request timeout, for slow machines.
+  /// The long election timeout lengthens the request timeout to 85 seconds. A command that deletes
+  /// a heap's worth of the longest keys waits for many small memtables to be flushed.
   static Cluster start(Path directory, int maxKeyBytes) throws IOException {
     List<String> command = new ArrayList<>(ServerKind.KVORUM.command());
     command.addAll(command.indexOf("-cp"), JVM_OPTIONS);
     return Cluster.builder(directory)
         .command(command)
-        .flags("--max-key-bytes=" + maxKeyBytes, "--election-timeout=10000", "--bcrypt-cost=4")
+        .flags("--max-key-bytes=" + maxKeyBytes, "--election-timeout=40000", "--bcrypt-cost=4")
         .start();
   }
 
