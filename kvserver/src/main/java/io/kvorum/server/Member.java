@@ -282,7 +282,7 @@ final class Member implements AutoCloseable {
         resources.add(
             replacement.watch(
                 storage.directory().identity(),
-                storage.identity().bootEpoch(),
+                storage.knownPeers().presentedEpoch(storage.identity().bootEpoch()),
                 () -> replica.clusterState().membership().getMembersList(),
                 () -> replica.peers().rejections(replica.voters()),
                 resources::fail));

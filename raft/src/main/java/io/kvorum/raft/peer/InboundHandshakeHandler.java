@@ -89,10 +89,7 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     var unused =
         channel.writeAndFlush(
             HandshakeCodec.encodeReply(
-                server.links().handshakeIdentity(handshakeRequest.sender().member()),
-                result,
-                server.voters(),
-                channel.alloc()));
+                server.links().handshakeIdentity(), result, server.voters(), channel.alloc()));
     String peerName = "member " + handshakeRequest.sender().member();
     switch (result) {
       case ACCEPTED -> accept(handshakeRequest);

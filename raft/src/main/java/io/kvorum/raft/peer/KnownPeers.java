@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The file is replaced atomically: write a temporary file, fsync, rename, and fsync the directory.
 /// After a failed write the on-disk state is unknown, so all further updates fail and the member
-/// stops. Used on the `peer-files` thread; only [#all] and [#find] are thread-safe.
+/// stops. Used on the `peer-files` thread; only [#all] and [#presentedEpoch] are thread-safe.
 public final class KnownPeers {
   /// Far more than any cluster has, even counting removed members.
   static final int MAX_MEMBERS = 4096;
@@ -46,8 +47,8 @@ public final class KnownPeers {
   /// The permanent record kept for each peer.
   ///
   /// @param bootEpoch the highest boot epoch seen
-  /// @param rejectedEpoch this member's own epoch when the peer first rejected it as stale, unless
-  ///   the peer has accepted it since
+  /// @param rejectedEpoch the epoch that this member presented when the peer first rejected it as
+  ///   stale, unless the peer has accepted it since
   public record KnownPeer(UUID storeUuid, long bootEpoch, OptionalLong rejectedEpoch) {
     public KnownPeer(UUID storeUuid, long bootEpoch) {
       this(storeUuid, bootEpoch, OptionalLong.empty());
@@ -98,7 +99,26 @@ public final class KnownPeers {
     if (known.rejectedEpoch().isEmpty() && hasCapacityFor(peer.member())) {
       put(
           peer.member(),
-          new KnownPeer(known.storeUuid(), known.bootEpoch(), OptionalLong.of(ownEpoch)));
+          new KnownPeer(
+              known.storeUuid(), known.bootEpoch(), OptionalLong.of(presentedEpoch(ownEpoch))));
+    }
+  }
+
+  /// Returns the boot epoch to present to peers. While a peer's rejection stands, it stays the
+  /// rejected one, which restarts would otherwise raise until it passes (raft-M12).
+  public long presentedEpoch(long ownEpoch) {
+    return members.values().stream()
+        .flatMapToLong(known -> known.rejectedEpoch().stream())
+        .reduce(ownEpoch, Math::min);
+  }
+
+  /// Drops the rejections by members that have been removed. Durable on return.
+  void dropRejections(Predicate<MemberId> isRemoved) throws IOException {
+    for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
+      KnownPeer known = member.getValue();
+      if (known.rejectedEpoch().isPresent() && isRemoved.test(member.getKey())) {
+        put(member.getKey(), new KnownPeer(known.storeUuid(), known.bootEpoch()));
+      }
     }
   }
 

@@ -237,7 +237,7 @@ final class PeerDialer {
       var unused =
           context.writeAndFlush(
               HandshakeCodec.encodeRequest(
-                  links.handshakeIdentity(peer), HandshakeCodec.Purpose.MESSAGES, context.alloc()));
+                  links.handshakeIdentity(), HandshakeCodec.Purpose.MESSAGES, context.alloc()));
     }
 
     @Override

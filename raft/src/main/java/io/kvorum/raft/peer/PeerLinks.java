@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -70,13 +69,10 @@ public final class PeerLinks implements AutoCloseable {
     return self;
   }
 
-  /// Returns the identity to present to `peer`. If that has rejected this member as stale, the
-  /// epoch stays the rejected one, which restarts would otherwise raise until it passes (raft-M12).
-  PeerIdentity handshakeIdentity(MemberId peer) {
+  PeerIdentity handshakeIdentity() {
     PeerServer peerServer = server;
-    OptionalLong rejected =
-        peerServer == null ? OptionalLong.empty() : peerServer.rejectedEpoch(peer);
-    return self.withApplied(history().last()).withBootEpoch(rejected.orElse(self.bootEpoch()));
+    PeerIdentity current = self.withApplied(history().last());
+    return peerServer == null ? current : current.withBootEpoch(peerServer.presentedEpoch());
   }
 
   /// Records that a dialed peer has rejected this member's boot epoch.

@@ -21,7 +21,6 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -188,12 +187,8 @@ public final class PeerServer implements AutoCloseable {
     claims.put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
   }
 
-  OptionalLong rejectedEpoch(MemberId peer) {
-    return context
-        .knownPeers()
-        .find(peer)
-        .map(KnownPeer::rejectedEpoch)
-        .orElse(OptionalLong.empty());
+  long presentedEpoch() {
+    return context.knownPeers().presentedEpoch(links.self().bootEpoch());
   }
 
   /// Persists, on the `peer-files` thread, that `peer` has rejected this member's boot epoch.
@@ -250,6 +245,7 @@ public final class PeerServer implements AutoCloseable {
         }
         if (HandshakeValidator.recordsPeers(self)) {
           context.knownPeers().save(peer);
+          context.knownPeers().dropRejections(context.isRemoved());
         }
       }
       future.complete(handshakeResult);

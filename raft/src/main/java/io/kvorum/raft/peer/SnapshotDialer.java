@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /// the handshake, blocking the calling thread. If none is reachable, it asks the peer to open a
 /// reverse connection and waits for it.
 final class SnapshotDialer implements SnapshotConnector {
-  private final Function<MemberId, PeerIdentity> self;
+  private final Supplier<PeerIdentity> self;
   private final Supplier<TermHistory> history;
   private final PeerSockets sockets;
   private final Function<MemberId, List<PeerAddress>> addresses;
@@ -40,7 +40,7 @@ final class SnapshotDialer implements SnapshotConnector {
   /// @param dialBackRequester asks a peer to dial back; see [PeerLinks#requestSnapshotConnection]
   /// @param listener notified of bytes sent and received
   SnapshotDialer(
-      Function<MemberId, PeerIdentity> self,
+      Supplier<PeerIdentity> self,
       Supplier<TermHistory> history,
       PeerSockets sockets,
       Function<MemberId, List<PeerAddress>> addresses,
@@ -136,14 +136,13 @@ final class SnapshotDialer implements SnapshotConnector {
     Channel channel = connectFuture.channel();
     SnapshotChannel snapshotChannel = channel.pipeline().get(SnapshotChannel.class);
     try {
-      snapshotChannel.write(
-          HandshakeCodec.encodeRequest(self.apply(peer), purpose, channel.alloc()));
+      snapshotChannel.write(HandshakeCodec.encodeRequest(self.get(), purpose, channel.alloc()));
       Optional<HandshakeReply> reply =
           HandshakeCodec.decodeReply(snapshotChannel.read(limits.handshakeTimeout()));
       Optional<String> error =
           reply.isEmpty()
               ? Optional.of("invalid handshake reply")
-              : HandshakeCodec.validateReply(reply.get(), self.apply(peer), history.get(), peer);
+              : HandshakeCodec.validateReply(reply.get(), self.get(), history.get(), peer);
       if (error.isPresent()) {
         throw new IOException(address + ": " + error.get());
       }

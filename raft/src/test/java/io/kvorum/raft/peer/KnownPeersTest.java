@@ -252,4 +252,17 @@ class KnownPeersTest {
     peers.save(SECOND);
     assertThat(peers.find(SECOND.member())).contains(new KnownPeer(SECOND.storeUuid(), 5));
   }
+
+  @Test
+  void rejections_oneOfTwoPeersIsRemoved_keepTheEpochUntilBothAre() throws IOException {
+    KnownPeers peers = KnownPeers.open(files, OWNER);
+    peers.saveRejection(SECOND, 3);
+    peers.saveRejection(THIRD, 4);
+
+    peers.dropRejections(SECOND.member()::equals);
+
+    assertThat(peers.presentedEpoch(9)).isEqualTo(3);
+    peers.dropRejections(_ -> true);
+    assertThat(KnownPeers.open(files, OWNER).presentedEpoch(9)).isEqualTo(9);
+  }
 }

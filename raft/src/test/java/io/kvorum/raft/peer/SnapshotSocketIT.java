@@ -84,7 +84,7 @@ class SnapshotSocketIT {
 
   private SnapshotDialer dialer(PeerIdentity self, InetSocketAddress receiver) {
     return new SnapshotDialer(
-        _ -> self,
+        () -> self,
         () -> TermHistory.EMPTY,
         fixture.sockets(PeerFixture.LIMITS),
         _ -> List.of(PeerAddress.plaintext(receiver)),

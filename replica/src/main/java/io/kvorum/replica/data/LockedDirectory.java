@@ -67,9 +67,11 @@ public final class LockedDirectory implements AutoCloseable {
         .filter(identity -> identity.state() == StoreIdentity.State.MEMBER);
   }
 
-  /// Returns the boot epoch of the latest start.
+  /// Returns the boot epoch of the latest start, or an earlier one that a peer has rejected.
   public long bootEpoch(StoreIdentity identity) throws IOException {
-    return SegmentedLog.readBootEpoch(DirectoryFiles.openDirectory(wal), identity.toLogIdentity());
+    long latest =
+        SegmentedLog.readBootEpoch(DirectoryFiles.openDirectory(wal), identity.toLogIdentity());
+    return knownPeers(identity).presentedEpoch(latest);
   }
 
   /// Returns the last entry that the log knows to be committed, or [Position#NONE] if the log is
