@@ -309,8 +309,7 @@ class StandbyIT {
 
   @Test
   void source_differsOnlyInAnOlderValue_noneOfItsRevisionsIsApplied() throws Exception {
-    put("a", "right");
-    put("b", "same");
+    putManyPages("right");
     RunningMember member = startStandby("standby");
     RpcClient standby = connect(member);
     awaitCaughtUp(standby);
@@ -318,14 +317,23 @@ class StandbyIT {
     source.stop();
     FileOperations.deleteTree(source.embedded().data());
     source.launch();
-    put("a", "wrong");
-    put("b", "same");
+    putManyPages("wrong");
     put("c", "of the wrong history");
 
     member.launch();
 
     awaitPhase(standby, Phase.STOPPED);
-    assertThat(revision(standby)).isEqualTo(3);
+    assertThat(revision(standby)).isEqualTo(12);
+  }
+
+  /// Writes revisions 2 to 12. The value is in the first of them, and on the last page of keys.
+  private void putManyPages(String value) {
+    put("z", value);
+    for (int from = 0; from < 1_000; from += 100) {
+      Op[] puts =
+          IntStream.range(from, from + 100).mapToObj(i -> Put.of("k" + i, "v")).toArray(Op[]::new);
+      var _ = primary.kv().txn(Txn.when().then(puts)).join();
+    }
   }
 
   @Test

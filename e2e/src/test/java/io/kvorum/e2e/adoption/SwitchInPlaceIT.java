@@ -293,6 +293,7 @@ class SwitchInPlaceIT {
       Node source =
           cluster.nodes().stream().filter(node -> !others.contains(node)).findFirst().orElseThrow();
       Path volume = Files.move(source.data(), directory.resolve("unmounted"));
+      Files.delete(volume.resolve("member/known-peers")); // as if it had never met the others
 
       source.start(KVORUM);
       awaitStatus(source, "quorum");
@@ -304,6 +305,9 @@ class SwitchInPlaceIT {
       for (Node node : others) {
         awaitStatus(node, "a peer has applied index");
       }
+      Polling.await("several elections without a winner")
+          .during(Duration.ofSeconds(6))
+          .until(() -> source.process().get("/readyz").contains("quorum"));
       source.process().kill();
       Directories.delete(source.data());
       Files.move(volume, source.data());
@@ -351,8 +355,13 @@ class SwitchInPlaceIT {
   void clusterForcedByEtcd_switched_hasOnlyTheSurvivor() throws Exception {
     try (KubeadmCluster cluster = new KubeadmCluster(directory)) {
       cluster.bootstrap(3);
-      writeAndKill(cluster);
       Node survivor = cluster.nodes().getFirst();
+      var _ = awaitPublished(cluster);
+      var _ =
+          KVGrpc.newBlockingStub(survivor.connect())
+              .put(PutRequest.newBuilder().setKey(copyFromUtf8("k")).build());
+      var _ = cluster.saveDatabase(); // syncs it, so that it is ahead of the WAL's commit index
+      cluster.killAll();
       survivor.start(ETCD, "--force-new-cluster");
       survivor.process().awaitHealthy();
       var _ = survivor.process().terminate();
