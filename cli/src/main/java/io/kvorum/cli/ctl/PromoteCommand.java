@@ -48,7 +48,8 @@ final class PromoteCommand implements Callable<Integer> {
       ". The source stays fenced until you run this command again, or with --abort";
 
   private static final String IF_STOPPED =
-      ". If the source was stopped with its alarm still active, add --discard-late-changes";
+      ". If the source has been stopped, --discard-late-changes commits without it. That loses"
+          + " writes if its alarm was ever disarmed, and must not be used if another standby was promoted";
 
   private final CommandContext context;
 
@@ -188,7 +189,7 @@ final class PromoteCommand implements Callable<Integer> {
               drainTimeout,
               status -> {
                 checkNotStopped(status);
-                return !status.getVerificationPending();
+                return !status.getVerificationPending() || status.getPhase() == Phase.PROMOTED;
               },
               progress -> {});
       error =
@@ -198,7 +199,9 @@ final class PromoteCommand implements Callable<Integer> {
     } while (verified.isEmpty() && error.isEmpty());
     if (!error.isEmpty()) {
       boolean isStuck =
-          verified.isEmpty() && await(admin.standby()).getStatus().getPhase() == Phase.DRAINED;
+          verified.isEmpty()
+              && !progress(admin).getConnected()
+              && await(admin.standby()).getStatus().getPhase() == Phase.DRAINED;
       throw new CommandException(
           "the standby is not ready: " + error + (isStuck ? IF_STOPPED : ""));
     }
@@ -263,6 +266,8 @@ final class PromoteCommand implements Callable<Integer> {
   }
 
   private void abort(AdminClient admin) throws InterruptedException {
+    context.warn(
+        "aborting; if the source is etcd 3.5, review its users and roles, which anyone can change while it is fenced");
     await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ABORT).build()));
     if (poll(admin, drainTimeout, status -> !status.getSourceFenced(), progress -> {}).isEmpty()) {
       throw new CommandException(

@@ -137,7 +137,7 @@ final class FollowSession {
       if (record.getPhase() == Phase.STOPPED) {
         return;
       } else if (requests.take(record, now())) {
-        onRequest(record.getPhase());
+        onRequest(record.getPhase(), requests);
       } else if (record.getPhase() == Phase.FENCING) {
         drain();
       }
@@ -257,20 +257,20 @@ final class FollowSession {
   }
 
   /// Fences the source or commits, if everything that it observes from now on allows that.
-  private void onRequest(Phase phase) {
+  private void onRequest(Phase phase, PromotionRequests requests) {
     if (findPromotionError().isPresent()) {
       return;
     }
     long sourceRevision = confirmSource().getRevision();
     if (phase == Phase.DRAINED) {
-      if (sourceRevision == store.currentRevision()) {
+      if (sourceRevision == store.currentRevision() && requests.isRecent(now())) {
         fence.report(StandbyStep.Fence.State.CONFIRMED);
         steps.checkCurrent();
       }
-    } else if (snapshots.isAuthCurrent()) {
-      fence.raise();
-    } else {
+    } else if (!snapshots.isAuthCurrent()) {
       copyAuthIfChanged(); // which can take long, so the fence waits for another request
+    } else if (requests.isRecent(now())) {
+      fence.raise();
     }
   }
 

@@ -19,10 +19,14 @@ final class PromotionRequests {
 
   /// Returns whether a request has arrived since the previous call, and that call was recent.
   boolean take(StandbyRecord record, long nowNanos) {
-    boolean isNew =
-        record.getRequestIndex() > seenIndex && nowNanos - seenNanos < MAX_AGE.toNanos();
+    boolean isNew = record.getRequestIndex() > seenIndex && isRecent(nowNanos);
     seenIndex = record.getRequestIndex();
     seenNanos = nowNanos;
     return isNew;
+  }
+
+  /// Returns whether the last call of [#take] was recent.
+  boolean isRecent(long nowNanos) {
+    return nowNanos - seenNanos < MAX_AGE.toNanos();
   }
 }

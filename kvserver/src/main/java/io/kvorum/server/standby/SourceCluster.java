@@ -12,12 +12,14 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
 import io.kvorum.proto.etcd.AlarmMember;
+import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.SnapshotResponse;
+import io.kvorum.replica.proto.storage.StandbyRecord;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -101,7 +103,13 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
 
   /// Returns the member IDs of the active CORRUPT alarms.
   List<Long> corruptAlarms() {
-    return call(client.maintenance().alarms()).getAlarmsList().stream()
+    AlarmResponse response = call(client.maintenance().alarms());
+    StandbyRecord record = steps.record();
+    if (record.hasSnapshot()
+        && response.getHeader().getClusterId() != record.getSnapshot().getClusterId()) {
+      throw new StallException("--standby-of leads to another cluster"); // as a cutover can make it
+    }
+    return response.getAlarmsList().stream()
         .filter(alarm -> alarm.getAlarm() == AlarmType.CORRUPT)
         .map(AlarmMember::getMemberID)
         .toList();

@@ -41,7 +41,8 @@ final class StorageChecks {
           "A standby has fenced this cluster in order to take its place, and writes are rejected.",
           "Do not disarm any alarm, or both clusters may accept writes. If the standby has been"
               + " promoted, shut this cluster down. Otherwise, finish the promotion, or run"
-              + " `kvorum promote --abort` against the standby.");
+              + " `kvorum promote --abort` against the standby. Disarm the alarm only if the"
+              + " standby is gone for good, and was never promoted.");
       return findings; // the other remedies would lift the fence
     }
     List<String> corrupt = membersWithAlarm(cluster, AlarmType.CORRUPT);
