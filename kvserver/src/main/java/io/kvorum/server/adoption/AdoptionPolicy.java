@@ -54,7 +54,7 @@ final class AdoptionPolicy {
     /// The reason says what is missing, and what an operator can do about it.
     record Wait(String reason) implements Step {}
 
-    /// @param revisions those of all voters, at which their keys are compared
+    /// The revisions are those of all voters, at which their keys are compared.
     record Convert(Membership membership, Set<Long> revisions) implements Step {}
 
     record Fence() implements Step {}
