@@ -80,8 +80,8 @@
     <!-- When tests are skipped, test-only dependencies would be reported as unused. -->
     <mdep.analyze.skip>${maven.test.skip}</mdep.analyze.skip>
     <format.skip>false</format.skip>
-    <!-- Skips Error Prone and NullAway. -->
-    <analysis.skip>${maven.test.skip}</analysis.skip>
+    <!-- Skips Error Prone and NullAway. The profiles gate and analyze-tests run them. -->
+    <analysis.skip>true</analysis.skip>
     <!-- The release level of client-java and proto, which applications embed. -->
     <client.java.release>17</client.java.release>
 
@@ -738,11 +738,12 @@
         </plugins>
       </build>
     </profile>
-    <!-- Adds the tests tagged "slow". .ci/run uses this profile. -->
+    <!-- Adds static analysis and the tests tagged "slow". .ci/run uses this profile. -->
     <profile>
       <id>gate</id>
       <properties>
         <test.excluded.tags>full</test.excluded.tags>
+        <analysis.skip>false</analysis.skip>
       </properties>
     </profile>
     <!-- Every test, with larger workloads and a new seed. -->
@@ -871,7 +872,7 @@
               </execution>
             </executions>
           </plugin>
-          <!-- Error Prone and NullAway are several times slower than javac, so mvn test skips them. They run in mvn verify,
+          <!-- Error Prone and NullAway are several times slower than javac, so a plain build skips them. They run in the gate,
                as one extra compilation of each module's main sources whose output is not used. The profile analyze-tests
                adds the test sources. -->
           <plugin>
@@ -1007,6 +1008,9 @@
     </profile>
     <profile>
       <id>analyze-tests</id>
+      <properties>
+        <analysis.skip>false</analysis.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>

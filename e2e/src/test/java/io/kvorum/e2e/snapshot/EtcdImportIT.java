@@ -90,6 +90,7 @@ class EtcdImportIT {
   }
 
   @Test
+  @Tag("full")
   void restoredByEtcdutl_started_isImportedOnce() throws Exception {
     Path wal = directory.resolve("wal");
     restore("--wal-dir=" + wal, "--bump-revision=1000", "--mark-compacted");
@@ -109,6 +110,7 @@ class EtcdImportIT {
   }
 
   @Test
+  @Tag("full")
   void sameBackup_restoredByEitherTool_hasTheSameFingerprint() throws Exception {
     restore("--bump-revision=1000", "--mark-compacted");
     Path other = directory.resolve("other");
@@ -152,6 +154,7 @@ class EtcdImportIT {
 
   /// Recovery scripts delete only `member` before they restore again. It may be a mount point.
   @Test
+  @Tag("full")
   void restoredByEtcdutl_imported_changesNothingOutsideMember() throws Exception {
     restore();
     Path member = data().resolve("member");
@@ -165,6 +168,7 @@ class EtcdImportIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"member/./wal", "member/log"})
+  @Tag("full")
   void logDirectoryInsideMember_started_isImported(String path) throws Exception {
     String flag = "--wal-dir=" + data().resolve(path);
     restore(flag);
@@ -188,6 +192,7 @@ class EtcdImportIT {
   }
 
   @Test
+  @Tag("full")
   void databaseWithoutLog_started_isRejected() throws IOException {
     Path snap = Files.createDirectories(data().resolve("member/snap"));
     Files.copy(Path.of(backup()), snap.resolve("db"));
