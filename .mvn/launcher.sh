@@ -90,8 +90,13 @@ build() {
   rm -rf "$root/$module/target/dist"
   touch "$unfinished"
   log="$root/target/build.log"
-  # Maven exits too soon to benefit from C2, so it is disabled.
-  { (cd "$root" && JAVA_HOME=$jdk MAVEN_OPTS="${MAVEN_OPTS-} -XX:TieredStopAtLevel=1" mvn -B -T1C -pl "$module" -am "$@" 2>&1) && echo done >"$log.status" || echo failed >"$log.status"; } |
+  # The compiler runs inside Maven, and is faster with the parallel collector. That must not conflict with the user's options.
+  maven_options=${MAVEN_OPTS-}
+  case "$maven_options ${JAVA_TOOL_OPTIONS-} ${JDK_JAVA_OPTIONS-}" in
+    *GC* | *-Xm*) ;;
+    *) maven_options="$maven_options -XX:+UseParallelGC -Xms512m" ;;
+  esac
+  { (cd "$root" && JAVA_HOME=$jdk MAVEN_OPTS=$maven_options mvn -B -T1C -pl "$module" -am "$@" 2>&1) && echo done >"$log.status" || echo failed >"$log.status"; } |
     tee "$log" |
     awk '/Building Kvorum/ { sub(/^\[INFO\] /, ""); sub(/ 0\..*/, ""); print "  " $0; downloads = 0; fflush() }
          /^Downloaded/ { downloads++; if (downloads % 50 == 0) { print "    " downloads " files downloaded"; fflush() } }' >&2
