@@ -333,6 +333,14 @@ groups:
           summary: 'Neither the standby of {{ $labels.instance }} nor its source accepts writes.'
           description: 'A promotion is unfinished. Run "kvorum promote" again, or "kvorum promote --abort".'
           runbook: docs/operate/runbooks.md#a-standby-does-not-follow
+      - alert: KvorumStandbyPromotionBlocked
+        expr: kvorum_standby_promotion_blocked == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The standby of {{ $labels.instance }} cannot be promoted, and may be out of date.'
+          description: 'Another cluster may have replaced its source. "kvorum ctl doctor" gives the reason.'
+          runbook: docs/operate/runbooks.md#a-standby-does-not-follow
       - alert: KvorumStandbyLagging
         expr: kvorum_standby_lag_seconds > 30
         for: 5m

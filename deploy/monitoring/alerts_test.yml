@@ -146,6 +146,8 @@ tests:
       - {series: 'kvorum_standby_phase{instance="late-standby", phase="stopped"}', values: '0x90'}
       - {series: 'kvorum_standby_source_fenced{instance="half-promoted"}', values: '0x80 1x10'}
       - {series: 'kvorum_standby_source_fenced{instance="promoting"}', values: '0x89 1'}
+      - {series: 'kvorum_standby_promotion_blocked{instance="superseded"}', values: '1x90'}
+      - {series: 'kvorum_standby_promotion_blocked{instance="late-standby"}', values: '0x90'}
       - {series: 'kvorum_standby_lag_seconds{instance="old-standby"}', values: '31x90'}
       - {series: 'kvorum_standby_lag_seconds{instance="late-standby"}', values: '30x90'}
       - {series: 'kvorum_standby_phase{instance="old-standby", phase="following"}', values: '1x90'}
@@ -217,6 +219,7 @@ tests:
           - {labels: '{alertname="KvorumBackupOld", severity="warning", instance="without-backup"}', value: 1}
           - {labels: '{alertname="KvorumStandbyStopped", severity="critical", instance="abandoned"}', value: 1}
           - {labels: '{alertname="KvorumStandbySourceFenced", severity="critical", instance="half-promoted"}', value: 1}
+          - {labels: '{alertname="KvorumStandbyPromotionBlocked", severity="warning", instance="superseded"}', value: 1}
           - {labels: '{alertname="KvorumStandbyLagging", severity="warning", instance="old-standby"}', value: 1}
           - {labels: '{alertname="KvorumStandbyUnverified", severity="warning", instance="old-standby"}', value: 1}
           - {labels: '{alertname="KvorumAuditRecordsDropped", severity="warning", instance="dropping"}', value: 1}

@@ -10,6 +10,7 @@ import io.kvorum.common.PortReservations;
 import io.kvorum.common.Threads;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.RollbackMarker;
 import io.kvorum.server.bootstrap.StartupProgressLogger;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.lifecycle.FailureKind;
@@ -223,6 +224,17 @@ final class Supervisor {
     }
   }
 
+  /// Damaged files show at every start, but only the current leader knows of lost entries.
+  private void markIfRolledBack(Throwable failure) {
+    try {
+      if (FailureKind.of(failure) == FailureKind.ROLLED_BACK_LOG) {
+        new RollbackMarker(host.config.identity().dataDirectory()).create();
+      }
+    } catch (IOException e) {
+      log.atError().setCause(e).log("cannot mark the data directory as rolled back");
+    }
+  }
+
   private MemberFailed toEvent(Throwable failure) {
     FailureKind kind = FailureKind.of(failure);
     return new MemberFailed(
@@ -233,6 +245,7 @@ final class Supervisor {
   private void onFailure(Throwable symptom) {
     Throwable cause = diagnose(symptom);
     MemberFailed event = toEvent(cause);
+    markIfRolledBack(cause);
     if (host.lifecycle.on(event) instanceof ServerState.Failed
         || !isRecovering(ServerState.initial().next(event))) {
       reportFatal(cause);

@@ -1,10 +1,13 @@
 package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.TestBackup;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.membership.InitialCluster;
@@ -27,6 +30,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -150,6 +154,16 @@ class RejectedMemberIT {
         .contains("[-]state failed: the member is rejected by its peers", "remove this member");
   }
 
+  private Path copyData(EmbeddedMember member) throws IOException {
+    Path copy = directory.resolve("old");
+    try (Stream<Path> files = Files.walk(member.data())) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(member.data().relativize(file)));
+      }
+    }
+    return copy;
+  }
+
   private void runBothAndStop() throws InterruptedException {
     start(a, b);
     var _ = awaitReadyz(a, 200, "ok");
@@ -161,16 +175,14 @@ class RejectedMemberIT {
   void rolledBackMember_restartedAgainAndAgain_staysRejectedUntilItsVolumeIsBack()
       throws Exception {
     runBothAndStop();
-    Path old = directory.resolve("old");
-    try (Stream<Path> files = Files.walk(b.data())) {
-      for (Path file : files.toList()) {
-        Files.copy(file, old.resolve(b.data().relativize(file)));
-      }
-    }
+    Path old = copyData(b);
     runBothAndStop();
     runBothAndStop();
     Path current = Files.move(b.data(), directory.resolve("current"));
     Files.move(old, b.data());
+    start(b); // a start that no peer sees
+    var _ = awaitReadyz(b, 503, "quorum");
+    stopAll();
 
     for (int starts = 0; starts < 3; starts++) {
       start(a, b);
@@ -181,6 +193,33 @@ class RejectedMemberIT {
     Files.move(b.data(), old);
     Files.move(current, b.data());
     runBothAndStop();
+  }
+
+  @Test
+  void rollbackThatOnlyTheLeaderNotices_leaderIsGone_memberStartsOnlyIfForced() throws Exception {
+    EmbeddedMember c = EmbeddedMember.in(directory, "c");
+    cluster = List.of(a, b, c);
+    for (EmbeddedMember member : List.of(a, c)) {
+      running.add(
+          Thread.ofPlatform()
+              .start(() -> run(member.builder(cluster).set("election-timeout", "5000"))));
+    }
+    var _ = awaitReadyz(a, 200, "ok");
+    b.builder(cluster).start().close();
+    Path old = copyData(b);
+    try (KvorumServer server = b.builder(cluster).start();
+        RpcClient client = RpcClient.of(server.endpoints())) {
+      IntStream.range(0, 5).forEach(_ -> client.kv().put("lost", "").join());
+    }
+    FileOperations.deleteTree(b.data());
+    Files.move(old, b.data());
+    assertThatThrownBy(b.builder(cluster)::start).hasStackTraceContaining("has lost entries");
+    stopAll();
+
+    assertThatThrownBy(b.builder(cluster)::start).hasMessageContaining("was rolled back");
+
+    b.builder(cluster).set("force-new-cluster", "true").start().close();
+    b.builder(cluster).start().close();
   }
 
   @Test

@@ -159,6 +159,12 @@ class StandbyIT {
     return primary.kv().put(key, value).join().getHeader().getRevision();
   }
 
+  private void enableAuth() {
+    var _ = primary.auth().addUser("root", "pw").join();
+    var _ = primary.auth().grantRole("root", "root").join();
+    var _ = primary.auth().enable().join();
+  }
+
   private void awaitCaughtUp(RpcClient standby) {
     eventually(() -> assertThat(revision(standby)).isEqualTo(revision(primary)));
     assertThat(keys(standby, 0)).isEqualTo(keys(primary, 0));
@@ -292,9 +298,7 @@ class StandbyIT {
     assertThatThrownBy(() -> put("k", "fenced")).hasMessageContaining("corrupt cluster");
     request(standby, Action.ABORT);
     eventually(() -> assertThat(status(standby).getSourceFenced()).isFalse());
-    var _ = primary.auth().addUser("root", "pw").join();
-    var _ = primary.auth().grantRole("root", "root").join();
-    var _ = primary.auth().enable().join();
+    enableAuth();
     long lease = primary.lease().grant(Duration.ofSeconds(777)).join().getID();
     long last = put("k", "last");
 
@@ -388,6 +392,7 @@ class StandbyIT {
 
     request(standby, Action.FENCE);
 
+    assertThat(warnings(standby)).anyMatch(text -> text.contains("Its lag is unknown"));
     source.launch();
     assertThat(verify(standby)).isEmpty();
     assertThat(alarms(primary)).isEmpty();
@@ -405,6 +410,53 @@ class StandbyIT {
     assertThat(verify(standby)).contains("users or roles have changed");
     request(standby, Action.COMMIT_UNCONFIRMED);
     assertThat(standby.auth().users().join().getUsersList()).isEmpty();
+  }
+
+  @Test
+  void user_addedBeforeTheFenceIsDisarmed_isCopiedOnlyOnceAccepted() throws Exception {
+    enableAuth();
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    advance(standby, Action.FENCE, Phase.DRAINED);
+    var _ = primary.auth().addUser("stranger", "pw").join();
+
+    var _ = primary.maintenance().disarm(alarms(primary).getFirst()).join();
+
+    awaitPhase(standby, Phase.FOLLOWING);
+    assertThat(verify(standby)).contains("--accept-users");
+    assertThat(member.metric("kvorum_standby_promotion_blocked")).isOne();
+    assertThat(standby.auth().users().join().getUsersList()).containsExactly("root");
+    request(standby, Action.ACCEPT_USERS);
+    assertThat(verify(standby)).isEmpty();
+    assertThat(standby.auth().users().join().getUsersList()).contains("stranger");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void source_losesAUser_standbyStopsOrCopiesTheUsersAgain(boolean addsAnother) throws Exception {
+    enableAuth();
+    var _ = primary.auth().addUser("lost", "pw").join();
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    awaitPhase(standby, Phase.FOLLOWING);
+    member.stop();
+    source.stop();
+    FileOperations.deleteTree(source.embedded().data());
+    source.launch();
+    source.server();
+    primary = connect(source);
+    enableAuth();
+    if (addsAnother) {
+      var _ = primary.auth().addUser("other", "pw").join();
+    }
+
+    member.launch();
+
+    awaitPhase(standby, addsAnother ? Phase.FOLLOWING : Phase.STOPPED);
+    if (addsAnother) {
+      assertThat(verify(standby)).isEmpty();
+      assertThat(standby.auth().users().join().getUsersList()).containsExactly("other", "root");
+    }
   }
 
   @Test

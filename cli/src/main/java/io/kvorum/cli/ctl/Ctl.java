@@ -36,7 +36,7 @@ public final class Ctl {
 
   /// Builds the command tree. Reflecting over every command takes longer than running one, so the
   /// tree holds only the requested command if the arguments name it unambiguously.
-  static CommandLine commands(CommandContext context, List<String> arguments) {
+  public static CommandLine commands(CommandContext context, List<String> arguments) {
     List<Object> allCommands =
         List.of(
             new GetCommand(context),

@@ -81,6 +81,12 @@ final class PromoteCommand implements Callable<Integer> {
   @Option(names = "--abort", description = "Lift the fence of an unfinished promotion.")
   private boolean abort;
 
+  @Option(
+      names = "--accept-users",
+      description =
+          "Only resume copying the source's users and roles, after you have reviewed them.")
+  private boolean acceptUsers;
+
   @Option(names = "--force", description = "Promote without the source, which must be gone.")
   private boolean force;
 
@@ -96,9 +102,10 @@ final class PromoteCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (Stream.of(cutover != null, dryRun, abort, force).filter(isSet -> isSet).count() > 1) {
+    if (Stream.of(cutover != null, dryRun, abort, acceptUsers, force).filter(isSet -> isSet).count()
+        > 1) {
       throw CommandException.badArguments(
-          "--cutover, --dry-run, --abort and --force are mutually exclusive");
+          "--cutover, --dry-run, --abort, --accept-users and --force are mutually exclusive");
     }
     AdminClient admin = context.client().admin();
     StandbyStatus status = await(admin.standby()).getStatus();
@@ -112,6 +119,9 @@ final class PromoteCommand implements Callable<Integer> {
     } else if (abort) {
       abort(admin);
       context.println("aborted");
+    } else if (acceptUsers) {
+      await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ACCEPT_USERS).build()));
+      context.println("accepted");
     } else if (force) {
       context.println("promoted revision=" + force(admin).getRevision());
     } else if (dryRun) {
@@ -200,7 +210,7 @@ final class PromoteCommand implements Callable<Integer> {
     if (!error.isEmpty()) {
       boolean isStuck =
           verified.isEmpty()
-              && !progress(admin).getConnected()
+              && progress(admin).getUnreachable()
               && await(admin.standby()).getStatus().getPhase() == Phase.DRAINED;
       throw new CommandException(
           "the standby is not ready: " + error + (isStuck ? IF_STOPPED : ""));
@@ -227,7 +237,7 @@ final class PromoteCommand implements Callable<Integer> {
           checkNotStopped(status);
           if (status.getAttempt() != attempt) {
             throw new CommandException(
-                "the promotion has ended, because it was aborted or the source's alarm is gone. The"
+                "the promotion has ended, because it was aborted or the source's fence has not held. The"
                     + " source may be accepting writes; undo any cutover, or run this command again");
           }
           if (status.getPhase() == from) {
@@ -266,8 +276,7 @@ final class PromoteCommand implements Callable<Integer> {
   }
 
   private void abort(AdminClient admin) throws InterruptedException {
-    context.warn(
-        "aborting; if the source is etcd 3.5, review its users and roles, which anyone can change while it is fenced");
+    context.warn("aborting");
     await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ABORT).build()));
     if (poll(admin, drainTimeout, status -> !status.getSourceFenced(), progress -> {}).isEmpty()) {
       throw new CommandException(
@@ -282,12 +291,15 @@ final class PromoteCommand implements Callable<Integer> {
       StandbyStatus current = await(admin.doctor()).getStandby();
       if (current.getPhase() == Phase.STOPPED) {
         break;
-      } else if (isSourceAlive(current.getProgress())) {
+      } else if (!current.getProgress().getUnreachable()) {
         aliveNanos = System.nanoTime();
       }
       if (aliveNanos - startNanos > DISCONNECT_TIMEOUT.toNanos()) {
+        String problem = current.getProgress().getProblem();
         throw new CommandException(
-            "the source still responds; stop it, or promote without --force");
+            problem.isEmpty()
+                ? "the source still responds; stop it, or promote without --force"
+                : "the source is not known to be gone: " + problem);
       }
       Thread.sleep(POLL_INTERVAL.multipliedBy(10));
     }
@@ -300,11 +312,6 @@ final class PromoteCommand implements Callable<Integer> {
         """
             .formatted(status.getRevision() - revisionBump));
     return status;
-  }
-
-  /// A leader that has neither reached the source nor failed to is still trying.
-  private static boolean isSourceAlive(StandbyStatus.Progress progress) {
-    return progress.getConnected() || progress.getProblem().isEmpty();
   }
 
   private static void checkNotStopped(StandbyStatus status) {

@@ -38,7 +38,8 @@ public record SnapshotCommand(CommandContext context) {
     return CommandMain.run(SnapshotCommand::commands, arguments);
   }
 
-  private static CommandLine commands(CommandContext context, List<String> arguments) {
+  /// Builds the command tree.
+  public static CommandLine commands(CommandContext context, List<String> arguments) {
     return new CommandLine(new SnapshotCommand(context))
         .addSubcommand(new SaveCommand(context))
         .addSubcommand(new RestoreCommand(context))

@@ -240,7 +240,7 @@ final class AdoptionPolicy {
     if (!isCovered || decision.getSource().getMemberId() == self.getMemberId()) {
       return new Step.Wait(
           "another member has already switched, and this directory has since been used by etcd or"
-              + " rolled back; keep the side that has a quorum, and replace the other members");
+              + " rolled back; either side can have writes that the other lacks, so copy all directories, keep the side that clients have used last, and replace the other members");
     }
     return new Step.Install(decision);
   }

@@ -551,6 +551,10 @@ public final class ServerMetrics {
         "Unix time at which all keys were last found equal to the source's, or 0.",
         () -> standby.status().getVerifiedTimeMillis() / 1e3);
     memberMeters.gauge(
+        "kvorum_standby_promotion_blocked",
+        "1 on the leader if the state of the source rules out a planned promotion.",
+        () -> standby.status().getProgress().getPromotionError().isEmpty() ? 0 : 1);
+    memberMeters.gauge(
         "kvorum_standby_source_fenced",
         "1 if the source may be rejecting writes although the standby has not been promoted.",
         () -> {

@@ -15,6 +15,7 @@ import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.LockedDirectory;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.data.RollbackMarker;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.InitialCluster;
@@ -125,19 +126,11 @@ public final class AutoReplace {
   /// Prepares the next [#open] after a failure that [FailureKind#isStale]. The member must be
   /// closed.
   public void recover(Throwable failure) throws DataDirectoryException {
-    FailureKind kind = FailureKind.of(failure);
-    if (kind == FailureKind.REJECTED_DIRECTORY) {
+    if (FailureKind.of(failure) == FailureKind.REJECTED_DIRECTORY) {
       logStale(failure);
       return; // the next start asks the peers again
     }
-    withLock(
-        directory -> {
-          // Damaged files show at every start, but only the current leader knows of lost entries.
-          if (kind == FailureKind.ROLLED_BACK_LOG) {
-            directory.markRolledBack();
-          }
-          discard(directory, failure);
-        });
+    withLock(directory -> discard(directory, failure));
   }
 
   private void checkWithPeers(LockedDirectory directory)
@@ -146,17 +139,19 @@ public final class AutoReplace {
     if (identity.isEmpty()) {
       return;
     }
-    if (!directory.isMarkedRolledBack()) {
+    RollbackMarker rollback = new RollbackMarker(config.identity().dataDirectory());
+    if (!rollback.exists()) {
       StartupLoop.Result result = askAbout(directory, identity.get());
       if (result.outcome() instanceof StartupDecision.Quarantine) {
         quarantine(directory);
       } else if (result.outcome() instanceof StartupDecision.MarkRolledBack) {
-        directory.markRolledBack();
+        directory.pin().check();
+        rollback.create();
       } else {
         lifecycle.on(new LifecycleEvent.Recovered()); // in case it waited at the quarantine limit
       }
     }
-    if (directory.isMarkedRolledBack()) {
+    if (rollback.exists()) {
       discard(directory, new IOException("a peer has reported that the volume was rolled back"));
     }
   }

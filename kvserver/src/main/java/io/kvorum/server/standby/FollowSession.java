@@ -6,6 +6,7 @@ import io.kvorum.proto.admin.StandbyStatus.Phase;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
+import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.replica.standby.StandbyCommands;
@@ -45,8 +46,10 @@ final class FollowSession {
     this.store = environment.store();
     this.source = source;
     this.steps = source.steps();
-    this.fence = new SourceFence(source);
     this.snapshots = new SnapshotCopier(environment, source, this::confirmSource);
+    this.fence =
+        new SourceFence(
+            source, () -> store.auth(AuthState::of).isEnabled() && !snapshots.isAuthCurrent());
     this.leases = new LeaseReconciler(store, environment.capacity(), source, this::confirmSource);
     this.everySecond = new DutyCycle(Duration.ofSeconds(1), environment.nanoClock());
   }
@@ -83,7 +86,7 @@ final class FollowSession {
     StandbyRecord record = steps.record();
     if (record.hasSnapshot() && head.getClusterId() != record.getSnapshot().getClusterId()) {
       if (head.getClusterId() == environment.clusterId()) { // as a cutover can make it
-        environment.lag().setConnected(false);
+        environment.lag().setUnreachable(true);
         throw new StallException("--standby-of leads to the standby itself");
       }
       throw new SourceMismatchException(
@@ -228,7 +231,12 @@ final class FollowSession {
       error =
           Optional.of(
               "the source's users or roles have changed while it was fenced, which etcd 3.5 lets anyone do."
-                  + " Review them, and then either abort the promotion, which copies them, or run it again with --discard-late-changes");
+                  + " Review them, and then either abort the promotion, or run it again with --discard-late-changes");
+    } else if (error.isEmpty() && steps.record().getUsersFrozen()) {
+      error =
+          Optional.of(
+              "the source's users or roles have changed since it was fenced, which etcd 3.5 lets anyone do,"
+                  + " so they are no longer copied. Review them, and then run `kvorum promote --accept-users`");
     } else if (error.isEmpty() && !isPromoting() && source.isStandby()) {
       error =
           Optional.of(
@@ -239,7 +247,9 @@ final class FollowSession {
   }
 
   private void copyAuthIfChanged() {
-    if (!snapshots.isAuthCurrent() && source.corruptAlarms().isEmpty()) {
+    if (!steps.record().getUsersFrozen()
+        && !snapshots.isAuthCurrent()
+        && source.corruptAlarms().isEmpty()) {
       environment.authCopies().run(snapshots::copyAuth);
       lastActiveNanos = now();
     }
@@ -251,7 +261,12 @@ final class FollowSession {
     if (error.isPresent()) {
       throw new StallException(error.get());
     }
-    copyAuthIfChanged();
+    if (store.auth(AuthState::of).isEnabled() && !isPromoting()) {
+      snapshots.copyAuth(); // after a rollback, the same auth revision can stand for other users
+      lastActiveNanos = now();
+    } else {
+      copyAuthIfChanged();
+    }
     followCompaction();
     environment.capacity().checkSize(store.sizeBytes());
   }

@@ -11,7 +11,8 @@ final class LagTracker {
   private final LongSupplier nanoClock;
   private volatile long caughtUpNanos;
   private volatile long sourceRevision;
-  private volatile boolean isConnected;
+  private volatile boolean isUnreachable;
+  private volatile boolean hasCaughtUp;
   private volatile String problem = "";
   private volatile String promotionError = "";
   private Optional<Sample> oldestUnmet = Optional.empty();
@@ -27,7 +28,8 @@ final class LagTracker {
   void reset() {
     caughtUpNanos = nanoClock.getAsLong();
     sourceRevision = 0;
-    isConnected = false;
+    isUnreachable = false;
+    hasCaughtUp = false;
     promotionError = "";
     problem = "";
     oldestUnmet = Optional.empty();
@@ -35,7 +37,7 @@ final class LagTracker {
 
   /// Records a linearizable read of the source that was sent at `requestedNanos`.
   void onSourceRevision(long requestedNanos, long revision) {
-    isConnected = true;
+    isUnreachable = false;
     sourceRevision = revision;
     if (oldestUnmet.isEmpty()) {
       oldestUnmet = Optional.of(new Sample(requestedNanos, revision));
@@ -46,6 +48,7 @@ final class LagTracker {
     problem = "";
     if (oldestUnmet.isPresent() && oldestUnmet.get().revision() <= revision) {
       caughtUpNanos = oldestUnmet.get().requestedNanos();
+      hasCaughtUp = true;
       oldestUnmet = Optional.empty();
     }
   }
@@ -54,8 +57,8 @@ final class LagTracker {
     promotionError = error.orElse("");
   }
 
-  void setConnected(boolean connected) {
-    isConnected = connected;
+  void setUnreachable(boolean unreachable) {
+    isUnreachable = unreachable;
   }
 
   /// Records what has ended a session, and returns whether the previous one had no problem.
@@ -67,7 +70,8 @@ final class LagTracker {
 
   StandbyStatus.Progress progress(long revision) {
     return StandbyStatus.Progress.newBuilder()
-        .setConnected(isConnected)
+        .setUnreachable(isUnreachable)
+        .setLagKnown(hasCaughtUp)
         .setLagMillis(Duration.ofNanos(nanoClock.getAsLong() - caughtUpNanos).toMillis())
         .setLagRevisions(Math.max(0, sourceRevision - revision))
         .setProblem(problem)

@@ -81,10 +81,10 @@ final class SnapshotCheck {
 
   /// A restore gives Kvorum a new incarnation. It resets etcd's log index, which otherwise grows by
   /// at least one for each revision.
-  static void checkIdentity(SourceSnapshot previous, SourceSnapshot next) {
+  private static void checkIdentity(SourceSnapshot previous, SourceSnapshot next) {
     if (!next.getIncarnation().equals(previous.getIncarnation())) {
       throw new SourceMismatchException(
-          "the source has been restored or replaced: its incarnation has changed");
+          "the source has been restored, replaced, or switched from etcd: its incarnation has changed");
     }
     long revisions = next.getRevision() - previous.getRevision();
     long entries = next.getAppliedIndex() - previous.getAppliedIndex();

@@ -81,15 +81,20 @@ final class SnapshotCopier {
         && Math.max(1, actual.getAuthRevision()) == copy.revision();
   }
 
+  /// Copies the users and roles, unless the source has lost changes to them.
   void copyAuth() {
-    withSnapshot(
-        (contents, snapshot) -> {
-          SnapshotCheck.checkIdentity(steps.record().getSnapshot(), snapshot);
-          copyAuth(contents);
-        });
+    long revision = Math.max(1, source.call(source.client().auth().status()).getAuthRevision());
+    if (revision < environment.store().auth(AuthState::of).revision()) {
+      throw new SourceMismatchException(
+          "the source has been rolled back: its users and roles are older than the standby's");
+    }
+    withSnapshot((contents, snapshot) -> copyAuth(contents));
   }
 
   private void copyAuth(BackupContents contents) throws CorruptBackupException {
+    if (steps.record().getUsersFrozen()) {
+      return;
+    }
     var records = contents.authRecords();
     if (steps.record().hasSnapshot()
         && AuthState.of(records).revision() < environment.store().auth(AuthState::of).revision()) {

@@ -115,6 +115,22 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
         .toList();
   }
 
+  /// Returns whether a CORRUPT alarm is in effect, by revoking a lease that cannot exist. etcd 3.5
+  /// still lists the alarm after a change to NOSPACE has overridden it.
+  boolean rejectsWrites() {
+    try {
+      var unused = call(client.lease().revoke(0));
+      return false;
+    } catch (RpcException e) {
+      if (String.valueOf(e.getMessage()).endsWith("corrupt cluster")) {
+        return true;
+      } else if (String.valueOf(e.getMessage()).endsWith("requested lease not found")) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
   /// Returns whether the source is itself a standby. It makes a call that only a standby rejects,
   /// because a proxy may not forward the admin API.
   boolean isStandby() {

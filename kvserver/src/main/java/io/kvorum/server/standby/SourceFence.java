@@ -11,12 +11,15 @@ import io.kvorum.replica.standby.StandbyCommands;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// The CORRUPT alarm with which one attempt at a promotion blocks the source's writes.
 ///
 /// The alarm's member ID is the attempt's fence ID. Only the alarms of ended attempts are ever
 /// disarmed, so no request, however late, can lift the fence of an attempt that commits.
-record SourceFence(SourceCluster source) {
+///
+/// @param hasSuspectUsers whether the source, with auth enabled, has other users than the standby
+record SourceFence(SourceCluster source, BooleanSupplier hasSuspectUsers) {
   /// Begins the attempt, and raises its alarm.
   void raise() {
     long id = FenceIds.next(new SecureRandom());
@@ -24,7 +27,7 @@ record SourceFence(SourceCluster source) {
     var unused = source.call(source.client().maintenance().raise(alarm(id)));
   }
 
-  /// Disarms the alarms of ended attempts. If the current attempt's is not active, this ends the
+  /// Disarms the alarms of ended attempts. If the current attempt's is not in effect, this ends the
   /// attempt, and with it the session.
   ///
   /// @return a description of any CORRUPT alarm that is not this standby's
@@ -34,9 +37,10 @@ record SourceFence(SourceCluster source) {
     List<Long> own = record.getFenceIdsList();
     List<Long> active = source.corruptAlarms();
     boolean isPromoting = StandbyCommands.isPromoting(record.getPhase());
-    if (isPromoting && !active.contains(own.getLast())) {
+    if (isPromoting && !(active.contains(own.getLast()) && source.rejectsWrites())) {
       report(State.LOST);
-      throw new StallException("the source's alarm is gone, which has ended the promotion");
+      throw new StallException(
+          "the source's alarm is gone or has no effect, which has ended the promotion");
     }
     for (long id : isPromoting ? own.subList(0, own.size() - 1) : own) {
       if (active.contains(id)) {
@@ -44,7 +48,7 @@ record SourceFence(SourceCluster source) {
       }
     }
     if (record.getSourceFenced() && !isPromoting) {
-      report(State.LIFTED);
+      report(hasSuspectUsers.getAsBoolean() ? State.LIFTED_WITH_CHANGED_USERS : State.LIFTED);
     }
     return active.stream().filter(id -> !own.contains(id)).findFirst().map(SourceFence::describe);
   }

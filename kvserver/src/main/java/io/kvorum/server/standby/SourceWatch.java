@@ -95,6 +95,12 @@ final class SourceWatch implements AutoCloseable {
     try {
       var unused = source.call(stream);
     } catch (RpcException e) {
+      if (String.valueOf(e.getMessage()).endsWith("context canceled")) {
+        // The proxy ends a half-closed stream. It would otherwise resume the watch across a
+        // restore.
+        throw new StallException(
+            "the source has canceled the watch, as etcd's gRPC proxy does; --standby-of must lead to the members themselves");
+      }
       if (e.code() != Status.Code.RESOURCE_EXHAUSTED || policy.isFragmented()) {
         throw e;
       }

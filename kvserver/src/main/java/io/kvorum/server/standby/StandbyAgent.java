@@ -109,8 +109,8 @@ final class StandbyAgent implements Runnable {
     } catch (RpcException e) {
       environment
           .lag()
-          .setConnected(
-              e.code() != Status.Code.UNAVAILABLE && e.code() != Status.Code.DEADLINE_EXCEEDED);
+          .setUnreachable(
+              e.code() == Status.Code.UNAVAILABLE || e.code() == Status.Code.DEADLINE_EXCEEDED);
       return onProblem("a call to the source has failed: " + ErrorMessages.of(e));
     } catch (StallException e) {
       return onProblem(String.valueOf(e.getMessage()));

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// single file.
 ///
 /// ```
-/// magic KVRPEERS 8 | format 4: 2 | count 4 | store uuid of the owner 16
+/// magic KVRPEERS 8 | format 4: 3 | count 4 | store uuid of the owner 16 | its accepted epoch 8
 /// per member, ascending: member id 8 | store uuid 16 | boot epoch 8 | rejected epoch 8, or 0
 /// CRC32C of all preceding bytes 4
 /// ```
@@ -34,8 +34,8 @@ public final class KnownPeers {
   static final String FILE = "known-peers";
   private static final String TEMP_FILE = FILE + ".tmp";
   private static final long MAGIC = 0x4b56525045455253L; // KVRPEERS
-  private static final int FORMAT_VERSION = 2;
-  private static final int HEADER_BYTES = 32;
+  private static final int FORMAT_VERSION = 3;
+  private static final int HEADER_BYTES = 40;
   private static final int MEMBER_BYTES = 40;
   private static final int CRC_BYTES = 4;
 
@@ -43,6 +43,9 @@ public final class KnownPeers {
   private final UUID localStoreUuid;
   private final Map<MemberId, KnownPeer> members = new ConcurrentSkipListMap<>();
   private @Nullable IOException failure;
+
+  /// The latest boot epoch of this member in which a peer has accepted it.
+  private volatile long acceptedEpoch;
 
   /// The permanent record kept for each peer.
   ///
@@ -88,8 +91,8 @@ public final class KnownPeers {
   }
 
   /// Records a peer after each side has accepted the other. Durable on return.
-  void save(PeerIdentity peer) throws IOException {
-    put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
+  void save(PeerIdentity peer, long ownEpoch) throws IOException {
+    put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()), ownEpoch);
   }
 
   /// Records that `peer` has rejected this member as stale. The peer's own epoch is not recorded,
@@ -100,16 +103,17 @@ public final class KnownPeers {
       put(
           peer.member(),
           new KnownPeer(
-              known.storeUuid(), known.bootEpoch(), OptionalLong.of(presentedEpoch(ownEpoch))));
+              known.storeUuid(), known.bootEpoch(), OptionalLong.of(presentedEpoch(ownEpoch))),
+          acceptedEpoch);
     }
   }
 
-  /// Returns the boot epoch to present to peers. While a peer's rejection stands, it stays the
-  /// rejected one, which restarts would otherwise raise until it passes (raft-M12).
+  /// Returns the boot epoch to present to peers. Restarts must not raise it until it passes, so it
+  /// advances only once a peer has accepted it, and while no rejection stands (raft-M12).
   public long presentedEpoch(long ownEpoch) {
     return members.values().stream()
         .flatMapToLong(known -> known.rejectedEpoch().stream())
-        .reduce(ownEpoch, Math::min);
+        .reduce(Math.min(ownEpoch, acceptedEpoch + 1), Math::min);
   }
 
   /// Drops the rejections by members that have been removed. Durable on return.
@@ -117,33 +121,36 @@ public final class KnownPeers {
     for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
       KnownPeer known = member.getValue();
       if (known.rejectedEpoch().isPresent() && isRemoved.test(member.getKey())) {
-        put(member.getKey(), new KnownPeer(known.storeUuid(), known.bootEpoch()));
+        put(member.getKey(), new KnownPeer(known.storeUuid(), known.bootEpoch()), acceptedEpoch);
       }
     }
   }
 
-  private void put(MemberId member, KnownPeer knownPeer) throws IOException {
+  private void put(MemberId member, KnownPeer knownPeer, long nextAcceptedEpoch)
+      throws IOException {
     if (failure != null) {
       throw new IOException("an earlier write of " + FILE + " failed", failure);
     }
-    if (knownPeer.equals(members.put(member, knownPeer))) {
+    if (knownPeer.equals(members.put(member, knownPeer)) && nextAcceptedEpoch == acceptedEpoch) {
       return;
     }
     try {
-      write();
+      write(nextAcceptedEpoch);
+      acceptedEpoch = nextAcceptedEpoch;
     } catch (IOException e) {
       failure = e;
       throw e;
     }
   }
 
-  private void write() throws IOException {
+  private void write(long nextAcceptedEpoch) throws IOException {
     ByteBuffer bytes =
         ByteBuffer.allocate(HEADER_BYTES + members.size() * MEMBER_BYTES + CRC_BYTES)
             .putLong(MAGIC)
             .putInt(FORMAT_VERSION)
             .putInt(members.size());
     putUuid(bytes, localStoreUuid);
+    bytes.putLong(nextAcceptedEpoch);
     for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
       bytes.putLong(member.getKey().value());
       putUuid(bytes, member.getValue().storeUuid());
@@ -190,6 +197,7 @@ public final class KnownPeers {
       throw new UnusableKnownPeersException(
           "%s belongs to the store %s, expected %s".formatted(FILE, storedUuid, localStoreUuid));
     }
+    acceptedEpoch = bytes.getLong();
     if (bytes.remaining() != (long) count * MEMBER_BYTES + CRC_BYTES) {
       throw corruption("unexpected size: " + bytes.limit() + " bytes for " + count + " members");
     }

@@ -244,7 +244,7 @@ public final class PeerServer implements AutoCloseable {
           return;
         }
         if (HandshakeValidator.recordsPeers(self)) {
-          context.knownPeers().save(peer);
+          context.knownPeers().save(peer, self.bootEpoch());
           context.knownPeers().dropRejections(context.isRemoved());
         }
       }

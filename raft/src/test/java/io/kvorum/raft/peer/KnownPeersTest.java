@@ -62,9 +62,9 @@ class KnownPeersTest {
   @Test
   void peersRecorded_reopened_haveLatestBootEpoch() throws IOException {
     KnownPeers peers = KnownPeers.open(files, OWNER);
-    peers.save(SECOND);
-    peers.save(THIRD);
-    peers.save(SECOND_RESTARTED);
+    peers.save(SECOND, 8);
+    peers.save(THIRD, 8);
+    peers.save(SECOND_RESTARTED, 8);
 
     KnownPeers again = KnownPeers.open(files, OWNER);
 
@@ -73,22 +73,23 @@ class KnownPeersTest {
   }
 
   @Test
-  void onePeer_written_matchesFormat2Bytes() throws IOException {
-    KnownPeers.open(files, OWNER).save(SECOND);
+  void onePeer_written_matchesFormat3Bytes() throws IOException {
+    KnownPeers.open(files, OWNER).save(SECOND, 8);
 
     assertThat(HexFormat.of().formatHex(Files.readAllBytes(file)))
         .isEqualTo(
             "4b56525045455253" // KVRPEERS
-                + "00000002" // format
+                + "00000003" // format
                 + "00000001" // count
                 + "0000000000000010"
                 + "0000000000000011" // owner
+                + "0000000000000008" // accepted epoch
                 + "0000000000000002" // member
                 + "0000000000000020"
                 + "0000000000000021" // store
                 + "0000000000000005" // boot epoch
                 + "0000000000000000" // rejected epoch
-                + "a54cf0fa"); // CRC32C
+                + "d7416c5b"); // CRC32C
   }
 
   @Test
@@ -96,8 +97,8 @@ class KnownPeersTest {
     for (int seed = 0; seed < 100; seed++) {
       FaultyFiles disk = new FaultyFiles();
       KnownPeers peers = KnownPeers.open(disk, OWNER);
-      peers.save(SECOND);
-      peers.save(SECOND_RESTARTED);
+      peers.save(SECOND, 8);
+      peers.save(SECOND_RESTARTED, 8);
 
       KnownPeers again = KnownPeers.open(disk.afterPowerLoss(new Random(seed)), OWNER);
 
@@ -114,9 +115,9 @@ class KnownPeersTest {
       for (int seed = 0; seed < 20; seed++) {
         FaultyFiles disk = new FaultyFiles();
         KnownPeers peers = KnownPeers.open(disk, OWNER);
-        peers.save(SECOND);
+        peers.save(SECOND, 8);
         disk.crashAtStep(step);
-        isCrashing = isRejected(() -> peers.save(SECOND_RESTARTED));
+        isCrashing = isRejected(() -> peers.save(SECOND_RESTARTED, 8));
 
         KnownPeers again = KnownPeers.open(disk.afterPowerLoss(new Random(seed)), OWNER);
 
@@ -144,13 +145,13 @@ class KnownPeersTest {
   void samePeer_recordedAgain_writesNothing() throws IOException {
     FaultyFiles disk = new FaultyFiles();
     KnownPeers peers = KnownPeers.open(disk, OWNER);
-    peers.save(SECOND);
+    peers.save(SECOND, 8);
     disk.setHook(
         (operation, name) -> {
           throw new IOException("%s of %s is not needed".formatted(operation, name));
         });
 
-    peers.save(SECOND);
+    peers.save(SECOND, 8);
 
     assertThat(peers.find(SECOND.member())).isPresent();
   }
@@ -160,7 +161,7 @@ class KnownPeersTest {
     for (Operation failing : WRITE_OPERATIONS) {
       FaultyFiles disk = new FaultyFiles();
       KnownPeers peers = KnownPeers.open(disk, OWNER);
-      peers.save(SECOND);
+      peers.save(SECOND, 8);
       disk.setHook(
           (operation, _) -> {
             if (operation == failing) {
@@ -168,17 +169,18 @@ class KnownPeersTest {
             }
           });
 
-      assertThatThrownBy(() -> peers.save(SECOND_RESTARTED)).hasMessageContaining("disk fails");
+      assertThatThrownBy(() -> peers.save(SECOND_RESTARTED, 8)).hasMessageContaining("disk fails");
       disk.setHook((_, _) -> {});
-      assertThatThrownBy(() -> peers.save(SECOND_RESTARTED)).hasMessageContaining("earlier write");
+      assertThatThrownBy(() -> peers.save(SECOND_RESTARTED, 8))
+          .hasMessageContaining("earlier write");
     }
   }
 
   @Test
   void everyByte_flipped_isRejected() throws IOException {
     KnownPeers peers = KnownPeers.open(files, OWNER);
-    peers.save(SECOND);
-    peers.save(THIRD);
+    peers.save(SECOND, 8);
+    peers.save(THIRD, 8);
     byte[] good = Files.readAllBytes(file);
 
     for (int i = 0; i < good.length; i++) {
@@ -195,7 +197,7 @@ class KnownPeersTest {
 
   @Test
   void everyLength_truncated_isRejected() throws IOException {
-    KnownPeers.open(files, OWNER).save(SECOND);
+    KnownPeers.open(files, OWNER).save(SECOND, 8);
     byte[] good = Files.readAllBytes(file);
 
     for (int length = 0; length < good.length; length++) {
@@ -209,21 +211,21 @@ class KnownPeersTest {
 
   @Test
   void newerFormat_opened_isRejectedWithBothVersions() throws IOException {
-    KnownPeers.open(files, OWNER).save(SECOND);
+    KnownPeers.open(files, OWNER).save(SECOND, 8);
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
     CRC32C crc = new CRC32C();
-    crc.update(bytes.putInt(8, 3).slice(0, bytes.limit() - 4));
+    crc.update(bytes.putInt(8, 4).slice(0, bytes.limit() - 4));
     Files.write(file, bytes.putInt(bytes.limit() - 4, (int) crc.getValue()).array());
 
     assertThatThrownBy(() -> KnownPeers.open(files, OWNER))
         .isInstanceOf(UnusableKnownPeersException.class)
-        .hasMessageContaining("format 2")
+        .hasMessageContaining("format 4")
         .hasMessageContaining("format 3");
   }
 
   @Test
   void fileOfAnotherStore_opened_isRejected() throws IOException {
-    KnownPeers.open(files, OWNER).save(SECOND);
+    KnownPeers.open(files, OWNER).save(SECOND, 8);
 
     assertThatThrownBy(() -> KnownPeers.open(files, new UUID(0x77, 0x78)))
         .isInstanceOf(UnusableKnownPeersException.class)
@@ -234,14 +236,14 @@ class KnownPeersTest {
   void leftoverTemporaryFile_peerRecorded_isReplaced() throws IOException {
     Files.writeString(directory.resolve("known-peers.tmp"), "half");
 
-    KnownPeers.open(files, OWNER).save(SECOND);
+    KnownPeers.open(files, OWNER).save(SECOND, 8);
 
     assertThat(KnownPeers.open(files, OWNER).find(SECOND.member())).isPresent();
   }
 
   @Test
   void rejection_reopened_keepsItsFirstEpochUntilThePeerAccepts() throws IOException {
-    KnownPeers.open(files, OWNER).save(SECOND);
+    KnownPeers.open(files, OWNER).save(SECOND, 8);
     KnownPeers.open(files, OWNER).saveRejection(SECOND_RESTARTED, 3);
     KnownPeers.open(files, OWNER).saveRejection(SECOND_RESTARTED, 4);
 
@@ -249,13 +251,14 @@ class KnownPeersTest {
 
     assertThat(peers.find(SECOND.member()))
         .contains(new KnownPeer(SECOND.storeUuid(), 5, OptionalLong.of(3)));
-    peers.save(SECOND);
+    peers.save(SECOND, 8);
     assertThat(peers.find(SECOND.member())).contains(new KnownPeer(SECOND.storeUuid(), 5));
   }
 
   @Test
   void rejections_oneOfTwoPeersIsRemoved_keepTheEpochUntilBothAre() throws IOException {
     KnownPeers peers = KnownPeers.open(files, OWNER);
+    peers.save(SECOND, 8);
     peers.saveRejection(SECOND, 3);
     peers.saveRejection(THIRD, 4);
 
@@ -264,5 +267,16 @@ class KnownPeersTest {
     assertThat(peers.presentedEpoch(9)).isEqualTo(3);
     peers.dropRejections(_ -> true);
     assertThat(KnownPeers.open(files, OWNER).presentedEpoch(9)).isEqualTo(9);
+  }
+
+  @Test
+  void startsWithoutAPeer_reopened_doNotRaiseThePresentedEpoch() throws IOException {
+    KnownPeers.open(files, OWNER).save(SECOND, 3);
+
+    KnownPeers peers = KnownPeers.open(files, OWNER);
+
+    assertThat(peers.presentedEpoch(9)).isEqualTo(4);
+    peers.save(SECOND, 9);
+    assertThat(KnownPeers.open(files, OWNER).presentedEpoch(10)).isEqualTo(10);
   }
 }

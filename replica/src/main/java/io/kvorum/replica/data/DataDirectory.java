@@ -179,7 +179,6 @@ public final class DataDirectory implements AutoCloseable {
       requireLogAndDatabase(directory);
       Files.deleteIfExists(wal.resolve(RestoreStagingArea.NAME)); // it lets a restore clear the log
     }
-    LockedDirectory.clearMark(memberDirectory);
     FileOperations.deleteTree(directory.tempDirectory());
     PrivateFiles.createDirectories(directory.tempDirectory());
     directory.createEtcdGuardFile(wal);

@@ -2,7 +2,6 @@ package io.kvorum.replica.data;
 
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
-import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
 import io.kvorum.raft.log.SegmentedLog;
@@ -11,17 +10,13 @@ import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /// An existing data directory that is locked but not open, while the member finds out whether it
 /// may use it (decision 58). Opening the log would advance the boot epoch, and with it destroy the
 /// evidence of a rollback.
 public final class LockedDirectory implements AutoCloseable {
-  private static final String ROLLED_BACK_FILE = "rolled-back";
-
   private final Path memberDirectory;
   private final Path wal;
   private final FileChannel lockFile;
@@ -67,7 +62,7 @@ public final class LockedDirectory implements AutoCloseable {
         .filter(identity -> identity.state() == StoreIdentity.State.MEMBER);
   }
 
-  /// Returns the boot epoch of the latest start, or an earlier one that a peer has rejected.
+  /// Returns the boot epoch of the latest start, as the member presents it to its peers.
   public long bootEpoch(StoreIdentity identity) throws IOException {
     long latest =
         SegmentedLog.readBootEpoch(DirectoryFiles.openDirectory(wal), identity.toLogIdentity());
@@ -87,25 +82,6 @@ public final class LockedDirectory implements AutoCloseable {
 
   public KnownPeers knownPeers(StoreIdentity identity) throws IOException {
     return KnownPeers.open(DirectoryFiles.openDirectory(memberDirectory), identity.storeUuid());
-  }
-
-  public boolean isMarkedRolledBack() throws IOException {
-    return FileOperations.exists(memberDirectory.resolve(ROLLED_BACK_FILE));
-  }
-
-  /// Durably records a rollback, because the only peer that knows of it can go down. The mark stays
-  /// until the directory is quarantined or [opened][DataDirectory#open].
-  public void markRolledBack() throws IOException {
-    pin.check();
-    Path file = memberDirectory.resolve(ROLLED_BACK_FILE);
-    PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
-    FileOperations.syncDirectory(memberDirectory);
-  }
-
-  static void clearMark(Path memberDirectory) throws IOException {
-    if (Files.deleteIfExists(memberDirectory.resolve(ROLLED_BACK_FILE))) {
-      FileOperations.syncDirectory(memberDirectory);
-    }
   }
 
   /// Durably moves the member's files out of the way, so that the directory counts as empty.

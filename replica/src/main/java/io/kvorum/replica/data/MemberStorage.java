@@ -82,6 +82,7 @@ public record MemberStorage(
     }
     StoreOptions storeOptions =
         options.store().withNativeLibraryDirectory(directory.tempDirectory());
+    RollbackMarker rollback = new RollbackMarker(directory.path());
     try {
       if (options.forceNewCluster().isEmpty()) {
         ForceNewCluster.clearMarker(directory);
@@ -91,7 +92,9 @@ public record MemberStorage(
                 "--force-new-cluster has already taken effect, and is ignored until after a start without it");
       } else {
         forceNewCluster(directory, options, storeOptions);
+        rollback.delete();
       }
+      rollback.checkAbsent();
       return openFiles(directory, options, storeOptions);
     } catch (UnusableLogException
         | UnusableKnownPeersException

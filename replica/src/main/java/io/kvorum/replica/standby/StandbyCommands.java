@@ -172,7 +172,7 @@ public final class StandbyCommands {
             case DRAINED -> phase == FENCING;
             case CONFIRMED -> phase == DRAINED && current.getRequestIndex() != 0;
             case LOST -> isPromoting(phase);
-            case LIFTED -> !isPromoting(phase);
+            case LIFTED, LIFTED_WITH_CHANGED_USERS -> !isPromoting(phase);
             case UNRECOGNIZED -> throw unknown(context);
           };
     }
@@ -199,6 +199,7 @@ public final class StandbyCommands {
       case CONFIRMED -> promote(next, context);
       case LOST -> abort(next);
       case LIFTED -> next.setSourceFenced(false);
+      case LIFTED_WITH_CHANGED_USERS -> next.setSourceFenced(false).setUsersFrozen(true);
       case UNRECOGNIZED -> throw unknown(context);
     }
   }
@@ -232,6 +233,7 @@ public final class StandbyCommands {
           case VERIFY -> current.getPhase() != STOPPED;
           case FENCE -> isCurrentAttempt && current.getPhase() == FOLLOWING;
           case COMMIT, COMMIT_UNCONFIRMED -> isCurrentAttempt && current.getPhase() == DRAINED;
+          case ACCEPT_USERS -> !current.getSourceFenced();
           case ABORT, FORCE -> true;
           case UNRECOGNIZED -> throw unknown(context);
         };
@@ -242,6 +244,7 @@ public final class StandbyCommands {
     switch (action) {
       case VERIFY -> next.setRequestedVerifications(current.getRequestedVerifications() + 1);
       case FENCE, COMMIT -> next.setRequestIndex(context.entry().index());
+      case ACCEPT_USERS -> next.clearUsersFrozen();
       case ABORT -> abort(next);
       case COMMIT_UNCONFIRMED -> promote(next, context);
       case FORCE -> {

@@ -5,6 +5,9 @@ import static io.kvorum.replica.data.DataDirectory.ETCD_GUARD_FILE;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.backup.BackupFile;
+import io.kvorum.backup.CorruptBackupException;
+import io.kvorum.backup.DigestPolicy;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.EntryId;
@@ -36,6 +39,7 @@ import java.util.stream.Stream;
 /// created outside them, because recovery scripts delete only those before they restore.
 record EtcdDirectory(Path dataDirectory, Path wal) {
   private static final String SNAP = "snap";
+  private static final String REPLACED = "snap.replaced-";
 
   Path member() {
     return dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY);
@@ -147,8 +151,7 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
   void unfence() throws IOException, DataDirectoryException {
     EtcdWal.open(walFiles()).close(); // it is complete, and etcd is not running on it
     if (isFenced()) {
-      // Without a WAL, this is only the empty database of an etcd that has failed to start.
-      FileOperations.deleteTree(member().resolve(SNAP));
+      clearSnap();
       move(staging().resolve(SNAP), member().resolve(SNAP));
     }
     Path moved = wal.resolve(ETCD_ARCHIVE);
@@ -161,6 +164,34 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     removeGuard();
     Files.delete(staging());
     FileOperations.syncDirectory(member());
+  }
+
+  /// Returns the revision of the database that is in place, or 0 if there is none.
+  long revisionInPlace() throws IOException {
+    Path database = member().resolve(SNAP).resolve("db");
+    if (!FileOperations.exists(database)) {
+      return 0;
+    }
+    try (BackupFile file = BackupFile.open(database, DigestPolicy.IGNORED)) {
+      return file.latestRevision();
+    } catch (CorruptBackupException e) {
+      return 0; // as an etcd that fails to start can leave it
+    }
+  }
+
+  /// Makes room for `member/snap`. A database there is kept in `snap.replaced-N`, because etcd may
+  /// have used it with another log volume.
+  void clearSnap() throws IOException {
+    Path snap = member().resolve(SNAP);
+    if (!FileOperations.exists(snap.resolve("db")) || Files.size(snap.resolve("db")) == 0) {
+      FileOperations.deleteTree(snap);
+      return;
+    }
+    int number = 1;
+    while (FileOperations.exists(member().resolve(REPLACED + number))) {
+      number++;
+    }
+    move(snap, member().resolve(REPLACED + number));
   }
 
   /// Marks the import as complete, after which etcd's files are never read again.

@@ -2,7 +2,6 @@ package io.kvorum.backup.adoption;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.backup.EtcdDatabase;
-import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.peer.RevertRecord;
@@ -39,7 +38,7 @@ final class EtcdExporter {
     }
 
     Path snap = files.snap();
-    FileOperations.deleteTree(snap); // from an earlier attempt, or an etcd that failed to start
+    files.clearSnap();
     EtcdDirectory.createDirectory(snap);
     backup.copyWithoutVersion(snap.resolve("db.part"));
     Files.move(snap.resolve("db.part"), snap.resolve("db"), StandardCopyOption.ATOMIC_MOVE);

@@ -104,7 +104,7 @@ public final class EtcdImporter implements AutoCloseable {
     }
     if (FileOperations.exists(files.revertRecord()) && files.walFilesInPlace().isEmpty()) {
       throw new DataDirectoryException(
-          "data directory %s is being handed back to etcd; run 'kvorum snapshot revert' again"
+          "data directory %s was handed back to etcd, but has no WAL; if etcd has run since, mount its log volume, and otherwise run 'kvorum snapshot revert' again"
               .formatted(files.dataDirectory()));
     }
     files.checkNotShared();
@@ -124,7 +124,7 @@ public final class EtcdImporter implements AutoCloseable {
           files,
           ErrorMessages.of(e),
           "check its volumes. If only member/snap/db is left, restore that file with 'kvorum"
-              + " snapshot restore --skip-hash-check'");
+              + " snapshot restore --skip-hash-check'; it lacks any writes that Kvorum has taken since an earlier switch");
     }
     try {
       return EtcdWal.open(paths);

@@ -15,6 +15,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.proto.peer.AdoptionReport;
 import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.standby.FenceIds;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
@@ -96,6 +97,11 @@ record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements Auto
   }
 
   private static void checkNotCorrupt(Alarms alarms) throws IOException {
+    if (alarms.ofType(AlarmType.CORRUPT).stream()
+        .anyMatch(alarm -> FenceIds.isFence(alarm.getMemberID()))) {
+      throw new IOException(
+          "a standby has fenced it with a CORRUPT alarm; if that standby was promoted, this data is out of date, and must not take writes again");
+    }
     if (alarms.isActive(AlarmType.CORRUPT)) {
       throw new IOException("the CORRUPT alarm is active");
     }

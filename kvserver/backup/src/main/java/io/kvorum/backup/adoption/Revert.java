@@ -188,6 +188,11 @@ public final class Revert {
                   .formatted(backup.appliedEntry(), last)
               + " a backup here with 'kvorum snapshot save --data-dir', and revert all with that");
     }
+    if (files.revisionInPlace() > backup.file().latestRevision()) {
+      throw new DataDirectoryException(
+          "%s is at revision %d, and newer than the backup; mount the log volume that etcd has used with it, or restore that file with --skip-hash-check"
+              .formatted(files.member().resolve("snap/db"), files.revisionInPlace()));
+    }
     long requiredBytes = backup.file().bytes() + RESERVE_BYTES;
     long usableBytes = FileOperations.usableBytes(files.member());
     if (usableBytes < requiredBytes) {

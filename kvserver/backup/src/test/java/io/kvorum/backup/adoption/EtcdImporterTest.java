@@ -548,4 +548,21 @@ class EtcdImporterTest {
 
     assertThat(contents(path(""))).isEqualTo(before);
   }
+
+  @Test
+  void databaseUsedByEtcd_revertedAgainOnAnOlderLogVolume_changesNothing() throws Exception {
+    write();
+    adopt();
+    Path backup = backUp("backup");
+    Revert revert = new Revert(data, Optional.empty());
+    assertThat(revert.toBackup(backup)).isEqualTo(2);
+    Files.delete(path("snap/db"));
+    database.putNewKey(3, "newer", "").writeTo(path("snap/db"));
+    Files.move(path("wal").resolve(EtcdWal.FIRST_FILE), path("wal/kvorum.wal"));
+    Map<Path, Integer> before = contents(path(""));
+
+    assertThatThrownBy(() -> revert.toBackup(backup)).hasMessageContaining("newer than the backup");
+
+    assertThat(contents(path(""))).isEqualTo(before);
+  }
 }

@@ -47,10 +47,11 @@ final class StandbyCheck {
     if (status.getPhase() == Phase.STOPPED) {
       findings.add(
           Severity.CRITICAL,
-          "The standby has stopped following, and keeps its data of revision %d: %s."
-              .formatted(status.getRevision(), status.getStopReason()),
-          "If the standby has the right data, run `kvorum promote --force`. If the source has, save"
-              + " a backup of the standby, and create a new one from empty data directories.");
+          "The standby has stopped following, and keeps its data of revision %d: %s. It last matched the source at revision %d."
+              .formatted(
+                  status.getRevision(), status.getStopReason(), status.getVerifiedRevision()),
+          "Save a backup of the standby. If it has the right data, stop the source, and run `kvorum promote --force`."
+              + " If the source has, create a new standby from empty data directories.");
       return;
     }
     StandbyStatus.Progress progress = status.getProgress();
@@ -64,15 +65,21 @@ final class StandbyCheck {
       findings.add(
           Severity.WARNING,
           "The standby cannot be promoted: %s.".formatted(progress.getPromotionError()),
-          "If another cluster is taking the writes, this copy is out of date; create a standby of that cluster.");
+          "Resolve that. If another cluster has taken the source's place, create a standby of that one.");
     }
     if (status.getPhase() == Phase.COPYING) {
       findings.add(
           Severity.INFO,
           "The standby is copying a snapshot of its source, and serves no reads yet.",
           "Check again in a few minutes.");
-    } else if (status.hasProgress()) {
+    } else if (progress.getLagKnown()) {
       checkProgress(status, nowMillis, findings);
+    } else {
+      findings.add(
+          Severity.WARNING,
+          "The standby is at revision %d. Its lag is unknown, because it has not caught up since its last election."
+              .formatted(status.getRevision()),
+          "Check again in a few seconds.");
     }
   }
 
