@@ -275,6 +275,13 @@
             </exclusion>
           </exclusions>
         </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-simulation</artifactId>
+          <scope>test</scope>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>

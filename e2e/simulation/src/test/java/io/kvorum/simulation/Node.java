@@ -11,6 +11,7 @@ import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.StartupException;
+import io.kvorum.server.lifecycle.FailureKind;
 import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
@@ -20,9 +21,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// A host that runs a server, and restarts it whenever it exits, unless it is being held down.
 final class Node {
@@ -40,6 +43,7 @@ final class Node {
   private Optional<SimulatedProcess> process = Optional.empty();
   private Optional<KvorumServer> server = Optional.empty();
   private int holds;
+  private boolean mayRefuse;
 
   /// @param observers supplies the observer for each database that is opened
   Node(SimulatedHost host, TinyLimits limits, Supplier<Consumer<MemoryRows>> observers) {
@@ -70,6 +74,11 @@ final class Node {
   /// Returns the settings of the next start, which the caller can change.
   Map<String, String> settings() {
     return settings;
+  }
+
+  /// Lets the server exit with a diagnosis, as it should if its directory has been tampered with.
+  void allowRefusals() {
+    mayRefuse = true;
   }
 
   int leaderPriority() {
@@ -115,7 +124,9 @@ final class Node {
   private void exit(SimulatedProcess self, Throwable cause) {
     if (self.isAlive()) {
       scheduler.timeline().record("member exited", () -> ErrorMessages.of(cause));
-      if (StorageException.kindOf(cause) != StorageException.Kind.DISK_FULL) {
+      self.appendToLog(ErrorMessages.of(cause) + "; " + FailureKind.of(cause).remedy().orElse(""));
+      if (StorageException.kindOf(cause) != StorageException.Kind.DISK_FULL
+          && !(mayRefuse && isRefusal(cause))) {
         StringWriter trace = new StringWriter();
         cause.printStackTrace(new PrintWriter(trace));
         scheduler.timeline().print(trace::toString);
@@ -123,6 +134,12 @@ final class Node {
       }
       self.kill();
     }
+  }
+
+  private static boolean isRefusal(Throwable failure) {
+    return FailureKind.of(failure) != FailureKind.OTHER
+        || Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+            .allMatch(it -> it instanceof Exception && !(it instanceof RuntimeException));
   }
 
   /// Kills the server, and keeps it down until each hold is [released][#release].

@@ -1,7 +1,7 @@
 package io.kvorum.simulation;
 
 import io.kvorum.simulation.Simulation.Outcome;
-import io.kvorum.simulation.check.Violation;
+import io.kvorum.simulation.migration.MigrationRun;
 import java.io.BufferedOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +25,7 @@ final class SeedRunner {
 
   private static final int MAX_LOAD = 100;
 
+  private static final List<String> SCENARIOS = List.of("--standby", "--promotion", "--in-place");
   private static final List<String> OPTIONS =
       List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
@@ -64,19 +65,19 @@ final class SeedRunner {
   private final SortedMap<String, Long> counts = new TreeMap<>();
   private final List<Long> failedSeeds = new ArrayList<>();
   private final int load;
-  private final boolean isStandby;
+  private final String scenario;
   private Duration simulatedTime = Duration.ZERO;
   private long seeds;
   private long lastTrace;
 
-  private SeedRunner(int load, boolean isStandby) {
+  private SeedRunner(int load, String scenario) {
     this.load = load;
-    this.isStandby = isStandby;
+    this.scenario = scenario;
   }
 
   static void main(String[] allArguments) {
     String[] arguments =
-        Stream.of(allArguments).filter(it -> !it.equals("--standby")).toArray(String[]::new);
+        Stream.of(allArguments).filter(it -> !SCENARIOS.contains(it)).toArray(String[]::new);
     LogManager.getLogManager().reset(); // gRPC reports the channels of killed processes
     Map<String, Long> options = new HashMap<>();
     for (int i = 0; i < arguments.length; i += 2) {
@@ -91,7 +92,7 @@ final class SeedRunner {
     SeedRunner runner =
         new SeedRunner(
             Math.clamp(options.getOrDefault("--load", 1L), 1, MAX_LOAD),
-            arguments.length < allArguments.length);
+            Stream.of(allArguments).filter(SCENARIOS::contains).findFirst().orElse(""));
     boolean hasPassed =
         options.containsKey("--seed")
             ? runner.replay(options.get("--seed"))
@@ -127,7 +128,7 @@ final class SeedRunner {
                 Stream.of(Nemesis.Fault.values()),
                 Stream.of(Operator.Action.values()))
             .flatMap(events -> events.map(Object::toString))
-            .filter(event -> !isStandby && !counts.containsKey(event))
+            .filter(event -> scenario.isEmpty() && !counts.containsKey(event))
             .toList();
     unreached.forEach(event -> out.println("not reached: " + event));
     summarize();
@@ -145,7 +146,14 @@ final class SeedRunner {
         };
     watchdog.schedule(alarm, MAX_SEED_TIME.toMillis() * load);
     Outcome outcome =
-        isStandby ? StandbySimulation.run(seed, timeline) : Simulation.run(seed, load, timeline);
+        switch (scenario) {
+          case "--standby" -> StandbySimulation.run(seed, timeline);
+          case "--promotion" ->
+              MigrationSimulation.run(seed, MigrationRun.Method.PROMOTION, timeline);
+          case "--in-place" ->
+              MigrationSimulation.run(seed, MigrationRun.Method.IN_PLACE, timeline);
+          default -> Simulation.run(seed, load, timeline);
+        };
     alarm.cancel();
 
     seeds++;
@@ -161,10 +169,10 @@ final class SeedRunner {
         "seed %d failed at %.3f s: %s%n  replay: e2e/sim --seed %d %s%n",
         seed,
         time.toNanos() / 1e9,
-        failure instanceof Violation ? failure.getMessage() : failure,
+        failure instanceof AssertionError ? failure.getMessage() : failure,
         seed,
-        isStandby ? "--standby" : "--load " + load);
-    if (!(failure instanceof Violation)) {
+        scenario.isEmpty() ? "--load " + load : scenario);
+    if (!(failure instanceof AssertionError)) {
       failure.printStackTrace(out);
     }
     out.flush();

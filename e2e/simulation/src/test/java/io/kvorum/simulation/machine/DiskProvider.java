@@ -11,6 +11,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.OpenOption;
@@ -181,8 +182,12 @@ final class DiskProvider extends FileSystemProvider {
   }
 
   @Override
-  public void copy(Path source, Path target, CopyOption... options) {
-    throw SimulatedDisk.notSimulated();
+  public void copy(Path source, Path target, CopyOption... options) throws IOException {
+    if (disk.get(source).isDirectory) {
+      createDirectory(target);
+    } else {
+      Files.write(target, Files.readAllBytes(source), StandardOpenOption.CREATE_NEW);
+    }
   }
 
   @Override

@@ -97,4 +97,17 @@ final class Inode {
     copy.sync();
     return copy;
   }
+
+  /// Takes over the entries of another directory, recursively.
+  void merge(Inode other) {
+    other.entries.forEach(
+        (name, child) -> {
+          Inode own = entries.get(name);
+          if (own != null && own.isDirectory && child.isDirectory) {
+            own.merge(child);
+          } else {
+            entries.put(name, child);
+          }
+        });
+  }
 }

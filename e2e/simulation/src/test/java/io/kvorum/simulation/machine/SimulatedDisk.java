@@ -1,10 +1,13 @@
 package io.kvorum.simulation.machine;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.mvcc.rocks.CheckpointView;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.mvcc.rocks.StorageEngine;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
 import java.nio.file.NoSuchFileException;
@@ -50,6 +53,21 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
   /// Returns a copy of the disk as it is now, like a volume snapshot.
   public SimulatedDisk copy() {
     return new SimulatedDisk(root.copy());
+  }
+
+  /// Returns a copy of this disk, with the files of `other` unpacked over its own.
+  public SimulatedDisk overlaidWith(SimulatedDisk other) {
+    SimulatedDisk result = copy();
+    result.root.merge(other.root.copy());
+    return result;
+  }
+
+  /// Durably replaces the contents of a file, without letting any other thread run.
+  public void overwrite(Path file, byte[] contents) {
+    Inode inode = requireNonNull(find(file));
+    inode.truncate(0);
+    inode.write(ByteBuffer.wrap(contents), 0);
+    inode.sync();
   }
 
   /// Sets the source of the hooks for each database that is opened.

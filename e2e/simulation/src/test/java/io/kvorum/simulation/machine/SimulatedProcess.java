@@ -11,12 +11,15 @@ import org.jspecify.annotations.Nullable;
 /// that no `finally` block runs.
 public final class SimulatedProcess {
   private static final long MONITOR_POLL_NANOS = 5_000_000;
+  private static final long PAUSE_POLL_NANOS = 500_000_000;
+  private static final int MAX_LOG_CHARS = 10_000;
 
   private static @Nullable SimulatedProcess current;
 
   private final Scheduler scheduler = Scheduler.current();
   private final SimulatedHost host;
   private final List<SimulatedThread> monitorWaiters = new ArrayList<>();
+  private String log = "";
   private boolean isPollScheduled;
   private boolean isAlive = true;
   private long pausedUntilNanos;
@@ -36,6 +39,15 @@ public final class SimulatedProcess {
 
   public boolean isAlive() {
     return isAlive;
+  }
+
+  /// Returns the end of what the process has logged.
+  public String log() {
+    return log;
+  }
+
+  public void appendToLog(String line) {
+    log = log.substring(Math.max(0, log.length() - MAX_LOG_CHARS)) + line + "\n";
   }
 
   /// Starts a thread. An exception that it does not catch fails the run.
@@ -60,8 +72,9 @@ public final class SimulatedProcess {
     pausedUntilNanos = scheduler.nowNanos() + nanos;
   }
 
+  /// Returns how long to wait before asking again, since a pause can be cut short.
   long remainingPauseNanos() {
-    return pausedUntilNanos - scheduler.nowNanos();
+    return Math.min(pausedUntilNanos - scheduler.nowNanos(), PAUSE_POLL_NANOS);
   }
 
   /// Ends the process, as SIGKILL does. Its sockets are closed, and what it has written stays in

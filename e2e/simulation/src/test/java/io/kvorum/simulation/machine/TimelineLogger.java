@@ -59,6 +59,7 @@ final class TimelineLogger extends LegacyAbstractLogger implements LoggingEventA
     }
     Timeline timeline = Scheduler.current().timeline();
     timeline.count(message);
+    SimulatedProcess.current().appendToLog(message + " " + fields);
     timeline.print(
         () -> {
           StringWriter line = new StringWriter();
