@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class StandbyAgent implements Runnable {
   private static final Logger log = LoggerFactory.getLogger(StandbyAgent.class);
   private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
-  private static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
+  private static final Duration MAX_BACKOFF = MIN_BACKOFF.multipliedBy(16);
 
   private final Standby.Replication member;
   private final Optional<Discovery.ClientConfig> source;

@@ -6,6 +6,9 @@ import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.EtcdDatabase;
 import io.kvorum.backup.OfflineBackup;
 import io.kvorum.common.FileOperations;
+import io.kvorum.mvcc.CheckpointMetadata;
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
@@ -93,9 +96,24 @@ public final class Revert {
     }
   }
 
+  /// The store is ahead of the log if the log's volume has been rolled back.
   private EntryId lastEntry(StoreIdentity identity) throws IOException {
-    return SegmentedLog.readLast(
-        DirectoryFiles.openDirectory(files.wal()), identity.toLogIdentity());
+    EntryId logged =
+        SegmentedLog.readLast(DirectoryFiles.openDirectory(files.wal()), identity.toLogIdentity());
+    Path scratch = Files.createTempDirectory(files.member(), "inspecting-");
+    try {
+      CheckpointMetadata store =
+          CheckpointMetadata.inspect(DataDirectory.database(files.member()), scratch);
+      return Collections.max(
+          List.of(logged, new EntryId(store.appliedTerm(), store.appliedIndex())));
+    } catch (StoreOpenException | StorageException e) {
+      if (StorageException.kindOf(e) != StorageException.Kind.CORRUPTION) {
+        throw new IOException("cannot read the member's database", e);
+      }
+      return logged; // a damaged store has nothing to offer
+    } finally {
+      FileOperations.deleteTree(scratch);
+    }
   }
 
   /// Gives etcd the member's own state, provided that it is the only member.

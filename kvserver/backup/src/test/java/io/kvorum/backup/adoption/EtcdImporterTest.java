@@ -565,4 +565,18 @@ class EtcdImporterTest {
 
     assertThat(contents(path(""))).isEqualTo(before);
   }
+
+  @Test
+  void logOlderThanTheDatabase_reverted_refusesABackupThatMatchesTheLog() throws Exception {
+    write();
+    adopt();
+    Path backup = backUp("backup");
+    try (MvccStore store = MvccStore.open(path("db"), StoreOptions.defaults())) {
+      store.newBatch().commit(20, 3);
+    }
+    Revert revert = new Revert(data, Optional.empty());
+
+    assertThatThrownBy(() -> revert.toBackup(backup)).hasMessageContaining("entries up to 3/20");
+    assertThat(revert.tryCancelSwitch()).isFalse();
+  }
 }
