@@ -154,11 +154,11 @@ class RejectedMemberIT {
         .contains("[-]state failed: the member is rejected by its peers", "remove this member");
   }
 
-  private Path copyData(EmbeddedMember member) throws IOException {
+  private Path copyOf(Path original) throws IOException {
     Path copy = directory.resolve("old");
-    try (Stream<Path> files = Files.walk(member.data())) {
+    try (Stream<Path> files = Files.walk(original)) {
       for (Path file : files.toList()) {
-        Files.copy(file, copy.resolve(member.data().relativize(file)));
+        Files.copy(file, copy.resolve(original.relativize(file)));
       }
     }
     return copy;
@@ -175,7 +175,7 @@ class RejectedMemberIT {
   void rolledBackMember_restartedAgainAndAgain_staysRejectedUntilItsVolumeIsBack()
       throws Exception {
     runBothAndStop();
-    Path old = copyData(b);
+    Path old = copyOf(b.data());
     runBothAndStop();
     runBothAndStop();
     Path current = Files.move(b.data(), directory.resolve("current"));
@@ -206,7 +206,7 @@ class RejectedMemberIT {
     }
     var _ = awaitReadyz(a, 200, "ok");
     b.builder(cluster).start().close();
-    Path old = copyData(b);
+    Path old = copyOf(b.data());
     try (KvorumServer server = b.builder(cluster).start();
         RpcClient client = RpcClient.of(server.endpoints())) {
       IntStream.range(0, 5).forEach(_ -> client.kv().put("lost", "").join());
@@ -220,6 +220,23 @@ class RejectedMemberIT {
 
     b.builder(cluster).set("force-new-cluster", "true").start().close();
     b.builder(cluster).start().close();
+  }
+
+  @Test
+  void soleMemberThatHasNotFlushed_getsAnOlderLogVolume_startsOnlyIfForced() throws Exception {
+    Path wal = directory.resolve("wal");
+    KvorumServer.Builder member = a.builder(List.of(a)).set("wal-dir", wal.toString());
+    member.start().admin().crash();
+    Path old = copyOf(wal);
+    member.start().admin().crash();
+    FileOperations.deleteTree(wal);
+    Files.move(old, wal);
+
+    for (int starts = 0; starts < 2; starts++) {
+      assertThatThrownBy(member::start).hasMessageContaining("is from an earlier start");
+    }
+
+    member.set("force-new-cluster", "true").start().close();
   }
 
   @Test

@@ -202,6 +202,10 @@ public record BackupRestore(
             "the backup has keys of up to %d bytes; they are restored, but writing them again requires --max-key-bytes=%d on every member"
                 .formatted(keySizes.getMax(), keySizes.getMax()));
       }
+      if (new EtcdDatabase(backup).isFenced()) {
+        warnings.accept(
+            "a standby had fenced this cluster, and the restored one is not fenced; if that standby was promoted, it has newer data, and only one of them may take writes");
+      }
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
       ClusterState.bootstrap(

@@ -95,7 +95,8 @@ final class AdoptionPolicy {
       }
     }
     if (!obstacles.isEmpty() || voters.isEmpty()) {
-      obstacles.add("start Kvorum on every member's etcd directory, or start etcd here again");
+      obstacles.add(
+          "start Kvorum on every member's etcd directory, or, unless another member has completed or forced its switch, start etcd here again");
       return new Step.Wait(String.join("; ", obstacles));
     }
 
@@ -240,7 +241,7 @@ final class AdoptionPolicy {
     if (!isCovered || decision.getSource().getMemberId() == self.getMemberId()) {
       return new Step.Wait(
           "another member has already switched, and this directory has since been used by etcd or"
-              + " rolled back; either side can have writes that the other lacks, so copy all directories, keep the side that clients have used last, and replace the other members");
+              + " rolled back; either side can have writes that the other lacks, so copy all directories, keep the side that clients have used last, and replace the other members; if Kvorum has never served, revert those instead");
     }
     return new Step.Install(decision);
   }

@@ -84,11 +84,12 @@ final class FollowSession {
     long requestedNanos = now();
     ResponseHeader head = source.head();
     StandbyRecord record = steps.record();
+    if (head.getClusterId() == environment.clusterId()) { // as a cutover can make it
+      environment.lag().setUnreachable(true);
+      throw new StallException(
+          "--standby-of leads to the standby itself, or to a cluster with the same ID; for that, create the standby with another --initial-cluster-token");
+    }
     if (record.hasSnapshot() && head.getClusterId() != record.getSnapshot().getClusterId()) {
-      if (head.getClusterId() == environment.clusterId()) { // as a cutover can make it
-        environment.lag().setUnreachable(true);
-        throw new StallException("--standby-of leads to the standby itself");
-      }
       throw new SourceMismatchException(
           "the source is cluster %x instead of %x"
               .formatted(head.getClusterId(), record.getSnapshot().getClusterId()));

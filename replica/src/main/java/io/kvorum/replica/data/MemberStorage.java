@@ -93,8 +93,10 @@ public record MemberStorage(
       } else {
         forceNewCluster(directory, options, storeOptions);
         rollback.delete();
+        new LogEpochFile(directory).update(0);
       }
       rollback.checkAbsent();
+      new LogEpochFile(directory).check();
       return openFiles(directory, options, storeOptions);
     } catch (UnusableLogException
         | UnusableKnownPeersException
@@ -135,6 +137,7 @@ public record MemberStorage(
             ? bootstrap.get().initialize(directory, storeOptions, options.log())
             : StoreAndLog.open(directory, snapshotFiles, storeOptions, options.log());
     try {
+      new LogEpochFile(directory).update(storeAndLog.openedLog().recoveredLog().bootEpoch());
       snapshotFiles.deleteObsolete();
       MvccStore store = storeAndLog.store();
       return new MemberStorage(

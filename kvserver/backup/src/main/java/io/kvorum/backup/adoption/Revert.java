@@ -13,11 +13,13 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.LockedDirectory;
+import io.kvorum.replica.data.RollbackMarker;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.proto.peer.RevertRecord;
 import java.io.IOException;
@@ -96,8 +98,20 @@ public final class Revert {
     }
   }
 
+  /// A member that has forgotten entries must not count toward the quorum that accepts a backup.
+  private void checkNotRejected(StoreIdentity identity) throws IOException, DataDirectoryException {
+    KnownPeers peers =
+        KnownPeers.open(DirectoryFiles.openDirectory(files.member()), identity.storeUuid());
+    if (new RollbackMarker(files.dataDirectory()).exists()
+        || peers.all().values().stream().anyMatch(it -> it.rejectedEpoch().isPresent())) {
+      throw new DataDirectoryException(
+          "a peer has reported that this member's volume was rolled back; revert the other members, and replace this one once etcd is running");
+    }
+  }
+
   /// The store is ahead of the log if the log's volume has been rolled back.
-  private EntryId lastEntry(StoreIdentity identity) throws IOException {
+  private EntryId lastEntry(StoreIdentity identity) throws IOException, DataDirectoryException {
+    checkNotRejected(identity);
     EntryId logged =
         SegmentedLog.readLast(DirectoryFiles.openDirectory(files.wal()), identity.toLogIdentity());
     Path scratch = Files.createTempDirectory(files.member(), "inspecting-");
@@ -156,7 +170,7 @@ public final class Revert {
             .formatted(files.dataDirectory(), files.wal()));
   }
 
-  private RevertRecord describe(StoreIdentity identity) throws IOException {
+  private RevertRecord describe(StoreIdentity identity) throws IOException, DataDirectoryException {
     // Until its first snapshot arrives, the member's share of the adopted log is in etcd's files.
     EntryId last =
         Collections.max(

@@ -26,6 +26,7 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.RollbackMarker;
 import io.kvorum.replica.proto.peer.AdoptionDecision;
 import io.kvorum.replica.proto.peer.AdoptionReport;
 import io.kvorum.replica.proto.storage.Member;
@@ -578,5 +579,16 @@ class EtcdImporterTest {
 
     assertThatThrownBy(() -> revert.toBackup(backup)).hasMessageContaining("entries up to 3/20");
     assertThat(revert.tryCancelSwitch()).isFalse();
+  }
+
+  @Test
+  void memberKnownToBeRolledBack_reverted_acceptsNoBackup() throws Exception {
+    write();
+    adopt();
+    Path backup = backUp("backup");
+    new RollbackMarker(data).create();
+
+    assertThatThrownBy(() -> new Revert(data, Optional.empty()).toBackup(backup))
+        .hasMessageContaining("was rolled back");
   }
 }
