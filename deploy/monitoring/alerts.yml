@@ -300,12 +300,28 @@ groups:
           summary: 'The archive that {{ $labels.instance }} writes is {{ $value | humanizeDuration }} behind.'
           description: 'A restore would lose the writes of that period. "kvorum ctl doctor" and the log ("failed to write to the archive") give the reason.'
           runbook: docs/operate/runbooks.md#backups-fail
+      - alert: KvorumArchiveFailing
+        expr: kvorum_archive_failing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot use the archive, or finds no complete backup there.'
+          description: 'A restore may be impossible. "kvorum ctl doctor" gives the reason.'
+          runbook: docs/operate/runbooks.md#backups-fail
+      - alert: KvorumArchiveSettingsDiffer
+        expr: kvorum_archive_settings_mismatch == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} and its peers disagree about the archive.'
+          description: 'Under some leaders, nothing is archived. "kvorum ctl doctor" shows what each member has.'
+          runbook: docs/operate/runbooks.md#backups-fail
       - alert: KvorumArchiveGap
         expr: increase(kvorum_archive_gaps_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has dropped history before it could archive it.'
-          description: 'Some revisions cannot be restored. The member starts over with a new base backup. "kvorum snapshot list" shows what can be restored.'
+          summary: '{{ $labels.instance }} has found a gap in its archive.'
+          description: 'Objects or history are missing, or another cluster has written there. The member starts over with a new base backup. "kvorum snapshot list" shows what can be restored.'
           runbook: docs/operate/runbooks.md#the-archive-has-a-gap
       - alert: KvorumBackupOld
         expr: time() - kvorum_backup_last_success_timestamp_seconds > 3 * kvorum_backup_interval_seconds

@@ -25,7 +25,7 @@ storage:
 archive:
   # s3://bucket/prefix, or the path of a directory in extraVolumeMounts. If it is empty, each member gets a dedicated volume.
   url: ""
-  # The size of that volume, which needs room for `keep` + 1 copies of the store, and for all writes since the oldest of them.
+  # The size of that volume, which needs room for `keep` + 3 copies of the store, and for all writes since the oldest of them.
   # Kubernetes cannot add it to a running cluster, or remove it. Without a URL or a size, there are no backups.
   size: 16Gi
   # The public age keys to encrypt to.

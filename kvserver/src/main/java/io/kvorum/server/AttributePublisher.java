@@ -70,6 +70,8 @@ final class AttributePublisher {
                     .setMemberId(memberId)
                     .setIncarnationId(Incarnation.newId(new SecureRandom()))
                     .setName(config.identity().name())
+                    .setArchive(config.archive().map(it -> it.store().toString()).orElse(""))
+                    .setArchiveKeyId(config.archive().map(it -> it.keyId()).orElse(""))
                     .addAllClientUrls(
                         MemberIds.sortedUrls(config.identity().advertisedUrls().clientUrls()))),
         this::proposeVersionIfAbsent);

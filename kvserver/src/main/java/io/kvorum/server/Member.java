@@ -182,6 +182,8 @@ final class Member implements AutoCloseable {
       throw new StartupException(e);
     }
     resources.add(cluster.lessor);
+    var maintenance = new ScheduledMaintenance(components, this::isStoppingGracefully);
+    resources.add(maintenance::stop);
     resources.add(this::releaseClients);
     resources.add(() -> beginShutdown(cluster));
 
@@ -204,7 +206,7 @@ final class Member implements AutoCloseable {
     }
     recordFormation();
     startStandby(cluster.standby);
-    new ScheduledMaintenance(components, this::isStoppingGracefully).start();
+    maintenance.start();
     if (config.identity().discovery() instanceof Discovery.Join) {
       threads.scheduleAtFixedRate(
           TICK_MILLIS, now -> cluster.promoter.promoteSelf(now, cluster.validator));

@@ -26,6 +26,7 @@ import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.apply.Applier;
 import io.kvorum.replica.apply.ApplyLimits;
 import io.kvorum.replica.apply.ApplyListener;
@@ -294,6 +295,10 @@ final class Replica implements ServingState {
   @Override
   public boolean hasLeader() {
     return raft.status().leader().isPresent();
+  }
+
+  TermHistory history() {
+    return applier.history();
   }
 
   boolean isLeader() {

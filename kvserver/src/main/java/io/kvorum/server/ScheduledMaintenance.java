@@ -5,6 +5,7 @@ import static io.kvorum.server.MemberThreads.SLOW_TICK_MILLIS;
 import static io.kvorum.server.MemberThreads.TICK_MILLIS;
 import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
 
+import io.kvorum.backup.archive.ArchiveSettings;
 import io.kvorum.backup.archive.Archiver;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.replica.maintenance.AlarmDisarmer;
@@ -21,7 +22,7 @@ import java.util.function.BooleanSupplier;
 /// Runs a [Member]'s auto-compaction, its archive, and the recovery from a full store, if they are
 /// configured.
 final class ScheduledMaintenance {
-  private static final long ARCHIVE_FLUSH_SECONDS = 2;
+  private static final long ARCHIVE_FLUSH_SECONDS = 5;
 
   private final MemberComponents member;
   private final MemberConfig config;
@@ -29,6 +30,7 @@ final class ScheduledMaintenance {
   private final MemberThreads threads;
   private final Replica replica;
   private final BooleanSupplier isStoppingGracefully;
+  private volatile Optional<Archiver> archiver = Optional.empty();
 
   ScheduledMaintenance(MemberComponents member, BooleanSupplier isStoppingGracefully) {
     this.member = member;
@@ -41,6 +43,10 @@ final class ScheduledMaintenance {
 
   void start() {
     scheduleQuotaRecovery();
+    member
+        .host()
+        .metrics
+        .registerArchiveSettings(() -> archiveSettings().findMismatch().isPresent());
     config.archive().ifPresent(this::startArchiver);
     compactionPolicy()
         .ifPresent(
@@ -85,30 +91,39 @@ final class ScheduledMaintenance {
   }
 
   private void startArchiver(Archiver.Config archive) {
-    Archiver archiver =
+    Archiver started =
         new Archiver(
             archive.forMember(config.identity().name()),
             new Archiver.Sources(
                 store,
                 member.backups(),
                 replica.clusterState().incarnation(),
+                replica::history,
+                this::archiveSettings,
                 () ->
                     (replica.isLeader() || !archive.isShared())
-                        && !replica.clusterState().isCopying(),
+                        && !replica.clusterState().isCopying()
+                        && archiveSettings().isKnown(),
                 replica::hasLeader,
                 replica.reads()::whenReady,
                 member.storage().tempDirectory(),
                 threads.pools().backups(),
-                InstantSource.system()));
-    member.host().metrics.register(archiver);
-    threads.scheduleAtFixedRate(TICK_MILLIS, archiver::tick);
-    member.resources().add(() -> flushIfGraceful(archiver));
+                InstantSource.system(),
+                CLOCK));
+    member.host().metrics.register(started);
+    threads.scheduleAtFixedRate(TICK_MILLIS, started::tick);
+    archiver = Optional.of(started);
   }
 
-  /// The other members may be stopping too, so that no successor archives the last writes.
-  private void flushIfGraceful(Archiver archiver) {
-    if (isStoppingGracefully.getAsBoolean()) {
-      archiver.flush().completeOnTimeout(null, ARCHIVE_FLUSH_SECONDS, TimeUnit.SECONDS).join();
+  private ArchiveSettings archiveSettings() {
+    return new ArchiveSettings(replica.clusterState().membership());
+  }
+
+  /// Archives the last writes. The clients must have drained.
+  void stop() {
+    if (isStoppingGracefully.getAsBoolean() && !replica.clusterState().isCopying()) {
+      archiver.ifPresent(
+          it -> it.stop().completeOnTimeout(null, ARCHIVE_FLUSH_SECONDS, TimeUnit.SECONDS).join());
     }
   }
 

@@ -8,12 +8,15 @@ import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.command.Rpcs;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.etcd.Member;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -24,7 +27,10 @@ import picocli.CommandLine.Parameters;
     name = "purge",
     description =
         "Erase the history before a revision from every member's store. It cannot be undone.")
-final class PurgeCommand implements Runnable {
+final class PurgeCommand implements Callable<Integer> {
+  private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
   private final CommandContext context;
 
   @Parameters(
@@ -37,12 +43,17 @@ final class PurgeCommand implements Runnable {
       description = "Do not ask for confirmation.")
   private boolean confirmed;
 
+  @Option(
+      names = "--allow-archive-gap",
+      description = "Also purge history that has not been archived yet.")
+  private boolean allowsGap;
+
   PurgeCommand(CommandContext context) {
     this.context = context;
   }
 
   @Override
-  public void run() {
+  public Integer call() throws InterruptedException {
     if (target.equals(RevisionArgument.none())) {
       throw CommandException.badArguments("0 is not a revision; 0s keeps only the present");
     }
@@ -58,6 +69,9 @@ final class PurgeCommand implements Runnable {
       Confirmation.ask(context);
     }
 
+    if (!allowsGap) {
+      awaitArchived(client, revision);
+    }
     if (revision > bounds.getCompactRevision()) {
       compact(client, revision);
     }
@@ -77,6 +91,7 @@ final class PurgeCommand implements Runnable {
           * Backups, the archive, and snapshots of the members' volumes.
           * Each member's Raft log, until later writes have replaced its segments.
           * The directories stale-N and etcd-original in the members' data and log directories.
+          * The databases that repairs have kept, in member/damaged and member/repaired-TIME.
           * Standbys, mirrors, and the caches of clients.
           * Blocks that the file system has freed but not overwritten.
         If a credential has leaked, replace it.""");
@@ -85,6 +100,21 @@ final class PurgeCommand implements Runnable {
           "the data is still in the files of "
               + String.join(", ", pending)
               + "; repeat the command later");
+    }
+    return 0;
+  }
+
+  private static void awaitArchived(RpcClient client, long revision) throws InterruptedException {
+    for (long startNanos = System.nanoTime(); ; Thread.sleep(POLL_INTERVAL)) {
+      DoctorResponse report = await(client.admin().doctor());
+      if (!report.hasArchivedRevision() || report.getArchivedRevision() >= revision) {
+        return;
+      }
+      if (System.nanoTime() - startNanos > ARCHIVE_TIMEOUT.toNanos()) {
+        throw new CommandException(
+            "nothing was purged, because the archive has not reached revision %d; try again later, or add --allow-archive-gap"
+                .formatted(revision));
+      }
     }
   }
 

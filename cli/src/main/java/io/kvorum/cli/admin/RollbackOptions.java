@@ -92,7 +92,10 @@ final class RollbackOptions {
       RollbackRequest.Builder request,
       Wording wording) {
     RollbackPrinter printer = new RollbackPrinter(context, session.printer());
-    request.setSelector(selector.selector()).setIncludeLeased(includeLeased).setReportLimit(limit);
+    request
+        .mergeSelector(selector.selector())
+        .setIncludeLeased(includeLeased)
+        .setReportLimit(limit);
     RollbackResponse preview =
         source.rollback(
             request.setDryRun(true).build(), printer::addPreview, new CompletableFuture<>());
@@ -134,9 +137,7 @@ final class RollbackOptions {
     } catch (RpcException | CommandException e) {
       printer.printInterruption();
       printer.printCommand("To resume:", resume);
-      List<String> back =
-          List.of("rollback", "--to", Long.toString(preview.getHeader().getRevision()));
-      printer.printCommand("To undo what was written:", commandLine(back, selector.keyArguments()));
+      printUndo("To undo what is known to have been written:", printer);
       throw new CommandException(
           ExitCode.INTERRUPTED,
           e instanceof RpcException failure
@@ -149,13 +150,7 @@ final class RollbackOptions {
   private void report(RollbackResponse result, String resume, RollbackPrinter printer) {
     RollbackSummary summary = result.getSummary();
     printer.printResult();
-    if (result.getFirstWrittenRevision() > 0) {
-      var written =
-          new RevisionSpan(result.getFirstWrittenRevision(), result.getLastWrittenRevision());
-      printer.printCommand(
-          "To undo this:",
-          commandLine(List.of("undo", written.toString()), selector.keyArguments()));
-    }
+    printUndo("To undo this:", printer);
     if (summary.getState() == RollbackSummary.State.COMPACTED) {
       throw new CommandException(
           "revision %d is no longer kept; recover the remaining keys with 'rollback --backup'"
@@ -167,6 +162,16 @@ final class RollbackOptions {
           Humanize.count(summary.getConflicts(), "key") + " changed after the preview");
     }
     requireAllPermitted(summary);
+  }
+
+  /// Names each revision, because other clients can have written in between.
+  private void printUndo(String purpose, RollbackPrinter printer) {
+    List<Long> written = printer.writtenRevisions();
+    if (!written.isEmpty()) {
+      printer.printCommand(
+          purpose,
+          commandLine(List.of("undo", RevisionSpan.formatList(written)), selector.keyArguments()));
+    }
   }
 
   private static void requireAllPermitted(RollbackSummary summary) {

@@ -19,6 +19,7 @@ final class RollbackPrinter {
   private final CommandContext context;
   private final ResponsePrinter printer;
   private final List<RollbackAction> planned = new ArrayList<>();
+  private final List<Long> writtenRevisions = new ArrayList<>();
   private final TextTable conflicts;
   private RollbackSummary plan = RollbackSummary.getDefaultInstance();
   private RollbackSummary progress = RollbackSummary.getDefaultInstance();
@@ -139,6 +140,7 @@ final class RollbackPrinter {
     if (hasEnded) {
       return;
     }
+    writtenRevisions.addAll(response.getWrittenRevisionsList());
     long before = written(progress);
     progress = response.getSummary();
     if (printer.isJson()) {
@@ -214,6 +216,11 @@ final class RollbackPrinter {
     hasEnded = true;
     endProgressLine();
     context.warn("");
+  }
+
+  /// Returns the revisions that the rollback is known to have written.
+  synchronized List<Long> writtenRevisions() {
+    return List.copyOf(writtenRevisions);
   }
 
   void printCommand(String purpose, String command) {

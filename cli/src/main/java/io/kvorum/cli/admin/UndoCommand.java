@@ -1,5 +1,7 @@
 package io.kvorum.cli.admin;
 
+import static io.kvorum.cli.command.Rpcs.await;
+
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
@@ -9,10 +11,14 @@ import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.ShowRequest;
+import io.kvorum.proto.admin.Value;
 import io.kvorum.proto.admin.ValueOptions;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,13 +33,15 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
   private static final Pattern TERMINATING =
       Pattern.compile("(?m)^  deletionTimestamp: |\"deletionTimestamp\":\"");
 
+  private static final int MAX_LISTED_REVISIONS = 100_000;
+
   private final CommandContext context;
 
   @Parameters(
       arity = "0..1",
       paramLabel = "<revisions>",
       description =
-          "A revision (17) or a range (17..23). The default is the latest change to the selected keys or, with --namespace, its latest deletion.")
+          "A revision (17), a range (17..23), or a list of those (17,19..23). The default is the latest change to the selected keys or, with --namespace, its latest deletion.")
   private @Nullable String revisions;
 
   @Mixin private RollbackOptions options;
@@ -47,20 +55,28 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
   public void run() {
     AdminSession session = new AdminSession(context);
     Optional<ByteString> namespace = options.selector().namespaceKey();
-    RevisionSpan span;
-    if (revisions != null) {
-      span = RevisionSpan.parse(revisions);
-    } else {
-      span =
-          namespace.isPresent()
-              ? findDeletion(session, namespace.get())
-              : findLatestChange(session);
-    }
+    List<RevisionSpan> spans =
+        revisions != null
+            ? RevisionSpan.parseList(revisions)
+            : List.of(
+                namespace.isPresent()
+                    ? findDeletion(session, namespace.get())
+                    : findLatestChange(session));
     RollbackRequest.Builder request =
         RollbackRequest.newBuilder()
-            .setTo(RevisionSelector.newBuilder().setRevision(span.first() - 1))
-            .setBaseRevision(span.last())
+            .setTo(RevisionSelector.newBuilder().setRevision(spans.getFirst().first() - 1))
+            .setBaseRevision(spans.getLast().last())
             .setSkipChanged(true);
+    if (spans.size() > 1) {
+      if (spans.stream().mapToLong(it -> it.last() - it.first() + 1).sum() > MAX_LISTED_REVISIONS) {
+        throw CommandException.badArguments(
+            "a list can have at most " + MAX_LISTED_REVISIONS + " revisions");
+      }
+      spans.forEach(
+          it ->
+              LongStream.rangeClosed(it.first(), it.last())
+                  .forEach(request.getSelectorBuilder()::addRevisions));
+    }
     options.run(session, session, request, this);
   }
 
@@ -94,7 +110,24 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
               + Escaping.key(key)
               + "; see 'rollback --backup' for older ones");
     }
+    if (!isActive(session, key, deletion.first - 1)) {
+      throw new CommandException(
+          "cannot tell where the deletion began, because the Namespace object is encrypted or its history is incomplete; find its first revision with 'kvorum ctl history %s', and give the range FIRST..%d"
+              .formatted(Escaping.key(key), deletion.last));
+    }
     return new RevisionSpan(deletion.first, deletion.last);
+  }
+
+  /// Returns whether the namespace is known not to have been terminating at a revision.
+  private static boolean isActive(AdminSession session, ByteString key, long revision) {
+    ShowRequest request =
+        ShowRequest.newBuilder()
+            .setKey(key)
+            .setAt(RevisionSelector.newBuilder().setRevision(revision))
+            .setValues(ValueOptions.newBuilder().setMaxBytes(SecretsOption.MAX_VALUE_BYTES))
+            .build();
+    Value value = await(session.client().admin().show(request)).getVersion().getValue();
+    return value.hasKubernetes() && !TERMINATING.matcher(value.getContent().toStringUtf8()).find();
   }
 
   /// Finds the latest run of changes that belong to a deletion, given the newest first.
@@ -123,13 +156,13 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
     return "Undoing %s %s in %s"
         .formatted(
             span.first() == span.last() ? "revision" : "revisions",
-            span,
+            Objects.requireNonNullElse(revisions, span.toString()),
             options.selector().describe());
   }
 
   @Override
   public List<String> command(RollbackResponse preview) {
-    return List.of("undo", span(preview).toString());
+    return List.of("undo", Objects.requireNonNullElse(revisions, span(preview).toString()));
   }
 
   private static RevisionSpan span(RollbackResponse preview) {

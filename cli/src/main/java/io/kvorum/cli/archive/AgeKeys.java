@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Encrypts and decrypts in the age format, with X25519 keys. No message contains a key.
 final class AgeKeys {
@@ -33,21 +34,41 @@ final class AgeKeys {
                 .formatted(recipients.size() + 1));
       }
     }
-    return out -> {
+    return Encryption.to(
+        publicKeys,
+        out -> {
+          try {
+            synchronized (recipients) { // each has one key generator
+              return Channels.newOutputStream(
+                  new StandardEncryptingChannelFactory()
+                      .newEncryptingChannel(Channels.newChannel(out), recipients));
+            }
+          } catch (GeneralSecurityException e) {
+            throw new IOException("cannot encrypt", e);
+          }
+        });
+  }
+
+  /// Reads files in the format of `age-keygen`.
+  static Decryption decryptWith(List<Path> identityFiles) throws IOException {
+    List<RecipientStanzaReader> identities = new ArrayList<>();
+    for (Path file : identityFiles) {
+      identities.addAll(read(file));
+    }
+    return in -> {
       try {
-        synchronized (recipients) { // each has one key generator
-          return Channels.newOutputStream(
-              new StandardEncryptingChannelFactory()
-                  .newEncryptingChannel(Channels.newChannel(out), recipients));
-        }
-      } catch (GeneralSecurityException e) {
-        throw new IOException("cannot encrypt", e);
+        return Channels.newInputStream(
+            new StandardDecryptingChannelFactory()
+                .newDecryptingChannel(Channels.newChannel(in), identities));
+      } catch (GeneralSecurityException | IllegalArgumentException _) {
+        throw new IOException(
+            "it is not encrypted to any key in "
+                + identityFiles.stream().map(Path::toString).collect(Collectors.joining(" or ")));
       }
     };
   }
 
-  /// Reads a file in the format of `age-keygen`.
-  static Decryption decryptWith(Path identityFile) throws IOException {
+  private static List<RecipientStanzaReader> read(Path identityFile) throws IOException {
     List<RecipientStanzaReader> identities = new ArrayList<>();
     for (String line : Files.readAllLines(identityFile, StandardCharsets.ISO_8859_1)) {
       if (!line.isBlank() && !line.startsWith("#")) {
@@ -61,14 +82,6 @@ final class AgeKeys {
     if (identities.isEmpty()) {
       throw new IOException(identityFile + " has no private age key");
     }
-    return in -> {
-      try {
-        return Channels.newInputStream(
-            new StandardDecryptingChannelFactory()
-                .newDecryptingChannel(Channels.newChannel(in), identities));
-      } catch (GeneralSecurityException | IllegalArgumentException _) {
-        throw new IOException("it is not encrypted to any key in " + identityFile);
-      }
-    };
+    return identities;
   }
 }

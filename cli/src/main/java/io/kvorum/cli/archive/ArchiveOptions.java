@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options for reading an archive.
@@ -20,8 +19,8 @@ public final class ArchiveOptions {
   @Option(
       names = "--identity",
       paramLabel = "<file>",
-      description = "File with the private age key of an encrypted archive.")
-  private @Nullable Path identity;
+      description = "File with the private age key of an encrypted archive. Can be repeated.")
+  private List<Path> identities = new ArrayList<>();
 
   @Option(
       names = "--incarnation",
@@ -32,7 +31,7 @@ public final class ArchiveOptions {
   /// Returns the options as a user would type them.
   public List<String> toArguments() {
     List<String> words = new ArrayList<>();
-    if (identity != null) {
+    for (Path identity : identities) {
       words.addAll(List.of("--identity", identity.toString()));
     }
     if (!incarnation.isEmpty()) {
@@ -63,7 +62,7 @@ public final class ArchiveOptions {
   /// restore the highest revision.
   public OpenArchive open(String location) throws IOException {
     Optional<Decryption> keys =
-        identity == null ? Optional.empty() : Optional.of(AgeKeys.decryptWith(identity));
+        identities.isEmpty() ? Optional.empty() : Optional.of(AgeKeys.decryptWith(identities));
     ObjectStore store = openStore(location);
     List<Timeline> all = list(store);
     List<Timeline> selected =
@@ -72,16 +71,24 @@ public final class ArchiveOptions {
                 it ->
                     incarnation.isEmpty()
                         || incarnation.equals(it.name())
-                        || incarnation.equals(it.directory()))
+                        || incarnation.equals(it.fullName()))
             .toList();
     if (selected.stream().map(Timeline::name).distinct().count() != 1) {
       throw CommandException.badArguments(
           "choose an incarnation with --incarnation: %s; `kvorum snapshot list` describes them"
               .formatted(String.join(", ", all.stream().map(Timeline::name).distinct().toList())));
     }
+    Timeline longest =
+        Collections.max(selected, Comparator.comparingLong(Timeline::lastRestorableRevision));
+    if (selected.stream().anyMatch(it -> !it.equals(longest) && it.conflictsWith(longest))) {
+      throw CommandException.badArguments(
+          "these copies come from different clusters, so choose one with --incarnation: "
+              + String.join(", ", selected.stream().map(Timeline::fullName).toList()));
+    }
     return new OpenArchive(
         new ArchiveReader(store, new Zstandard(), keys),
-        Collections.max(selected, Comparator.comparingLong(Timeline::lastRestorableRevision)),
+        longest,
+        selected,
         all.stream().mapToLong(Timeline::lastRevision).max().orElseThrow());
   }
 }

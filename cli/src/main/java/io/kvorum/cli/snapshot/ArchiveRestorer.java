@@ -9,8 +9,16 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.server.config.GoDuration;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.Optional;
 
 /// Restores one point of an archive, and reports the progress.
 final class ArchiveRestorer implements ArchiveReader.Listener {
@@ -32,6 +40,35 @@ final class ArchiveRestorer implements ArchiveReader.Listener {
     return plan;
   }
 
+  /// Says which point has been selected, and how far that is from the time that was asked for.
+  void announce(Optional<Instant> wanted) throws IOException {
+    Optional<Instant> time = archive.reader().timeOf(plan);
+    context.warn(
+        "selected revision %s, %s"
+            .formatted(
+                plan.point(),
+                time.map(it -> describe(it, wanted))
+                    .orElse("whose time the archive does not record")));
+    if (wanted.isPresent() && plan.revision() == plan.timeline().lastRevision()) {
+      context.warn(
+          "Warning: the archive ends there. If the cluster took more writes before %s, they are missing."
+              .formatted(wanted.get()));
+    }
+  }
+
+  private static String describe(Instant time, Optional<Instant> wanted) {
+    Duration distance =
+        Duration.between(time, wanted.orElseGet(Instant::now)).truncatedTo(ChronoUnit.MILLIS);
+    return "of %s (%s local time), %s %s %s"
+        .formatted(
+            time,
+            time.atZone(ZoneId.systemDefault())
+                .format(DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss xxx", Locale.ROOT)),
+            GoDuration.format(distance.abs()),
+            distance.isNegative() ? "after" : "before",
+            wanted.isPresent() ? "the requested time" : "now");
+  }
+
   /// Returns the bump that leads to the revisions that other incarnations have not used.
   long bumpToUnusedRevisions() {
     return ArchiveRestore.roundUp(archive.highestRevision())
@@ -45,7 +82,7 @@ final class ArchiveRestorer implements ArchiveReader.Listener {
         "restoring revision %d of incarnation %s, from the base at revision %d and %d segments"
             .formatted(
                 plan.revision(),
-                plan.timeline().directory(),
+                plan.timeline().fullName(),
                 plan.base().revision(),
                 plan.segments().size()));
     return new ArchiveRestore(archive.reader(), plan, revisionBump, target)

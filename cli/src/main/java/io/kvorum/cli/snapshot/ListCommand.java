@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -31,19 +31,23 @@ final class ListCommand implements Callable<Integer> {
   }
 
   private void print(Timeline timeline) {
-    List<ArchiveObject> objects =
-        Stream.<ArchiveObject>concat(timeline.bases().stream(), timeline.segments().stream())
-            .toList();
+    List<ArchiveObject> objects = timeline.objects();
     context.println(
         "incarnation %s: bases %d, segments %d, %d MiB, %s"
             .formatted(
-                timeline.directory(),
+                timeline.fullName(),
                 timeline.bases().size(),
                 timeline.segments().size(),
                 Math.ceilDiv(objects.stream().mapToLong(it -> it.content().bytes()).sum(), 1 << 20),
-                objects.stream().allMatch(it -> it.content().isEncrypted())
-                    ? "encrypted"
-                    : "not encrypted"));
+                objects.stream()
+                    .map(ListCommand::describeEncryption)
+                    .distinct()
+                    .collect(Collectors.joining(", then "))));
+    if (!timeline.bases().isEmpty()) {
+      ArchiveObject.Base base = timeline.bases().getLast();
+      context.println("  latest base: %s, taken on %s".formatted(describe(base), base.host()));
+    }
+    timeline.truncated().forEach(it -> context.println("  truncated: " + it.name()));
     for (Timeline.Span span : timeline.spans()) {
       String last = span.last().equals(span.first()) ? "" : " to " + describe(span.last());
       context.println("  revision " + describe(span.first()) + last);
@@ -51,6 +55,12 @@ final class ListCommand implements Callable<Integer> {
         context.println("  gap: " + timeline.explainGap(span.last().revision()));
       }
     }
+  }
+
+  private static String describeEncryption(ArchiveObject object) {
+    return object.content().isEncrypted()
+        ? "encrypted to the recipients " + object.content().keyId()
+        : "not encrypted";
   }
 
   private static String describe(ArchiveObject object) {

@@ -8,12 +8,19 @@ import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.proto.admin.RevisionSelector;
 import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /// The options that select what to restore.
 final class RestorePoint {
@@ -28,8 +35,8 @@ final class RestorePoint {
   @Option(
       names = "--to-time",
       paramLabel = "<time>",
-      description = "Restore an archive as of a time (14:05 or RFC 3339) or an age (10m).")
-  private @Nullable RevisionArgument time;
+      description = "Restore an archive as of a time (RFC 3339) or an age (10m).")
+  private @Nullable String time;
 
   @Mixin private ArchiveOptions archive = new ArchiveOptions();
 
@@ -53,17 +60,56 @@ final class RestorePoint {
 
   /// Lists an archive, and resolves the point.
   ArchiveRestorer open(String location, CommandContext context) throws IOException {
-    if (time != null && (revision != null || time instanceof RevisionArgument.Revision)) {
-      throw CommandException.badArguments(
-          "give either a revision as --to-revision, or a time as --to-time");
+    Optional<Instant> wanted =
+        Optional.ofNullable(time).map(text -> parseTime(text, Clock.systemDefaultZone()));
+    if (wanted.isPresent() && revision != null) {
+      throw eitherRevisionOrTime();
     }
     OpenArchive opened = archive.open(location);
-    Timeline.Point point =
-        revision != null
-            ? parsePoint(revision)
-            : opened.resolve(
-                time == null ? RevisionSelector.getDefaultInstance() : time.selector());
-    return new ArchiveRestorer(opened, point, context);
+    RevisionSelector.Builder selector = RevisionSelector.newBuilder();
+    wanted.ifPresent(it -> selector.setTimeMillis(it.toEpochMilli()));
+    ArchiveRestorer restorer =
+        new ArchiveRestorer(
+            opened,
+            revision != null ? parsePoint(revision) : opened.resolve(selector.build()),
+            context);
+    restorer.announce(wanted);
+    return restorer;
+  }
+
+  /// `snapshot list` prints UTC, so a time without an offset is ambiguous in any other zone.
+  static Instant parseTime(String text, Clock clock) {
+    Instant local = toInstant(text, clock);
+    Instant utc = toInstant(text, Clock.fixed(clock.instant(), ZoneOffset.UTC));
+    if (Duration.between(local, utc).abs().toMinutes() > 0) {
+      throw CommandException.badArguments(
+          "--to-time needs a time zone: give %s for UTC, or %s for local time"
+              .formatted(
+                  utc,
+                  local.atZone(clock.getZone()).format(DateTimeFormatter.ISO_OFFSET_DATE_TIME)));
+    }
+    if (local.isAfter(clock.instant())) {
+      throw CommandException.badArguments(
+          "%s is in the future; omit --to-time to restore the latest write".formatted(local));
+    }
+    return local;
+  }
+
+  private static Instant toInstant(String text, Clock clock) {
+    try {
+      return switch (RevisionArgument.parse(text, () -> clock)) {
+        case RevisionArgument.Time(var instant) -> instant;
+        case RevisionArgument.Age(var age) -> clock.instant().minus(age);
+        case RevisionArgument.Revision _ -> throw eitherRevisionOrTime();
+      };
+    } catch (TypeConversionException e) {
+      throw CommandException.badArguments(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static CommandException eitherRevisionOrTime() {
+    return CommandException.badArguments(
+        "give either a revision as --to-revision, or a time as --to-time");
   }
 
   /// Returns whether every member would restore the same point.

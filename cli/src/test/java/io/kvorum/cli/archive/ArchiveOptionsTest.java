@@ -2,11 +2,13 @@ package io.kvorum.cli.archive;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.backup.archive.ArchiveObject;
 import io.kvorum.backup.archive.ArchiveObject.Base;
 import io.kvorum.backup.archive.ArchiveObject.Content;
 import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.backup.archive.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ArchiveOptionsTest {
   private static final String TIMELINE = "0000000000000001";
-  private static final Content CONTENT = new Content("a".repeat(64), false, false, 0);
+  private static final Content CONTENT = new Content("a".repeat(64), false, "", 0, 0);
 
   @TempDir private Path archive;
 
@@ -27,17 +29,31 @@ class ArchiveOptionsTest {
 
     OpenArchive opened = new ArchiveOptions().open(archive.toString());
 
-    assertThat(opened.timeline().directory()).isEqualTo("n2/" + TIMELINE);
+    assertThat(opened.timeline().fullName()).isEqualTo("n2/" + TIMELINE);
     assertThat(opened.highestRevision()).as("a bump must exceed it").isEqualTo(12);
   }
 
+  @Test
+  void open_copiesFromDifferentClusters_asksForOne() throws IOException {
+    add("n1", base(), segment(1, 5));
+    add("n2", base(), new Base(9, 0, "clone", new LogPosition(2, 2, 8, 9), CONTENT));
+
+    assertThatThrownBy(() -> new ArchiveOptions().open(archive.toString()))
+        .hasMessageContaining("different clusters");
+  }
+
   private static Base base() {
-    return new Base(1, 0, 1, CONTENT);
+    return new Base(1, 0, "host", new LogPosition(1, 1, 7, 1), CONTENT);
   }
 
   /// Returns a segment that starts a chain.
   private static Segment segment(long after, long revision) {
-    return new Segment(revision, revision, after, 0, 1, "0".repeat(16), CONTENT);
+    return new Segment(
+        revision,
+        0,
+        new ArchiveObject.Start(after, "0".repeat(16), 0, 0),
+        new LogPosition(1, 1, 7, revision),
+        CONTENT);
   }
 
   private void add(String member, ArchiveObject... objects) throws IOException {

@@ -35,8 +35,7 @@ class RollbackCommandTest {
   @BeforeEach
   void stubSuccess() {
     ctl.server.respond(AdminGrpc.getRevisionsMethod(), "revisions { revision: 17 }");
-    endWith(
-        "summary { state: COMPLETE restored: 300 } first_written_revision: 24 last_written_revision: 26");
+    endWith("summary { state: COMPLETE restored: 300 } written_revisions: [24, 25, 26, 30]");
   }
 
   @AfterEach
@@ -90,7 +89,7 @@ class RollbackCommandTest {
             "298 more",
             "skip (leased)  /app/lock",
             "Rolled back 300 keys",
-            "kvorum ctl undo 24..26 --prefix /app/\n");
+            "kvorum ctl undo 24..26,30 --prefix /app/\n");
     assertThat(runs())
         .extracting(run -> run.getTo().getRevision() + " from " + run.getBaseRevision())
         .containsExactly("17 from 23");
@@ -118,7 +117,9 @@ class RollbackCommandTest {
         "rollback --to 17 --author \"\"",
         "undo",
         "undo 1",
-        "undo 9..8"
+        "undo 9..8",
+        "undo 9,8",
+        "undo 2,4..999999999"
       })
   void vagueOrInvalidArguments_run_sendNoRollback(String commandLine) {
     assertThat(ctl.run(commandLine + " --yes").exitCode()).isEqualTo(ExitCode.BAD_ARGUMENTS);
@@ -136,7 +137,7 @@ class RollbackCommandTest {
     ctl.server.respond(AuthGrpc.getAuthenticateMethod(), "token: 't'");
     onRun(
         responses -> {
-          responses.onNext(response("summary { restored: 128 }"));
+          responses.onNext(response("summary { restored: 128 } written_revisions: 25"));
           responses.onError(Status.UNAVAILABLE.asException());
         });
 
@@ -147,6 +148,7 @@ class RollbackCommandTest {
     assertThat(result.stdout().toStringUtf8())
         .contains(
             "at least 128 of 300 keys",
+            " undo 25 --prefix /app/",
             "To resume:\n  kvorum ctl --endpoints=a:1,b:1 --user=ann rollback --to 17 --prefix /app/ --include-leased\n")
         .doesNotContain("secret");
     assertThat(runs()).hasSize(1);
@@ -159,8 +161,7 @@ class RollbackCommandTest {
     CtlResult result = ctl.run(ROLLBACK + " --yes");
 
     assertThat(result.exitCode()).isEqualTo(ExitCode.INTERRUPTED);
-    assertThat(result.stdout().toStringUtf8())
-        .contains("--to 17 --prefix /app/\n", "--to 23 --prefix /app/\n");
+    assertThat(result.stdout().toStringUtf8()).contains("--to 17 --prefix /app/\n");
   }
 
   @Test

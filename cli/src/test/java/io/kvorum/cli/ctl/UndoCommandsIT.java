@@ -7,6 +7,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.kvorum.cli.ctl.CtlFixture.CtlResult;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.RpcClient;
@@ -111,6 +112,32 @@ class UndoCommandsIT {
     assertThat(keyValues()).containsExactly(before.get(0), before.get(1), before.get(4));
   }
 
+  @Test
+  void listOfRevisions_undone_leavesThoseInBetweenAlone() {
+    put("/app/a", "mistake");
+    put("/app/b", "of another client");
+    put("/app/c", "of another client");
+    put("/app/c", "mistake");
+
+    output("undo 2,5 --yes");
+
+    assertThat(keyValues()).containsExactly("/app/b=of another client", "/app/c=of another client");
+  }
+
+  @Test
+  void encryptedNamespace_undone_failsAndWritesNothing() {
+    put("/registry/namespaces/shop", "k8s:enc:aescbc:v1:key1:active");
+    put("/registry/pods/shop/web", "running");
+    put("/registry/namespaces/shop", "k8s:enc:aescbc:v1:key1:terminating");
+    output("del /registry/pods/shop/web");
+    output("del /registry/namespaces/shop");
+
+    CtlResult result = ctl.run("undo --namespace shop --yes");
+
+    assertThat(result.stderr()).contains("cannot tell where the deletion began", "FIRST..6");
+    assertThat(keyValues()).isEmpty();
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -146,7 +173,8 @@ class UndoCommandsIT {
     put("/app/250", "new");
     IntStream.range(0, 70).forEach(i -> put("/app/260/" + i, "new"));
     put("/other", "new");
-    assertThat(output("purge 0s --yes")).contains("Rewrote the files", "Raft log");
+    assertThat(output("purge 0s --yes"))
+        .contains("Rewrote the files", "Raft log", "member/repaired-");
     assertThat(ctl.run("undo 203 --yes").stderr()).contains("has been compacted");
     String backup = " --backup " + file;
 

@@ -108,7 +108,7 @@ class WrongVolumeIT {
     try (Cluster cluster =
         Cluster.builder(directory)
             .size(1)
-            .flags("--archive=" + backups, "--archive-keep=1")
+            .flags("--archive=" + backups, "--archive-keep=1", "--archive-min-age=0")
             .start()) {
       ClusterMember member = cluster.member(0);
       await("a backup").until(() -> member.countLogLines("saved backup") == 1);

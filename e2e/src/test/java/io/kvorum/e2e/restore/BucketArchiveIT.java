@@ -10,6 +10,7 @@ import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.S3Server;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.Tmpfs;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.proxy.TcpProxy;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -192,7 +194,6 @@ class BucketArchiveIT {
     leader.start();
     assertThat(leader.process().awaitExit(Duration.ofMinutes(1))).isEqualTo(1);
     assertThat(leader.logFile()).content().contains("the backups in " + ARCHIVE);
-    leader.wipe();
 
     String incarnation =
         succeeded(snapshot("list", ARCHIVE)).replaceAll("(?s).*?([0-9a-f]{16}).*", "$1");
@@ -326,7 +327,8 @@ class BucketArchiveIT {
 
   @Test
   void baseLargerThanAPart_bucketHangs_writesGoOnAndItIsRestorable() throws Exception {
-    Cluster cluster = start(1, ARCHIVE, "--archive-base-interval=3s", "--archive-keep=1");
+    Cluster cluster =
+        start(1, ARCHIVE, "--archive-base-interval=3s", "--archive-keep=1", "--archive-min-age=0");
     ClusterMember member = cluster.member(0);
     s3.proxy().block(TcpProxy.Direction.FORWARD);
     long revision = 0;
@@ -342,7 +344,7 @@ class BucketArchiveIT {
     assertThat(
             run(ServerKind.ctlCommand(), "--endpoints=" + member.endpoint(), "doctor", "-w", "json")
                 .output())
-        .contains("Every write older than");
+        .contains("A restore would lose");
     cluster.stop();
 
     assertThat(succeeded(snapshot("verify", ARCHIVE, "--identity", identity)))
@@ -382,7 +384,7 @@ class BucketArchiveIT {
         base.toString(),
         objects.getFirst().toString());
     succeeded(snapshot("status", base));
-    assertThat(objects.getLast().toString()).endsWith(".pb.zst.age");
+    assertThat(objects.getLast().toString()).matches(".*\\.pb\\.zst\\.\\w{8}\\.age");
 
     Path data = directory.resolve("restored");
     assertThat(failed(snapshot("restore", archive, "--data-dir", data))).contains("--identity");
@@ -406,7 +408,11 @@ class BucketArchiveIT {
             "restore",
             archive,
             "--identity",
+            directory.resolve("wrong.txt"),
+            "--identity",
             identity,
+            "--identity",
+            directory.resolve("wrong.txt"),
             "--to-time",
             beforeTheMistake,
             "--output",
@@ -451,6 +457,74 @@ class BucketArchiveIT {
     cluster.stop();
 
     assertThat(succeeded(snapshot("list", ARCHIVE))).contains(" to " + revision + " (");
+  }
+
+  @Test
+  void allMembersStopAtOnceUnderLoad_archive_hasEveryAcknowledgedWrite() throws Exception {
+    Cluster cluster = start(3, ARCHIVE, "--archive-interval=10m");
+    AtomicLong acknowledged = new AtomicLong();
+    for (ClusterMember member : cluster.members()) {
+      var _ =
+          CompletableFuture.runAsync(
+              () -> {
+                while (true) {
+                  acknowledged.accumulateAndGet(put(member, "key", bytes("v")), Math::max);
+                }
+              },
+              Thread.ofVirtual()::start);
+    }
+    await("load").until(() -> acknowledged.get() > 300);
+
+    cluster
+        .members()
+        .forEach(it -> ProcessHandle.of(it.process().pid()).ifPresent(ProcessHandle::destroy));
+    cluster.stop();
+
+    succeeded(snapshot("verify", ARCHIVE, "--identity", identity, "--to-revision", acknowledged));
+  }
+
+  @Test
+  void leaderWithoutAnArchive_doctorAndMetrics_reportIt() throws Exception {
+    Cluster cluster = start(3, ARCHIVE);
+    ClusterMember member = cluster.followers().getFirst();
+
+    member.restart("--archive=");
+    cluster.transferLeadership(member);
+
+    assertThat(
+            failed(
+                run(
+                    ServerKind.ctlCommand(),
+                    "--endpoints=" + member.endpoint(),
+                    "doctor",
+                    "-w",
+                    "json")))
+        .contains(member.name() + " has no archive");
+    assertThat(member.process().metric("kvorum_archive_settings_mismatch")).isOne();
+  }
+
+  @Test
+  void directoryRunsOutOfSpace_baseFails_noneIsDeleted() throws Exception {
+    Path archive = Files.createDirectory(directory.resolve("archive"));
+    opened.add(Tmpfs.mount(archive, 270));
+    ClusterMember member =
+        start(1, archive.toString(), "--archive-base-interval=1s", "--archive-min-age=0").member(0);
+
+    var _ = put(member, "key", ByteString.copyFrom(new byte[1 << 20]));
+
+    await("a failure").until(() -> member.countLogLines("failed to write to the archive") > 0);
+    assertThat(succeeded(snapshot("list", archive))).contains("revision 1 (");
+  }
+
+  @Test
+  void unarchivedHistory_purged_isKeptUnlessAGapIsAllowed() throws Exception {
+    ClusterMember member = start(1, ARCHIVE, "--archive-interval=10m").member(0);
+    var _ = put(member, "key", bytes("v"));
+    List<String> purge = ServerKind.ctlCommand();
+    purge.addAll(List.of("--endpoints=" + member.endpoint(), "purge", "0s", "--yes"));
+
+    assertThat(failed(run(purge))).contains("nothing was purged");
+    succeeded(run(purge, "--allow-archive-gap"));
   }
 
   @Test

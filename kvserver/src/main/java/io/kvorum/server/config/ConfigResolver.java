@@ -110,7 +110,8 @@ record ConfigResolver(SettingValues settings) {
                   .map(provider::encryptTo),
               settings.get(Settings.ARCHIVE_INTERVAL),
               settings.get(Settings.ARCHIVE_BASE_INTERVAL),
-              settings.get(Settings.ARCHIVE_KEEP)));
+              settings.get(Settings.ARCHIVE_KEEP),
+              settings.get(Settings.ARCHIVE_MIN_AGE)));
     } catch (IllegalArgumentException e) {
       throw new ConfigException("invalid --archive or --archive-recipients: " + e.getMessage());
     }

@@ -99,7 +99,10 @@ public record MemberConfig(
     long quotaBytes = quotaBytes().orElse(StorageQuota.DEFAULT_BYTES);
     long maxBytes = get(Settings.UNDO_WINDOW_BYTES);
     return new UndoWindowTrimmer.Limits(
-        get(Settings.UNDO_WINDOW), maxBytes < 0 ? quotaBytes : maxBytes, quotaBytes);
+        get(Settings.UNDO_WINDOW),
+        maxBytes < 0 ? quotaBytes : maxBytes,
+        quotaBytes,
+        storeBytes -> archive().isPresent() ? Archiver.baseSpaceBytes(storeBytes) : 0);
   }
 
   /// Returns the limits that follow from `--max-request-bytes`, lowered to what the heap supports.

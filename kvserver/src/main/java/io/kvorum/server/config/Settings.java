@@ -624,6 +624,12 @@ public final class Settings {
           COUNT.positive(),
           "24",
           "Number of base backups to retain, with the changes since the oldest.");
+  public static final Setting<Duration> ARCHIVE_MIN_AGE =
+      KVORUM.add(
+          "archive-min-age",
+          DURATION.nonNegative(),
+          "6h0m0s",
+          "Time for which a base backup must have existed before the objects that precede it are deleted.");
   public static final Setting<Optional<Path>> AUDIT_LOG =
       KVORUM.add(
           "audit-log",

@@ -487,9 +487,25 @@ public final class ServerMetrics {
         endpoint);
   }
 
+  /// Registers the metric that even a member without an archive has.
+  public void registerArchiveSettings(BooleanSupplier isMismatched) {
+    memberMeters.gauge(
+        "kvorum_archive_settings_mismatch",
+        "1 if the members disagree about the archive's location or recipients.",
+        () -> isMismatched.getAsBoolean() ? 1 : 0);
+  }
+
   /// Registers the metrics of the archive. Only its writer knows its contents.
   public void register(Archiver archiver) {
     health.register(archiver);
+    memberMeters.gauge(
+        "kvorum_archive_failing",
+        "1 if the member cannot use the archive, or writes it and has not found it restorable.",
+        () ->
+            archiver.error().isEmpty()
+                    && archiver.status().map(Archiver.Status::isRestorable).orElse(true)
+                ? 0
+                : 1);
     memberMeters.gauge(
         "kvorum_archive_interval_seconds",
         "Interval between uploads of changes, or 0 if there are none.",

@@ -5,6 +5,7 @@ import io.kvorum.common.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
@@ -51,6 +52,7 @@ public final class RestoreStagingArea implements AutoCloseable {
       throws IOException, DataDirectoryException {
     Path staging = dataDirectory.resolve(NAME);
     boolean isNew = !FileOperations.exists(dataDirectory);
+    deleteIfUnused(dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY));
     if (!isNew && !containsOnly(dataDirectory, List.of(NAME))) {
       throw new DataDirectoryException(
           "data-dir \"" + dataDirectory + "\" not empty or could not be read");
@@ -69,6 +71,22 @@ public final class RestoreStagingArea implements AutoCloseable {
     } catch (Throwable failure) {
       stagingArea.close();
       throw failure;
+    }
+  }
+
+  /// Deletes what a member leaves when it refuses to start on an empty volume. Nothing is deleted
+  /// recursively, in case another volume is mounted meanwhile.
+  private static void deleteIfUnused(Path member) throws IOException, DataDirectoryException {
+    Path wal = member.resolve("wal");
+    if (Files.isDirectory(member, LinkOption.NOFOLLOW_LINKS)
+        && containsOnly(member, List.of(DataDirectory.LOCK, "wal"))
+        && (!FileOperations.exists(wal) || containsOnly(wal, List.of()))) {
+      FileChannel lock = DataDirectory.lock(member.resolve(DataDirectory.LOCK));
+      try (lock) {
+        Files.deleteIfExists(wal);
+        Files.delete(member.resolve(DataDirectory.LOCK));
+      }
+      Files.delete(member);
     }
   }
 

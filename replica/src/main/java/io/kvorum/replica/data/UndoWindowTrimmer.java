@@ -12,6 +12,7 @@ import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /// Keeps this member's [UndoWindow] within its duration and size, and gives it up before the disk
@@ -27,9 +28,6 @@ public final class UndoWindowTrimmer {
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
-  /// The time that a trim gets to free disk space, before more is given up.
-  private static final Duration DISK_INTERVAL = Duration.ofSeconds(10);
-
   /// A hold lasts between one and two of these.
   private static final Duration HOLD_INTERVAL = Duration.ofMinutes(1);
 
@@ -38,17 +36,20 @@ public final class UndoWindowTrimmer {
   private final Supplier<DiskSpace> disk;
   private final InstantSource clock;
   private final Executor executor;
+  private final ExpiryClock expiry;
   private CompletableFuture<Void> pending = CompletableFuture.completedFuture(null);
   private long lastTrimNanos;
   private long lastHoldNanos;
-  private boolean wasNearlyFull;
+  private boolean wasOutOfSpace;
   private volatile Start start = new Start(0, 0);
   private volatile Limit limit = Limit.TIME;
 
   /// The configured extent of the window.
   ///
   /// @param holdBytes by how much a running rollback can exceed `maxBytes`
-  public record Limits(Duration duration, long maxBytes, long holdBytes) {
+  /// @param backupBytes the disk space to leave for a backup, given the size of the store
+  public record Limits(
+      Duration duration, long maxBytes, long holdBytes, LongUnaryOperator backupBytes) {
     public boolean isEnabled() {
       return duration.isPositive() && maxBytes > 0;
     }
@@ -70,6 +71,7 @@ public final class UndoWindowTrimmer {
     this.disk = disk;
     this.clock = clock;
     this.executor = executor;
+    this.expiry = new ExpiryClock(clock, limits.duration());
     this.lastTrimNanos = nowNanos - MAX_INTERVAL.toNanos();
     this.lastHoldNanos = nowNanos;
   }
@@ -84,17 +86,17 @@ public final class UndoWindowTrimmer {
       lastHoldNanos = nowNanos;
       store.undoWindow().expireHolds();
     }
-    DiskSpace space = disk.get();
-    if (isDue(Duration.ofNanos(nowNanos - lastTrimNanos), space)) {
+    long diskBytes = diskLimitBytes();
+    if (isDue(Duration.ofNanos(nowNanos - lastTrimNanos), diskBytes)) {
       lastTrimNanos = nowNanos;
-      wasNearlyFull = space.isNearlyFull();
-      run(txn -> trim(txn, space));
+      wasOutOfSpace = diskBytes == 0;
+      run(txn -> trim(txn, diskBytes, expiry.millis(nowNanos, timeOf(txn, txn.currentRevision()))));
     } else if (start.revision() != oldest() && store.currentRevision() > oldest()) {
       run(this::readStart);
     }
   }
 
-  private boolean isDue(Duration elapsed, DiskSpace space) {
+  private boolean isDue(Duration elapsed, long diskBytes) {
     if (elapsed.compareTo(MIN_INTERVAL) < 0) {
       return false;
     }
@@ -102,14 +104,22 @@ public final class UndoWindowTrimmer {
         || (limits.isEnabled()
             && elapsed.compareTo(limits.duration().dividedBy(SLACK_DIVISOR)) >= 0)
         || store.undoWindow().bytes() > (limits.isEnabled() ? limits.maxBytes() : 0)
-        || space.isNearlyFull() != wasNearlyFull
-        || (shortfallBytes(space) > 0 && elapsed.compareTo(DISK_INTERVAL) >= 0);
+        || store.undoWindow().bytes() > diskBytes
+        || (diskBytes == 0) != wasOutOfSpace;
   }
 
-  /// The window shrinks from one and a half times the reserve, so that it is gone before writes are
-  /// rejected.
-  private static long shortfallBytes(DiskSpace space) {
-    return Math.max(0, space.reserveBytes() + space.reserveBytes() / 2 - space.freeBytes());
+  /// The window may take half of the space that nothing else needs. The other half absorbs the
+  /// writes that arrive while a trim is being reclaimed.
+  private long diskLimitBytes() {
+    DiskSpace space = disk.get();
+    if (!space.isKnown()) {
+      return ALL;
+    }
+    long neededBytes =
+        space.reserveBytes() * 3 / 2 + limits.backupBytes().applyAsLong(store.sizeBytes());
+    return space.isNearlyFull()
+        ? 0
+        : Math.max(0, space.freeBytes() - neededBytes + store.undoWindow().bytes()) / 2;
   }
 
   private void run(Consumer<ReadTxn> task) {
@@ -125,21 +135,19 @@ public final class UndoWindowTrimmer {
             executor);
   }
 
-  private void trim(ReadTxn txn, DiskSpace space) {
+  private void trim(ReadTxn txn, long diskBytes, long nowMillis) {
     UndoWindow window = store.undoWindow();
-    long shortfall = shortfallBytes(space);
     long byDisk = -1;
-    if (shortfall > 0) {
-      byDisk =
-          space.isNearlyFull() || shortfall >= window.bytes()
-              ? ALL
-              : txn.undoWindowStartFor(window.bytes() - shortfall);
+    if (diskBytes == 0) {
+      byDisk = ALL;
+    } else if (window.bytes() > diskBytes) {
+      byDisk = txn.undoWindowStartFor(diskBytes - diskBytes / SLACK_DIVISOR);
     }
     long maxBytes = limits.isEnabled() ? limits.maxBytes() : 0;
     long byHolds = txn.undoWindowStartFor(maxBytes + Math.min(limits.holdBytes(), ALL - maxBytes));
     long wanted = ALL;
     if (limits.isEnabled()) {
-      long byTime = lastRevisionAt(txn, clock.millis() - limits.duration().toMillis());
+      long byTime = lastRevisionAt(txn, nowMillis - limits.duration().toMillis());
       long bySize =
           window.bytes() > maxBytes
               ? txn.undoWindowStartFor(maxBytes - maxBytes / SLACK_DIVISOR)

@@ -64,6 +64,8 @@ public final class MembershipCommands {
                     with(
                         member.toBuilder()
                             .setName(attributes.getName())
+                            .setArchive(attributes.getArchive())
+                            .setArchiveKeyId(attributes.getArchiveKeyId())
                             .clearClientUrls()
                             .addAllClientUrls(attributes.getClientUrlsList())
                             .build()),

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The store has one change per minute in revisions 2 to 101, each of which replaces 1,000 bytes,
 /// and is compacted at the last one.
@@ -26,6 +28,8 @@ class UndoWindowTrimmerTest {
 
   private MvccStore store;
   private DiskSpace disk = new DiskSpace(10 * RESERVE_BYTES, RESERVE_BYTES, false);
+  private long backupBytes;
+  private Duration clockError = Duration.ZERO;
   private Duration now = Duration.ofMinutes(101);
 
   @BeforeEach
@@ -52,9 +56,9 @@ class UndoWindowTrimmerTest {
   private UndoWindowTrimmer trimmer(Duration duration, long maxBytes) {
     return new UndoWindowTrimmer(
         store,
-        new UndoWindowTrimmer.Limits(duration, maxBytes, 20 * VERSION_BYTES),
+        new UndoWindowTrimmer.Limits(duration, maxBytes, 20 * VERSION_BYTES, _ -> backupBytes),
         () -> disk,
-        () -> Instant.EPOCH.plus(now),
+        () -> Instant.EPOCH.plus(now).plus(clockError),
         Runnable::run,
         now.toNanos());
   }
@@ -81,6 +85,8 @@ class UndoWindowTrimmerTest {
 
   @Test
   void laterWritesFromASlowClock_trimmed_doNotExpireTheEarlierOnes() {
+    UndoWindowTrimmer trimmer = trimmer(Duration.ofMinutes(30), Long.MAX_VALUE);
+    assertThat(startAfter(Duration.ZERO, trimmer)).isEqualTo(71);
     ApplyBatch batch = store.newBatch();
     for (int i = 0; i < 200; i++) {
       WriteTxn txn = batch.beginWrite(new RevisionMetadata(1, "", RevisionMetadata.Cause.REQUEST));
@@ -89,8 +95,7 @@ class UndoWindowTrimmerTest {
     }
     batch.commit(1, 1);
 
-    assertThat(startAfter(Duration.ZERO, trimmer(Duration.ofMinutes(30), Long.MAX_VALUE)))
-        .isEqualTo(71);
+    assertThat(startAfter(Duration.ofMinutes(5), trimmer)).isEqualTo(76);
   }
 
   @Test
@@ -118,10 +123,31 @@ class UndoWindowTrimmerTest {
     assertThat(startAfter(Duration.ZERO, trimmer)).isEqualTo(1);
 
     disk = new DiskSpace(RESERVE_BYTES * 3 / 2 - 10 * VERSION_BYTES, RESERVE_BYTES, false);
-    assertThat(startAfter(Duration.ofSeconds(10), trimmer)).isEqualTo(12);
+    assertThat(startAfter(Duration.ofSeconds(1), trimmer)).isEqualTo(60);
 
     disk = new DiskSpace(RESERVE_BYTES - 1, RESERVE_BYTES, true);
     assertThat(startAfter(Duration.ofSeconds(1), trimmer)).isEqualTo(101);
     assertThat(trimmer.report().getLimit()).isEqualTo(Limit.DISK);
+  }
+
+  @Test
+  void backup_needsTheSpace_getsItFromTheWindow() {
+    backupBytes = disk.freeBytes();
+
+    assertThat(startAfter(Duration.ZERO, trimmer(DAY, Long.MAX_VALUE))).isEqualTo(101);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clock_jumpsForward_expiresNothingEarly(boolean isRunning) {
+    UndoWindowTrimmer trimmer = trimmer(DAY, Long.MAX_VALUE);
+    if (isRunning) {
+      assertThat(startAfter(Duration.ZERO, trimmer)).isEqualTo(1);
+    }
+
+    clockError = DAY.multipliedBy(365);
+
+    assertThat(startAfter(Duration.ofHours(1), trimmer)).isEqualTo(1);
+    assertThat(startAfter(DAY, trimmer)).isEqualTo(101);
   }
 }

@@ -1,6 +1,8 @@
 package io.kvorum.backup.archive;
 
+import java.util.HexFormat;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -8,7 +10,6 @@ import java.util.regex.Pattern;
 /// A base or a segment, as its name describes it (spec/archive.md §1). Names sort by revision.
 public sealed interface ArchiveObject {
   String COMPRESSED_SUFFIX = ".zst";
-  String ENCRYPTED_SUFFIX = ".age";
 
   /// Returns the name within the timeline.
   String name();
@@ -19,84 +20,108 @@ public sealed interface ArchiveObject {
   /// Returns milliseconds since the Unix epoch, or 0 if that is unknown.
   long timeMillis();
 
+  LogPosition position();
+
   Content content();
 
   /// The stored bytes.
   ///
   /// @param checksum their SHA-256, in hexadecimal
-  record Content(String checksum, boolean isCompressed, boolean isEncrypted, long bytes) {
-    private String toSuffix(String extension) {
-      return checksum
-          + extension
-          + (isCompressed ? COMPRESSED_SUFFIX : "")
-          + (isEncrypted ? ENCRYPTED_SUFFIX : "");
+  /// @param keyId the [Encryption#keyId], or empty if they are not encrypted
+  /// @param rawBytes the size before compression and encryption
+  record Content(String checksum, boolean isCompressed, String keyId, long bytes, long rawBytes) {
+    /// The end of every name, from the position on.
+    private static final String PATTERN =
+        "-t(?<term>\\d{1,18})\\.(?<start>\\d{1,18})\\.(?<crc>[0-9a-f]{8})-i(?<index>\\d{1,18})"
+            + "-(?<raw>\\d{1,15})-(?<bytes>\\d{1,15})-(?<checksum>[0-9a-f]{64})"
+            + "\\.(?:db|pb(?<zst>\\.zst)?)(?:\\.(?<key>[0-9a-f]{8})\\.age)?";
+
+    public boolean isEncrypted() {
+      return !keyId.isEmpty();
     }
 
-    private static Content of(Matcher name, long bytes) {
+    private String toSuffix(String extension) {
+      return rawBytes
+          + "-"
+          + bytes
+          + "-"
+          + checksum
+          + extension
+          + (isCompressed ? COMPRESSED_SUFFIX : "")
+          + (isEncrypted() ? "." + keyId + ".age" : "");
+    }
+
+    private static Content of(Matcher name) {
       return new Content(
           name.group("checksum"),
-          name.group().contains(COMPRESSED_SUFFIX),
-          name.group("encrypted") != null,
-          bytes);
+          name.group("zst") != null,
+          Objects.toString(name.group("key"), ""),
+          number(name, "bytes"),
+          number(name, "raw"));
     }
   }
 
   /// A backup.
   ///
   /// @param timeMillis when it was taken
-  record Base(long revision, long timeMillis, long term, Content content) implements ArchiveObject {
+  /// @param host the name and address of the machine that took it
+  record Base(long revision, long timeMillis, String host, LogPosition position, Content content)
+      implements ArchiveObject {
     static final String DIRECTORY = "bases/";
     private static final Pattern NAME =
         Pattern.compile(
             DIRECTORY
-                + "([0-8]\\d{18})-(\\d{1,15})-t(\\d{1,18})-(?<checksum>[0-9a-f]{64})\\.db(?<encrypted>\\.age)?");
+                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<host>[\\w.-]+)"
+                + Content.PATTERN);
 
     @Override
     public String name() {
       return String.format(
           Locale.ROOT,
-          "%s%019d-%d-t%d-%s",
+          "%s%019d-%d-%s-%s-%s",
           DIRECTORY,
           revision,
           timeMillis,
-          term,
+          host,
+          position,
           content.toSuffix(".db"));
     }
   }
 
+  /// Where a segment begins.
+  ///
+  /// @param parent the [Segment#id] of its predecessor, or [Segment#NO_PARENT] if it starts a chain
+  /// @param index the predecessor's log index, or 0
+  /// @param timeMillis when the writer last saw the store at `revision`, or 0
+  record Start(long revision, String parent, long index, long timeMillis) {}
+
   /// The revisions `(after, revision]`, of which there can be none.
   ///
-  /// @param sequence one more than that of its predecessor
-  /// @param timeMillis the time of `revision`, or, if it [is an addendum][#isAddendum], when it was
-  ///   written
-  /// @param parent the [#id] of its predecessor, or [#NO_PARENT] if it starts a chain
-  record Segment(
-      long revision,
-      long sequence,
-      long after,
-      long timeMillis,
-      long term,
-      String parent,
-      Content content)
+  /// @param timeMillis the latest time of its revisions, or, if it [is an addendum][#isAddendum],
+  ///   when it was written
+  record Segment(long revision, long timeMillis, Start start, LogPosition position, Content content)
       implements ArchiveObject {
     static final String DIRECTORY = "changes/";
     static final String NO_PARENT = "0".repeat(16);
     private static final Pattern NAME =
         Pattern.compile(
             DIRECTORY
-                + "([0-8]\\d{18})-(\\d{12})-([0-8]\\d{18}|\\d{1,18})-(\\d{1,15})-t(\\d{1,18})-([0-9a-f]{16})-(?<checksum>[0-9a-f]{64})\\.pb(?:\\.zst)?(?<encrypted>\\.age)?");
+                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<after>[0-8]\\d{18}|\\d{1,18})"
+                + "\\.(?<parent>[0-9a-f]{16})\\.(?<afterIndex>\\d{1,18})\\.(?<since>\\d{1,15})"
+                + Content.PATTERN);
 
     @Override
     public String name() {
       return String.format(
           Locale.ROOT,
-          "%s-%012d-%d-%d-t%d-%s-%s",
+          "%s-%d-%d.%s.%d.%d-%s-%s",
           namePrefix(revision),
-          sequence,
-          after,
           timeMillis,
-          term,
-          parent,
+          after(),
+          start.parent(),
+          start.index(),
+          start.timeMillis(),
+          position,
           content.toSuffix(".pb"));
     }
 
@@ -105,9 +130,17 @@ public sealed interface ArchiveObject {
       return String.format(Locale.ROOT, "%s%019d", DIRECTORY, revision);
     }
 
+    long after() {
+      return start.revision();
+    }
+
+    boolean startsChain() {
+      return start.parent().equals(NO_PARENT);
+    }
+
     /// Returns whether it only adds changes of leases or users to its parent's revision.
     boolean isAddendum() {
-      return after == revision && !parent.equals(NO_PARENT);
+      return after() == revision && !startsChain();
     }
 
     String id() {
@@ -116,27 +149,45 @@ public sealed interface ArchiveObject {
   }
 
   /// Returns empty if the name is not that of an object.
-  static Optional<ArchiveObject> parse(String name, long bytes) {
+  static Optional<ArchiveObject> parse(String name) {
     Matcher base = Base.NAME.matcher(name);
     if (base.matches()) {
       return Optional.of(
-          new Base(number(base, 1), number(base, 2), number(base, 3), Content.of(base, bytes)));
+          new Base(
+              number(base, "revision"),
+              number(base, "time"),
+              base.group("host"),
+              position(base),
+              Content.of(base)));
     }
     Matcher segment = Segment.NAME.matcher(name);
-    return segment.matches()
-        ? Optional.of(
-            new Segment(
-                number(segment, 1),
-                number(segment, 2),
-                number(segment, 3),
-                number(segment, 4),
-                number(segment, 5),
-                segment.group(6),
-                Content.of(segment, bytes)))
-        : Optional.empty();
+    if (!segment.matches()) {
+      return Optional.empty();
+    }
+    Start start =
+        new Start(
+            number(segment, "after"),
+            segment.group("parent"),
+            number(segment, "afterIndex"),
+            number(segment, "since"));
+    return Optional.of(
+        new Segment(
+            number(segment, "revision"),
+            number(segment, "time"),
+            start,
+            position(segment),
+            Content.of(segment)));
   }
 
-  private static long number(Matcher name, int group) {
+  private static LogPosition position(Matcher name) {
+    return new LogPosition(
+        number(name, "term"),
+        number(name, "start"),
+        HexFormat.fromHexDigits(name.group("crc")),
+        number(name, "index"));
+  }
+
+  private static long number(Matcher name, String group) {
     return Long.parseLong(name.group(group));
   }
 }

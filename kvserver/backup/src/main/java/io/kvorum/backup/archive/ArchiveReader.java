@@ -15,7 +15,10 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.common.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -25,22 +28,28 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.Iterator;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 
 /// Reads an archive: finds the revision for a time, and builds a store at a revision. It changes
 /// nothing in the archive. Not thread-safe.
 public final class ArchiveReader {
   /// The number of segments that are downloaded ahead of the one that is being applied.
   private static final int PREFETCHED_SEGMENTS = 8;
+
+  private static final int DOWNLOAD_ATTEMPTS = 5;
+  private static final Duration DOWNLOAD_BACKOFF = Duration.ofMillis(250);
 
   private final ObjectStore store;
   private final Compression compression;
@@ -82,41 +91,114 @@ public final class ArchiveReader {
     return new Timeline.Point(revision, (int) addenda);
   }
 
+  /// Returns the revision before the first that is later than `time`. A base is dated by one
+  /// member's clock, so it counts only where there are no segments.
   private long revisionAt(Timeline timeline, Instant time) throws IOException {
     long millis = time.toEpochMilli();
     long revision = 0;
-    for (Base base : timeline.bases()) {
-      revision = base.timeMillis() <= millis ? base.revision() : revision;
-    }
-    if (revision == 0) {
-      throw new ArchiveException("%s starts after %s".formatted(timeline.directory(), time));
-    }
     Optional<Segment> straddling = Optional.empty();
-    for (Segment segment : timeline.segments()) {
-      if (segment.isAddendum() || segment.timeMillis() == 0) {
-        continue;
-      }
-      if (segment.timeMillis() > millis) {
+    for (Segment segment : timeline.segments().stream().filter(it -> !it.isAddendum()).toList()) {
+      if (segment.timeMillis() > millis || isBackdated(segment, segment.timeMillis(), millis)) {
         straddling = straddling.or(() -> Optional.of(segment));
-      } else if (straddling.isPresent()) {
-        throw new ArchiveException(
-            "the archive's times are out of order at %s; use a revision".formatted(time));
-      } else {
-        revision = Math.max(revision, segment.revision());
+      } else if (straddling.isEmpty()) {
+        revision = segment.revision();
+      } else if (segment.timeMillis() != 0) {
+        throw ambiguous(time, straddling.get().after(), segment.revision());
       }
     }
-    if (straddling.isEmpty() || straddling.get().revision() <= revision) {
-      return revision;
+    long limit =
+        straddling.map(it -> it.startsChain() ? it.after() - 1 : it.after()).orElse(Long.MAX_VALUE);
+    for (Base base : timeline.bases()) {
+      if (base.timeMillis() <= millis && base.revision() <= limit) {
+        revision = Math.max(revision, base.revision());
+      }
     }
-    if (straddling.get().after() > revision) {
+    if (straddling.isPresent()) {
+      revision = revisionIn(timeline, straddling.get(), time, revision);
+    }
+    long found = revision;
+    if (timeline.bases().stream()
+        .noneMatch(
+            it -> it.revision() < found || (it.revision() == found && it.timeMillis() <= millis))) {
+      throw new ArchiveException("%s starts after %s".formatted(timeline.fullName(), time));
+    }
+    if (straddling.isPresent() && straddling.get().after() > revision) {
       throw timeline.unreachable(revision + 1);
     }
-    ByteString.Output segment = ByteString.newOutput();
-    copy(timeline, straddling.get(), segment);
+    return revision;
+  }
+
+  /// @param before the result if all of the segment's revisions are later
+  private long revisionIn(Timeline timeline, Segment segment, Instant time, long before)
+      throws IOException {
+    long revision = before;
+    boolean hasPassed = false;
+    for (var entry : readTimes(timeline, segment).entrySet()) {
+      if (entry.getValue() > time.toEpochMilli()) {
+        hasPassed = true;
+      } else if (hasPassed || isBackdated(segment, entry.getValue(), time.toEpochMilli())) {
+        throw ambiguous(time, revision, entry.getKey());
+      } else {
+        revision = Math.max(revision, entry.getKey());
+      }
+    }
+    return revision;
+  }
+
+  /// Throws if the writer of `copy` has seen a revision up to `revision` arrive only after `time`.
+  public static void checkNotBackdated(Timeline copy, long revision, Instant time)
+      throws ArchiveException {
+    for (Segment segment : copy.segments()) {
+      if (segment.after() < revision
+          && !segment.isAddendum()
+          && isBackdated(segment, segment.timeMillis(), time.toEpochMilli())) {
+        throw ambiguous(time, segment.after(), revision);
+      }
+    }
+  }
+
+  /// Returns whether the writer saw a revision arrive after `millis`, and long after its own time.
+  private static boolean isBackdated(Segment segment, long revisionMillis, long millis) {
+    return revisionMillis != 0
+        && segment.start().timeMillis()
+            > Math.max(millis, revisionMillis + RevisionMetadata.MAX_SKEW_MILLIS);
+  }
+
+  private static ArchiveException ambiguous(Instant time, long first, long last) {
+    return new ArchiveException(
+        "the members' clocks disagree about %s, which can be any revision from %d to at least %d; use a revision"
+            .formatted(time, first, last));
+  }
+
+  /// Returns when the plan's revision was written or, without a segment for it, when its base was
+  /// taken. It is empty if the archive does not say.
+  public Optional<Instant> timeOf(Timeline.Plan plan) throws IOException {
+    long revision = plan.revision();
+    long millis = plan.base().revision() == revision ? plan.base().timeMillis() : 0;
+    for (Segment segment : plan.timeline().segments()) {
+      if (segment.revision() == revision && !segment.isAddendum() && segment.timeMillis() != 0) {
+        millis = segment.timeMillis();
+      }
+    }
+    if (millis == 0 && !plan.segments().isEmpty()) {
+      millis = readTimes(plan.timeline(), plan.segments().getLast()).getOrDefault(revision, 0L);
+    }
+    return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
+  }
+
+  private NavigableMap<Long, Long> readTimes(Timeline timeline, Segment segment)
+      throws IOException {
+    ByteString.Output bytes = ByteString.newOutput();
+    download(
+        timeline,
+        segment,
+        () -> {
+          bytes.reset();
+          return bytes;
+        });
     try (var records =
-        new SegmentDecoder(
-            timeline, straddling.get(), compression, segment.toByteString().newInput())) {
-      return Math.max(revision, records.revisionAt(millis));
+        new SegmentDecoder(timeline, segment, compression, bytes.toByteString().newInput())) {
+      return records.readTimes();
     }
   }
 
@@ -264,13 +346,59 @@ public final class ArchiveReader {
   /// Returns a new file with a decrypted object.
   private Path fetch(Timeline timeline, ArchiveObject object, Path scratch) throws IOException {
     Path file = Files.createTempFile(scratch, "object-", "");
-    try (OutputStream out = Files.newOutputStream(file)) {
-      copy(timeline, object, out);
+    try {
+      download(timeline, object, () -> Files.newOutputStream(file));
     } catch (DamageException e) {
       Files.delete(file);
       throw e;
     }
     return file;
+  }
+
+  private interface Sink {
+    /// Returns a stream that replaces whatever was written before.
+    OutputStream open() throws IOException;
+  }
+
+  /// Repeats [#copy] if the transfer fails.
+  private void download(Timeline timeline, ArchiveObject object, Sink sink) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try (OutputStream out = sink.open()) {
+        copy(timeline, object, out);
+        return;
+      } catch (ArchiveException | DamageException e) {
+        throw e;
+      } catch (IOException e) {
+        if (attempt == DOWNLOAD_ATTEMPTS || Thread.currentThread().isInterrupted()) {
+          throw new IOException(
+              "cannot download %s: %s".formatted(timeline.pathOf(object), ErrorMessages.of(e)));
+        }
+        LockSupport.parkNanos(DOWNLOAD_BACKOFF.toNanos() << attempt);
+      }
+    }
+  }
+
+  /// Fails on an early end, which not every transport does, and after any earlier failure.
+  private static final class WholeInput extends FilterInputStream {
+    private long remaining;
+
+    WholeInput(InputStream in, long bytes) {
+      super(in);
+      this.remaining = bytes;
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      InputStream source = in;
+      in = InputStream.nullInputStream();
+      int count = source.read(buffer, offset, length);
+      in = source;
+      if (count < 0 && remaining > 0) {
+        throw new EOFException("the transfer has ended %d bytes early".formatted(remaining));
+      }
+      remaining -= Math.max(0, count);
+      return count;
+    }
   }
 
   /// Downloads and decrypts an object. The output can be trusted only once this returns.
@@ -281,9 +409,11 @@ public final class ArchiveReader {
     }
     MessageDigest sha256 = ObjectOutput.sha256();
     Optional<IOException> failure = Optional.empty();
-    try (InputStream stored =
-        new DigestInputStream(
-            new BufferedInputStream(store.open(timeline.pathOf(object))), sha256)) {
+    try (InputStream source = store.open(timeline.pathOf(object));
+        InputStream stored =
+            new DigestInputStream(
+                new BufferedInputStream(new WholeInput(source, object.content().bytes())),
+                sha256)) {
       if (object.content().isEncrypted()) {
         failure = decrypt(stored, out);
       }
@@ -292,8 +422,7 @@ public final class ArchiveReader {
       throw new DamageException(timeline, object, "is missing");
     }
     if (!HexFormat.of().formatHex(sha256.digest()).equals(object.content().checksum())) {
-      throw new DamageException(
-          timeline, object, "is damaged, truncated, or misnamed: its checksum differs");
+      throw new DamageException(timeline, object, "is damaged or misnamed: its checksum differs");
     }
     if (failure.isPresent()) {
       throw new ArchiveException(

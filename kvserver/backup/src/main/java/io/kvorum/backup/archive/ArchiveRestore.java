@@ -34,9 +34,10 @@ public record ArchiveRestore(
   /// @return the store's current revision
   public long run(LogOptions logOptions, ArchiveReader.Listener listener)
       throws IOException, DataDirectoryException {
-    // The store can need more for compressed segments, but a guess could refuse a restore that
-    // fits.
-    long requiredBytes = plan.base().content().bytes() + plan.bytes();
+    // The base is on disk twice: as a file, and in the store.
+    long requiredBytes =
+        plan.base().content().rawBytes()
+            + plan.contents().mapToLong(ArchiveObject.Content::rawBytes).sum();
     return target.create(requiredBytes, logOptions, directory -> restoreStore(directory, listener));
   }
 

@@ -16,6 +16,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -82,17 +84,40 @@ public record DirectoryStore(Path root) implements ObjectStore {
     Path target = root.resolve(name).toAbsolutePath();
     Path directory = requireNonNull(target.getParent());
     createDirectory(directory);
-    Path part = directory.resolve("upload.part");
+    Path part = newPartFile(root);
     try {
-      Files.move(file, part, StandardCopyOption.ATOMIC_MOVE);
-    } catch (AtomicMoveNotSupportedException e) {
-      Files.copy(file, part, StandardCopyOption.REPLACE_EXISTING);
+      try {
+        Files.move(file, part, StandardCopyOption.ATOMIC_MOVE);
+      } catch (AtomicMoveNotSupportedException e) {
+        Files.copy(file, part);
+      }
+      try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
+        channel.force(true);
+      }
+      Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(part);
     }
-    try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
-    Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
     FileOperations.syncDirectory(directory);
+  }
+
+  /// Returns a name for an unfinished object. It is random, because a clone can share the
+  /// directory.
+  static Path newPartFile(Path directory) {
+    return directory.resolve(Long.toHexString(new SecureRandom().nextLong()) + ".part");
+  }
+
+  /// Deletes the unfinished objects that have not been written to since a time.
+  void deletePartFiles(Instant abandoned) throws IOException {
+    try (DirectoryStream<Path> parts = Files.newDirectoryStream(root, "*.part")) {
+      for (Path part : parts) {
+        if (Files.getLastModifiedTime(part).toInstant().isBefore(abandoned)) {
+          Files.delete(part);
+        }
+      }
+    } catch (NoSuchFileException ignored) {
+      // One has just been finished, and the others can wait.
+    }
   }
 
   private static void createDirectory(Path directory) throws IOException {

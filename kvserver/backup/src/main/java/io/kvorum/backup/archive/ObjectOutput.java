@@ -4,6 +4,7 @@ import io.kvorum.backup.archive.ArchiveObject.Content;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
 import java.io.BufferedOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
@@ -23,30 +24,44 @@ final class ObjectOutput implements AutoCloseable {
 
   private final Path file;
   private final boolean isCompressed;
-  private final boolean isEncrypted;
+  private final String keyId;
   private final MessageDigest sha256 = sha256();
   private final FileChannel channel;
   private final OutputStream out;
+  private long rawBytes;
 
   /// Replaces `file`, which [#close] deletes.
   ObjectOutput(Path file, Optional<Compression> compression, Optional<Encryption> encryption)
       throws IOException {
     this.file = file;
     this.isCompressed = compression.isPresent();
-    this.isEncrypted = encryption.isPresent();
+    this.keyId = encryption.map(Encryption::keyId).orElse("");
     Files.deleteIfExists(file);
     this.channel = PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try {
       OutputStream stored =
           new DigestOutputStream(IncrementalSync.newOutputStream(channel), sha256);
-      OutputStream encrypting = isEncrypted ? encryption.get().encrypt(stored) : stored;
+      OutputStream encrypting =
+          encryption.isPresent() ? encryption.get().cipher().encrypt(stored) : stored;
       this.out =
           new BufferedOutputStream(
-              isCompressed ? compression.get().compress(encrypting) : encrypting, BUFFER_BYTES);
+              counting(isCompressed ? compression.get().compress(encrypting) : encrypting),
+              BUFFER_BYTES);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
     }
+  }
+
+  /// The buffer in front of it writes only arrays.
+  private OutputStream counting(OutputStream target) {
+    return new FilterOutputStream(target) {
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        rawBytes += length;
+        target.write(bytes, offset, length);
+      }
+    };
   }
 
   static MessageDigest sha256() {
@@ -69,7 +84,7 @@ final class ObjectOutput implements AutoCloseable {
     out.close();
     channel.close();
     return new Content(
-        HexFormat.of().formatHex(sha256.digest()), isCompressed, isEncrypted, Files.size(file));
+        HexFormat.of().formatHex(sha256.digest()), isCompressed, keyId, Files.size(file), rawBytes);
   }
 
   @Override

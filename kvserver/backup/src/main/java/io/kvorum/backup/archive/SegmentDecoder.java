@@ -6,6 +6,8 @@ import io.kvorum.replica.proto.storage.SegmentRecord;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the records of a segment (spec/archive.md §2). Not thread-safe.
@@ -34,16 +36,17 @@ final class SegmentDecoder implements AutoCloseable {
     }
   }
 
-  /// Returns the last revision that is not later than a time, or else 0.
-  long revisionAt(long timeMillis) throws IOException {
-    long revision = 0;
+  /// Returns the time of each remaining revision, in milliseconds, or 0 if it has none.
+  NavigableMap<Long, Long> readTimes() throws IOException {
+    NavigableMap<Long, Long> times = new TreeMap<>();
     for (var record = next(); record != null; record = next()) {
-      if (record.getRevision().getEventsCount() > 0
-          && record.getRevision().getTimeMillis() <= timeMillis) {
-        revision = record.getRevision().getEvents(0).getKv().getModRevision();
+      if (record.getRevision().getEventsCount() > 0) {
+        times.put(
+            record.getRevision().getEvents(0).getKv().getModRevision(),
+            record.getRevision().getTimeMillis());
       }
     }
-    return revision;
+    return times;
   }
 
   @Override

@@ -34,6 +34,7 @@ final class SegmentEncoder {
   private long pendingBytes;
   private long segmentBytes;
   private long revision;
+  private long latestMillis;
 
   /// The leases and users as of the last state that was archived.
   ///
@@ -67,6 +68,11 @@ final class SegmentEncoder {
     return revision;
   }
 
+  /// Returns the latest time of the revisions that have been written, or 0.
+  long latestMillis() {
+    return latestMillis;
+  }
+
   private boolean add(Change change, Optional<RevisionMetadata> metadata) {
     try {
       if (change.keyValue().modRevision() > revision) {
@@ -75,6 +81,8 @@ final class SegmentEncoder {
           return false;
         }
         revision = change.keyValue().modRevision();
+        latestMillis =
+            Math.max(latestMillis, metadata.map(RevisionMetadata::timeMillis).orElse(0L));
         metadata.ifPresent(
             it ->
                 pending

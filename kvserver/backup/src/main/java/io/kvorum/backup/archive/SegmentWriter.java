@@ -1,6 +1,7 @@
 package io.kvorum.backup.archive;
 
 import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.backup.archive.ArchiveObject.Start;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
@@ -9,14 +10,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Extends a timeline's chain of segments. Calls must not overlap, but can come from any thread.
+/// Extends a timeline's chain of segments. Not thread-safe.
 final class SegmentWriter implements AutoCloseable {
   private final TimelineWriter timeline;
   private final MvccStore store;
   private final InstantSource clock;
-  private final AtomicBoolean needsFullState = new AtomicBoolean();
+  private boolean needsFullState;
+  private long currentMillis; // when the store last had nothing that the chain lacked
   private Optional<Segment> last;
   private Optional<SegmentEncoder.Metadata> metadata = Optional.empty();
 
@@ -28,11 +29,10 @@ final class SegmentWriter implements AutoCloseable {
       ObjectOutput file, Segment segment, Optional<SegmentEncoder.Metadata> metadata) {}
 
   /// @param last the segment to continue from, which must be part of the store's history
-  SegmentWriter(
-      TimelineWriter timeline, MvccStore store, InstantSource clock, Optional<Segment> last) {
+  SegmentWriter(TimelineWriter timeline, Optional<Segment> last) {
     this.timeline = timeline;
-    this.store = store;
-    this.clock = clock;
+    this.store = timeline.sources().store();
+    this.clock = timeline.sources().clock();
     this.last = last;
   }
 
@@ -41,9 +41,9 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /// Makes the next state list all leases and users, because a base can have caught one that came
-  /// and went between two states. Unlike the other methods, it can be called at any time.
+  /// and went between two states.
   void onNewBase() {
-    needsFullState.set(true);
+    needsFullState = true;
   }
 
   /// Uploads one segment, unless nothing has changed. If the history since the last one is gone,
@@ -51,6 +51,14 @@ final class SegmentWriter implements AutoCloseable {
   ///
   /// @return whether the archive now has everything that the store had at the start of this call
   boolean write() throws IOException {
+    long startMillis = clock.millis();
+    boolean isComplete = upload();
+    currentMillis =
+        isComplete && timeline.sources().hasLeader().getAsBoolean() ? Math.max(0, startMillis) : 0;
+    return isComplete;
+  }
+
+  private boolean upload() throws IOException {
     boolean isRetry = pending.isPresent();
     if (!isRetry) {
       try (ReadTxn txn = store.read()) {
@@ -78,8 +86,11 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   private boolean hasChanged(ReadTxn txn) {
-    if (last.isEmpty() || metadata.isEmpty() || last.get().revision() < txn.currentRevision()) {
+    if (last.isEmpty() || last.get().revision() < txn.currentRevision()) {
       return true;
+    }
+    if (metadata.isEmpty()) {
+      return last.get().position().index() < txn.appliedIndex();
     }
     if (SegmentEncoder.hasChanged(txn, metadata.get())) {
       return true;
@@ -92,28 +103,29 @@ final class SegmentWriter implements AutoCloseable {
   private Upload encode(ReadTxn txn) throws IOException {
     Optional<Segment> parent = last.filter(segment -> segment.revision() >= txn.retainedRevision());
     long after = parent.map(Segment::revision).orElse(txn.currentRevision());
-    if (needsFullState.getAndSet(false)) {
+    if (needsFullState) {
+      needsFullState = false;
       metadata = Optional.empty();
     }
     ObjectOutput file = timeline.newSegmentFile();
     try {
       SegmentEncoder encoder = new SegmentEncoder(file.stream(), txn);
-      long revision = encoder.writeRevisions(timeline.incarnation(), after);
+      long revision = encoder.writeRevisions(timeline.sources().incarnation().toString(), after);
       Optional<SegmentEncoder.Metadata> written =
           revision == txn.currentRevision()
               ? Optional.of(encoder.writeState(parent.flatMap(segment -> metadata)))
               : Optional.empty();
+      long timeMillis =
+          parent.isPresent() && after == revision
+              ? Math.max(0, clock.millis())
+              : Math.max(encoder.latestMillis(), timeOf(txn, revision));
+      Start start =
+          parent
+              .map(it -> new Start(after, it.id(), it.position().index(), currentMillis))
+              .orElse(new Start(after, Segment.NO_PARENT, 0, 0));
       Segment segment =
           new Segment(
-              revision,
-              last.map(Segment::sequence).orElse(0L) + 1,
-              after,
-              parent.isPresent() && after == revision
-                  ? Math.max(0, clock.millis())
-                  : timeOf(txn, revision),
-              store.appliedTerm(),
-              parent.map(Segment::id).orElse(Segment.NO_PARENT),
-              file.finish());
+              revision, timeMillis, start, timeline.positionOf(txn.appliedIndex()), file.finish());
       return new Upload(file, segment, written);
     } catch (Throwable failure) {
       try (file) {
@@ -122,7 +134,7 @@ final class SegmentWriter implements AutoCloseable {
     }
   }
 
-  static long timeOf(ReadTxn txn, long revision) {
+  private static long timeOf(ReadTxn txn, long revision) {
     return txn.metadata(revision).map(RevisionMetadata::timeMillis).orElse(0L);
   }
 

@@ -9,13 +9,18 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The objects of one history, and what can be restored from them. It knows only their names.
 /// Immutable.
@@ -24,10 +29,28 @@ public final class Timeline {
   private static final Pattern OBJECT =
       Pattern.compile("((?:[^/]+/)?[0-9a-f]{16}(?:\\.\\d{1,9})?)/((?:bases|changes)/[^/]+)");
 
+  /// A segment sorts after its parent. One without changes can have the same index.
+  private static final Comparator<ArchiveObject> ORDER =
+      Comparator.comparingLong(ArchiveObject::revision)
+          .thenComparingLong(it -> it.position().index())
+          .thenComparing(it -> it instanceof Segment segment && segment.isAddendum())
+          .thenComparingLong(ArchiveObject::timeMillis);
+
   private final String directory;
+  private final String branch;
+  private final List<Listed> listing;
   private final List<Base> bases = new ArrayList<>();
   private final List<Segment> segments = new ArrayList<>();
-  private final Map<String, Segment> segmentsById = new TreeMap<>();
+  private final Map<Segment, Segment> parents = new HashMap<>();
+
+  /// An object in a listing.
+  ///
+  /// @param isWhole whether it has the size in its name
+  record Listed(ArchiveObject object, boolean isWhole) {
+    static Optional<Listed> parse(String name, long bytes) {
+      return ArchiveObject.parse(name).map(it -> new Listed(it, it.content().bytes() == bytes));
+    }
+  }
 
   /// A state that can be restored. Leases and users change without a revision.
   ///
@@ -45,8 +68,12 @@ public final class Timeline {
       return point.revision();
     }
 
+    Stream<ArchiveObject.Content> contents() {
+      return Stream.concat(Stream.of(base), segments.stream()).map(it -> it.content());
+    }
+
     public long bytes() {
-      return base.content().bytes() + segments.stream().mapToLong(it -> it.content().bytes()).sum();
+      return contents().mapToLong(ArchiveObject.Content::bytes).sum();
     }
   }
 
@@ -54,15 +81,26 @@ public final class Timeline {
   public record Span(Base first, ArchiveObject last) {}
 
   /// @param directory without a final slash
-  Timeline(String directory, Collection<ArchiveObject> objects) {
+  Timeline(String directory, Collection<Listed> listing) {
+    this(directory, "", listing);
+  }
+
+  private Timeline(String directory, String branch, Collection<Listed> listing) {
     this.directory = directory;
+    this.branch = branch;
+    this.listing = listing.stream().sorted(Comparator.comparing(Listed::object, ORDER)).toList();
+    Map<String, Segment> earlier = new HashMap<>();
     for (ArchiveObject object :
-        objects.stream().sorted(Comparator.comparing(ArchiveObject::name)).toList()) {
+        this.listing.stream().filter(Listed::isWhole).map(Listed::object).toList()) {
       switch (object) {
         case Base base -> bases.add(base);
         case Segment segment -> {
           segments.add(segment);
-          segmentsById.put(segment.id(), segment);
+          Segment parent = earlier.get(segment.start().parent());
+          if (parent != null && parent.revision() == segment.after()) {
+            parents.put(segment, parent);
+          }
+          earlier.put(segment.id(), segment);
         }
       }
     }
@@ -70,22 +108,63 @@ public final class Timeline {
 
   /// Lists the whole archive, and returns the timelines in order of their directories.
   public static List<Timeline> listAll(ObjectStore store) throws IOException {
-    Map<String, List<ArchiveObject>> objects = new TreeMap<>();
+    Map<String, List<Listed>> objects = new TreeMap<>();
     store.scan(
         "",
         "",
         item -> {
           Matcher name = OBJECT.matcher(item.name());
           if (name.matches()) {
-            ArchiveObject.parse(name.group(2), item.bytes())
+            Listed.parse(name.group(2), item.bytes())
                 .ifPresent(objects.computeIfAbsent(name.group(1), key -> new ArrayList<>())::add);
           }
           return true;
         });
     return objects.entrySet().stream()
-        .filter(entry -> !entry.getValue().isEmpty())
-        .map(entry -> new Timeline(entry.getKey(), entry.getValue()))
+        .flatMap(entry -> new Timeline(entry.getKey(), entry.getValue()).branches().stream())
         .toList();
+  }
+
+  /// Separates what two clusters have written before they noticed each other. Each branch includes
+  /// their common past, and all but the longest have a suffix.
+  private List<Timeline> branches() {
+    List<Timeline> branches = new ArrayList<>();
+    Set<Listed> assigned = new HashSet<>();
+    for (Listed tip : listing.reversed()) {
+      if (!assigned.contains(tip)) {
+        List<Listed> history = historyOf(tip.object());
+        assigned.addAll(history);
+        branches.add(
+            new Timeline(
+                directory, branches.isEmpty() ? "" : "~" + (branches.size() + 1), history));
+      }
+    }
+    return branches;
+  }
+
+  private List<Listed> historyOf(ArchiveObject tip) {
+    Map<String, LogPosition> termEnds =
+        new HashMap<>(Map.of(tip.position().termId(), tip.position()));
+    List<Listed> history = new ArrayList<>();
+    for (Listed listed : listing.reversed()) {
+      LogPosition position = listed.object().position();
+      if (termEnds.values().stream().noneMatch(position::conflictsWith)) {
+        termEnds.merge(
+            position.termId(),
+            position,
+            BinaryOperator.maxBy(Comparator.comparingLong(LogPosition::index)));
+        history.add(listed);
+      }
+    }
+    return history;
+  }
+
+  /// Returns whether two members' copies of a timeline have come from different clusters.
+  public boolean conflictsWith(Timeline other) {
+    return new Timeline(directory, Stream.concat(listing.stream(), other.listing.stream()).toList())
+            .branches()
+            .size()
+        > 1;
   }
 
   /// Returns whether any cluster has written to the store.
@@ -96,21 +175,25 @@ public final class Timeline {
   }
 
   private static boolean isObject(ObjectStore.Item item) {
-    Matcher name = OBJECT.matcher(item.name());
-    return name.matches() && ArchiveObject.parse(name.group(2), item.bytes()).isPresent();
+    return OBJECT.matcher(item.name()).matches();
   }
 
-  public String directory() {
+  String directory() {
     return directory;
+  }
+
+  /// Returns the [#name], preceded by the member if each has its own copy.
+  public String fullName() {
+    return directory + branch;
   }
 
   /// Returns the incarnation, followed by a number if it has had an earlier timeline.
   public String name() {
-    return directory.substring(directory.lastIndexOf('/') + 1);
+    return directory.substring(directory.lastIndexOf('/') + 1) + branch;
   }
 
   String incarnation() {
-    return name().split("\\.", -1)[0];
+    return name().split("[.~]", -1)[0];
   }
 
   /// Returns an object's name in the store.
@@ -128,17 +211,32 @@ public final class Timeline {
 
   /// Returns the highest revision of any object, whether or not it can be restored.
   public long lastRevision() {
-    return Math.max(
-        bases.isEmpty() ? 0 : bases.getLast().revision(),
-        segments.isEmpty() ? 0 : segments.getLast().revision());
+    return listing.isEmpty() ? 0 : listing.getLast().object().revision();
+  }
+
+  /// Returns the highest log index of any object that is whole.
+  long lastIndex() {
+    return listing.stream()
+        .filter(Listed::isWhole)
+        .mapToLong(it -> it.object().position().index())
+        .max()
+        .orElse(0);
+  }
+
+  /// Returns all objects, even the truncated ones, in order.
+  public List<ArchiveObject> objects() {
+    return listing.stream().map(Listed::object).toList();
+  }
+
+  /// Returns the objects that have another size than their names say, and count as missing.
+  public List<ArchiveObject> truncated() {
+    return listing.stream().filter(it -> !it.isWhole()).map(Listed::object).toList();
   }
 
   /// Returns this timeline without an object that has turned out to be unusable.
   Timeline without(ArchiveObject unusable) {
-    List<ArchiveObject> others = new ArrayList<>(bases);
-    others.addAll(segments);
-    others.remove(unusable);
-    return new Timeline(directory, others);
+    return new Timeline(
+        directory, branch, listing.stream().filter(it -> !it.object().equals(unusable)).toList());
   }
 
   /// Returns what can be restored, oldest first. Consecutive spans have a gap between them.
@@ -167,11 +265,7 @@ public final class Timeline {
   }
 
   private Optional<Segment> parentOf(Segment segment) {
-    return Optional.ofNullable(segmentsById.get(segment.parent()))
-        .filter(
-            parent ->
-                parent.revision() == segment.after()
-                    && parent.sequence() + 1 == segment.sequence());
+    return Optional.ofNullable(parents.get(segment));
   }
 
   /// Returns the highest revision that can be restored, or 0.
@@ -187,6 +281,15 @@ public final class Timeline {
 
   List<Segment> addendaTo(long revision) {
     return segments.stream().filter(it -> it.revision() == revision && it.isAddendum()).toList();
+  }
+
+  /// Returns how to restore the latest point, if that is possible.
+  Optional<Plan> planLatest() {
+    try {
+      return Optional.of(plan(lastRevision(), endOf(lastRevision())));
+    } catch (ArchiveException e) {
+      return Optional.empty();
+    }
   }
 
   /// Returns how to restore `point` from the newest base that is not later than `from`.
@@ -209,14 +312,14 @@ public final class Timeline {
     }
     newestBase(from).ifPresent(candidates::add);
     for (Base base : candidates) {
-      Optional<List<Segment>> chain = findChain(base.revision(), point);
-      if (chain.isPresent() || base.revision() == revision) {
+      Optional<List<Segment>> chain = findChain(base, point);
+      if (chain.isPresent() || (base.revision() == revision && point.addenda() == 0)) {
         return new Plan(this, base, chain.orElse(List.of()), point);
       }
     }
     // A base also has the history since its last compaction, which only reading it can show.
     return bases.stream()
-        .filter(base -> base.revision() > revision && from == revision)
+        .filter(base -> base.revision() > revision && from == revision && point.addenda() == 0)
         .findFirst()
         .map(base -> new Plan(this, base, List.of(), point))
         .orElseThrow(() -> unreachable(revision));
@@ -226,28 +329,36 @@ public final class Timeline {
     return bases.reversed().stream().filter(base -> base.revision() <= maxRevision).findFirst();
   }
 
-  private Optional<List<Segment>> findChain(long baseRevision, Point point) {
+  private Optional<List<Segment>> findChain(Base base, Point point) {
     long revision = point.revision();
-    List<Segment> ends =
-        new ArrayList<>(addendaTo(revision).subList(0, point.addenda()).reversed());
-    segments.reversed().stream()
-        .filter(it -> it.revision() == revision && !it.isAddendum())
-        .forEach(ends::add);
-    segments.stream()
-        .filter(it -> it.after() < revision && revision < it.revision())
-        .forEach(ends::add);
-    for (Segment end : ends) {
-      Deque<Segment> chain = new ArrayDeque<>();
-      for (Optional<Segment> next = Optional.of(end);
-          next.isPresent() && next.get().revision() >= baseRevision;
-          next = parentOf(next.get())) {
-        chain.addFirst(next.get());
+    Stream<Segment> ends =
+        point.addenda() > 0
+            ? Stream.of(addendaTo(revision).get(point.addenda() - 1))
+            : Stream.concat(
+                segments.reversed().stream()
+                    .filter(it -> it.revision() == revision && !it.isAddendum()),
+                segments.stream().filter(it -> it.after() < revision && revision < it.revision()));
+    return ends.flatMap(end -> chainTo(end, base).stream()).findFirst();
+  }
+
+  /// Returns the segments up to `end` that have anything which the base lacks, unless one is
+  /// missing.
+  private Optional<List<Segment>> chainTo(Segment end, Base base) {
+    long baseIndex = base.position().index();
+    Deque<Segment> chain = new ArrayDeque<>();
+    for (Segment next = end; next.position().index() > baseIndex; ) {
+      chain.addFirst(next);
+      if (next.after() < base.revision()
+          || (next.after() == base.revision() && next.start().index() <= baseIndex)) {
+        break;
       }
-      if (chain.getFirst().after() <= baseRevision) {
-        return Optional.of(List.copyOf(chain));
+      Optional<Segment> parent = parentOf(next);
+      if (parent.isEmpty()) {
+        return Optional.empty();
       }
+      next = parent.get();
     }
-    return Optional.empty();
+    return Optional.of(List.copyOf(chain));
   }
 
   /// Explains why a revision is not in any span.
@@ -271,9 +382,10 @@ public final class Timeline {
     if (next.isEmpty()) {
       return "%s has no changes after revision %d".formatted(directory, lastGood);
     }
-    return next.get().parent().equals(Segment.NO_PARENT)
+    return next.get().startsChain()
         ? "the changes after revision %d were never archived".formatted(lastGood)
-        : "%s/%s-*-%s* is missing"
-            .formatted(directory, Segment.namePrefix(next.get().after()), next.get().parent());
+        : "%s/%s-*-%s* is missing or truncated"
+            .formatted(
+                directory, Segment.namePrefix(next.get().after()), next.get().start().parent());
   }
 }

@@ -6,6 +6,7 @@ import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.backup.archive.ArchiveObject.Base;
 import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.backup.archive.Timeline.Listed;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.CheckpointMetadata;
@@ -13,83 +14,50 @@ import io.kvorum.replica.data.DiskSpace;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.locks.LockSupport;
 
 /// A member's access to the timeline that it writes: it adds objects, and deletes those that have
 /// expired. Thread-safe.
 ///
 /// @param directory the timeline's
-/// @param storeBytes the size of the member's store
-record TimelineWriter(
-    Archiver.Config config,
-    Path tempDirectory,
-    LongSupplier storeBytes,
-    String incarnation,
-    String directory) {
-  private static final Logger log = LoggerFactory.getLogger(TimelineWriter.class);
+record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String directory) {
+  private static final int MAX_HOST_CHARS = 48;
+  private static final Duration MAX_PART_IDLE_TIME = Duration.ofMinutes(1);
 
   /// A base leaves this much more free than a segment, so that the segments can continue.
-  private static final long MARGIN_BYTES = OnlineBackupSource.RESERVED_BYTES / 2;
-
-  /// Finds the latest timeline of an incarnation.
-  static TimelineWriter latest(
-      Archiver.Config config, Path tempDirectory, LongSupplier storeBytes, String incarnation)
-      throws IOException {
-    int number = 1;
-    for (String name : config.store().listDirectories()) {
-      if (name.matches(incarnation + "\\.\\d{1,9}")) {
-        number = Math.max(number, numberOf(name));
-      }
-    }
-    return new TimelineWriter(
-        config,
-        tempDirectory,
-        storeBytes,
-        incarnation,
-        number == 1 ? incarnation : incarnation + "." + number);
-  }
-
-  private static int numberOf(String directory) {
-    int dot = directory.indexOf('.');
-    return dot < 0 ? 1 : Integer.parseInt(directory.substring(dot + 1));
-  }
-
-  TimelineWriter next() {
-    return new TimelineWriter(
-        config,
-        tempDirectory,
-        storeBytes,
-        incarnation,
-        incarnation + "." + (numberOf(directory) + 1));
-  }
+  static final long MARGIN_BYTES = OnlineBackupSource.RESERVED_BYTES / 2;
 
   /// Lists the bases, and the segments from the newest base on that they have reached.
   Timeline listRecent() throws IOException {
-    List<Base> bases = listBases();
-    List<ArchiveObject> objects = new ArrayList<>(bases);
-    for (int i = bases.size() - 1; i >= -1 && objects.size() == bases.size(); i--) {
-      scan(
-          Segment.DIRECTORY, Segment.namePrefix(i < 0 ? 0 : bases.get(i).revision()), objects::add);
+    List<Listed> listing = listBases();
+    int baseCount = listing.size();
+    List<Base> bases = new Timeline(directory, listing).bases();
+    long from = bases.isEmpty() ? 0 : bases.getLast().revision();
+    scan(Segment.DIRECTORY, Segment.namePrefix(from), listing::add);
+    for (int i = bases.size() - 2;
+        from > 0 && listing.size() == baseCount && config.interval().isPositive();
+        i--) {
+      from = i < 0 ? 0 : bases.get(i).revision();
+      scan(Segment.DIRECTORY, Segment.namePrefix(from), listing::add);
     }
-    return new Timeline(directory, objects);
+    return new Timeline(directory, listing);
   }
 
-  private List<Base> listBases() throws IOException {
-    List<ArchiveObject> objects = new ArrayList<>();
-    scan(Base.DIRECTORY, "", objects::add);
-    return new Timeline(directory, objects).bases();
+  private List<Listed> listBases() throws IOException {
+    List<Listed> listing = new ArrayList<>();
+    scan(Base.DIRECTORY, "", listing::add);
+    return listing;
   }
 
-  private void scan(String kind, String startAfter, ObjectStore.Visitor<ArchiveObject> visitor)
+  private void scan(String kind, String startAfter, ObjectStore.Visitor<Listed> visitor)
       throws IOException {
     String prefix = directory + "/";
     config
@@ -98,54 +66,82 @@ record TimelineWriter(
             prefix + kind,
             prefix + startAfter,
             item -> {
-              var object =
-                  ArchiveObject.parse(item.name().substring(prefix.length()), item.bytes());
-              return object.isEmpty() || visitor.visit(object.get());
+              var listed = Listed.parse(item.name().substring(prefix.length()), item.bytes());
+              return listed.isEmpty() || visitor.visit(listed.get());
             });
   }
 
-  /// Returns whether the timeline was in a directory that has been deleted or unmounted.
-  boolean hasVanished() {
-    return config
-        .store()
-        .directory()
-        .filter(root -> Files.notExists(root.resolve(directory)))
-        .isPresent();
+  /// The applier publishes its history just after it has committed a batch to the store.
+  LogPosition positionOf(long appliedIndex) throws InterruptedIOException {
+    while (sources.history().get().lastIndex() < appliedIndex) {
+      checkInterrupt();
+      LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+    }
+    return LogPosition.of(sources.history().get(), appliedIndex);
   }
 
   ObjectOutput newSegmentFile() throws IOException {
+    checkEncryption();
     return new ObjectOutput(
-        tempDirectory.resolve("segment.part"), config.compression(), config.encryption());
+        sources.tempDirectory().resolve("segment.part"), config.compression(), config.encryption());
   }
 
   void put(ArchiveObject object, ObjectOutput file) throws IOException {
+    checkEncryption();
     if (config.store().directory().isPresent()) {
       requireSpace(config.store().directory().get(), reservedBytes());
     }
     config.store().put(directory + "/" + object.name(), file.file());
   }
 
+  private void checkEncryption() throws IOException {
+    if (config.encryption().isEmpty() && sources.settings().get().hasRecipients()) {
+      throw new IOException("other members encrypt it, but this one has no --archive-recipients");
+    }
+  }
+
   /// The files can share a disk with the store, which must not notice them.
   private long reservedBytes() {
-    return Math.max(MARGIN_BYTES, DiskSpace.headroomBytes(storeBytes.getAsLong()));
+    return Math.max(MARGIN_BYTES, DiskSpace.headroomBytes(sources.store().sizeBytes()));
   }
 
   /// Takes a backup, and adds it as a base.
-  Base writeBase(OnlineBackupSource source, InstantSource clock) throws IOException {
-    Path scratch = config.store().directory().orElse(tempDirectory);
-    Path part = scratch.resolve("base.part");
-    Files.deleteIfExists(part);
+  Base writeBase() throws IOException {
+    checkEncryption();
+    Path scratch = config.store().directory().orElse(sources.tempDirectory());
+    if (config.store() instanceof DirectoryStore files) {
+      files.deletePartFiles(sources.clock().instant().minus(MAX_PART_IDLE_TIME));
+    }
     long reservedBytes = reservedBytes() + MARGIN_BYTES;
-    requireSpace(scratch, storeBytes.getAsLong() + reservedBytes);
-    try (ObjectOutput file = new ObjectOutput(part, Optional.empty(), config.encryption())) {
-      BaseTarget target = new BaseTarget(file.stream(), scratch, reservedBytes, clock);
-      source.sendTo(target).writeTo(file.stream());
-      Base base = new Base(target.revision, target.timeMillis, target.term, file.finish());
+    requireSpace(scratch, sources.store().sizeBytes() + reservedBytes);
+    try (ObjectOutput file =
+        new ObjectOutput(
+            DirectoryStore.newPartFile(scratch), Optional.empty(), config.encryption())) {
+      BaseTarget target = new BaseTarget(file.stream(), scratch, reservedBytes, sources.clock());
+      sources.backups().sendTo(target).writeTo(file.stream());
+      Base base =
+          new Base(
+              target.revision,
+              target.timeMillis,
+              localHost(),
+              positionOf(target.index),
+              file.finish());
       if (config.encryption().isEmpty()) {
-        var unused = BackupVerifier.verify(part, DigestPolicy.REQUIRED);
+        var unused = BackupVerifier.verify(file.file(), DigestPolicy.REQUIRED);
       }
       put(base, file);
       return base;
+    }
+  }
+
+  private static String localHost() {
+    try {
+      InetAddress address = InetAddress.getLocalHost();
+      String host = address.getHostName().split("\\.", -1)[0] + "_" + address.getHostAddress();
+      return host.substring(Math.max(0, host.length() - MAX_HOST_CHARS))
+          .replaceAll("[^\\w.-]", ".");
+    } catch (UnknownHostException e) {
+      return "unknown";
     }
   }
 
@@ -155,7 +151,7 @@ record TimelineWriter(
     private final long reservedBytes;
     private final InstantSource clock;
     private long revision;
-    private long term;
+    private long index;
     private long timeMillis;
 
     BaseTarget(OutputStream out, Path directory, long reservedBytes, InstantSource clock) {
@@ -168,7 +164,7 @@ record TimelineWriter(
     @Override
     public void onCheckpoint(CheckpointMetadata checkpoint) {
       revision = checkpoint.currentRevision();
-      term = checkpoint.appliedTerm();
+      index = checkpoint.appliedIndex();
       timeMillis = Math.max(0, clock.millis());
     }
 
@@ -185,56 +181,45 @@ record TimelineWriter(
     }
   }
 
-  /// A full directory would otherwise never get another object, so the oldest ones make room, but
-  /// only if that is enough, and never the newest base or what follows it.
-  private void requireSpace(Path scratch, long bytes) throws IOException {
+  private static void requireSpace(Path scratch, long bytes) throws IOException {
     PrivateFiles.createDirectories(scratch);
     long shortfall = bytes - FileOperations.usableBytes(scratch);
-    if (shortfall <= 0) {
-      return;
-    }
-    List<Base> bases = config.store().directory().isPresent() ? listBases() : List.of();
-    for (int keep = bases.size() - 1; keep >= 1; keep--) {
-      AtomicLong freed = new AtomicLong();
-      scanExpired(bases, keep, object -> freed.addAndGet(object.content().bytes()) < shortfall);
-      if (freed.get() >= shortfall) {
-        scanExpired(bases, keep, this::delete);
-        log.atWarn()
-            .addKeyValue("remaining", keep)
-            .log("deleted old backups to make room for a new one");
-        return;
-      }
-    }
-    throw new IOException("%s needs %d more bytes for a backup".formatted(scratch, shortfall));
-  }
-
-  /// Deletes the bases beyond the configured number, and the segments that only those need.
-  void prune() throws IOException {
-    scanExpired(listBases(), config.retainedBases(), this::delete);
-  }
-
-  /// Visits the bases first, so that an interruption leaves none that lacks its segments.
-  private void scanExpired(List<Base> bases, int keep, ObjectStore.Visitor<ArchiveObject> visitor)
-      throws IOException {
-    if (bases.size() <= keep) {
-      return;
-    }
-    for (Base base : bases.subList(0, bases.size() - keep)) {
-      if (!visitor.visit(base)) {
-        return;
-      }
-    }
-    long oldest = bases.get(bases.size() - keep).revision();
-    if (oldest > bases.getFirst().revision()) {
-      scan(Segment.DIRECTORY, "", segment -> segment.revision() < oldest && visitor.visit(segment));
+    if (shortfall > 0) {
+      throw new IOException("%s needs %d more bytes for a backup".formatted(scratch, shortfall));
     }
   }
 
-  private boolean delete(ArchiveObject object) throws IOException {
+  /// Deletes the bases first, so that an interruption leaves none that lacks its segments.
+  ///
+  /// @param oldestKept the base that supersedes them
+  void prune(List<ArchiveObject> expiredBases, Base oldestKept) throws IOException {
+    for (ArchiveObject base : expiredBases) {
+      deleteIfOwn(base);
+    }
+    if (expiredBases.getFirst().revision() < oldestKept.revision()) {
+      scan(
+          Segment.DIRECTORY,
+          "",
+          segment -> {
+            boolean isExpired = segment.object().revision() < oldestKept.revision();
+            if (isExpired) {
+              deleteIfOwn(segment.object());
+            }
+            return isExpired;
+          });
+    }
+  }
+
+  private void deleteIfOwn(ArchiveObject object) throws IOException {
+    checkInterrupt();
+    if (object.position().isIn(sources.history().get())) {
+      config.store().delete(directory + "/" + object.name());
+    }
+  }
+
+  private static void checkInterrupt() throws InterruptedIOException {
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedIOException();
     }
-    config.store().delete(directory + "/" + object.name());
-    return true;
   }
 }

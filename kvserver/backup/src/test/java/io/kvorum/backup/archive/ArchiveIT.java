@@ -49,9 +49,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ArchiveIT implements ArchiveReader.Listener {
   private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration HOUR = Duration.ofHours(1);
 
   @TempDir private Path directory;
   private Bucket bucket;
+  private String selected = ""; // the name of the timeline to read, if there are several
   private final List<ArchivedStore> opened = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
@@ -82,11 +84,23 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   private Timeline timeline() throws IOException {
-    return Timeline.listAll(bucket.files).getFirst();
+    return Timeline.listAll(bucket.files).stream()
+        .filter(it -> selected.isEmpty() || it.name().equals(selected))
+        .findFirst()
+        .orElseThrow();
   }
 
   private ArchiveReader reader() {
-    return new ArchiveReader(bucket.files, ArchivedStore.DEFLATE, Optional.empty());
+    return new ArchiveReader(
+        bucket,
+        ArchivedStore.DEFLATE,
+        Optional.of(
+            in -> {
+              if (in.read() != 'B') {
+                throw new IOException("only the key B is at hand");
+              }
+              return in;
+            }));
   }
 
   private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
@@ -288,7 +302,7 @@ class ArchiveIT implements ArchiveReader.Listener {
           batch.removeAuth(bytes("alice"));
         });
     long last = member.put("k", "2");
-    var unused = member.archiver.flush();
+    var unused = member.archiver.stop();
     member.run(1);
 
     assertThat(timeline().bases().getLast().revision()).isEqualTo(caught);
@@ -324,7 +338,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     ArchivedStore member = open(1, Duration.ofSeconds(30), 24);
     long last = member.put("k", "v");
 
-    CompletableFuture<Void> flushed = member.archiver.flush();
+    CompletableFuture<Void> flushed = member.archiver.stop();
     member.run(1);
 
     assertThat(flushed).isCompleted();
@@ -350,9 +364,9 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.run(3);
 
     FileOperations.deleteTree(bucket.files.root());
-    member.run(5);
+    member.run(65);
 
-    assertThat(member.archiver.failures()).isOne();
+    assertThat(member.archiver.gaps()).isOne();
     assertThat(keysAt(last)).isEqualTo(keys(member));
   }
 
@@ -385,16 +399,16 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   @Test
-  void idleStore_betweenBases_makesNoRequestsAndStaysFresh() throws IOException {
+  void idleStore_betweenBases_makesTwoRequestsAMinuteAndStaysFresh() throws IOException {
     ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("", HOUR, HOUR);
+    member.run(3);
     bucket.requests = 0;
 
-    member.run(40);
-    assertThat(bucket.requests).isZero();
-    assertThat(member.archiver.status().orElseThrow().ageMillis()).isLessThanOrEqualTo(1000);
+    member.run(600);
 
-    member.run(60);
-    assertThat(bucket.requests).as("a base, and a listing").isEqualTo(2);
+    assertThat(bucket.requests).isEqualTo(20);
+    assertThat(member.archiver.status().orElseThrow().ageMillis()).isLessThanOrEqualTo(1000);
   }
 
   @Test
@@ -405,7 +419,7 @@ class ArchiveIT implements ArchiveReader.Listener {
       member.put("k", "lost");
       member.run(2);
     }
-    assertThat(member.archiver.error()).isEqualTo("unreachable");
+    assertThat(member.archiver.error()).endsWith("unreachable");
     assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
     member.apply(
         batch -> {
@@ -414,7 +428,7 @@ class ArchiveIT implements ArchiveReader.Listener {
         });
     member.apply(batch -> {});
     bucket.fault = Fault.NONE;
-    member.run(6);
+    member.run(20);
     long last = member.put("k", "kept");
     member.run(2);
 
@@ -449,7 +463,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     ArchivedStore member = open(1, Duration.ZERO, 1);
     Base only = timeline().bases().getFirst();
     member.put("k", "v");
-    bucket.fault = Fault.RESPONSES_LOST;
+    bucket.fault = Fault.UPLOADS_DISCARDED;
 
     member.run(70);
 
@@ -465,6 +479,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     List<ObjectStore.Item> real = bucket.list("", "", 1000);
     bucket.fault = Fault.UNREACHABLE;
     ArchivedStore rolledBack = open(1, SECOND, 1);
+    rolledBack.restart("", ArchivedStore.BASE_INTERVAL, Duration.ZERO);
     IntStream.range(0, writesBeforeItNotices).forEach(i -> rolledBack.put("k", "diverged"));
     bucket.fault = Fault.NONE;
 
@@ -537,9 +552,137 @@ class ArchiveIT implements ArchiveReader.Listener {
   void damagedBase_restore_warnsAndUsesThePreviousOne() throws IOException {
     ArchivedStore member = archiveRevisionsUpTo(70);
     Base newest = timeline().bases().getLast();
-    Files.write(fileOf(newest), new byte[100]);
+    Files.write(fileOf(newest), new byte[(int) newest.content().bytes()]);
 
     assertThat(keysAt(70)).isEqualTo(keys(member));
     assertThat(warnings).singleElement().asString().contains(newest.name());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void cloneOfAQuietCluster_sharesTheBucket_eachEndsUpWithItsOwnTimeline(boolean bothWrite)
+      throws IOException {
+    ArchivedStore production = open(1, SECOND, 1);
+    Base original = timeline().bases().getFirst();
+    ArchivedStore staging = open(1, SECOND, 1);
+    staging.restart("", ArchivedStore.BASE_INTERVAL, HOUR);
+    staging.put("k", "staging");
+    staging.run(3);
+    if (bothWrite) {
+      production.put("k", "production");
+      production.run(3);
+      assertThat(Timeline.listAll(bucket)).as("before either has noticed").hasSize(2);
+    }
+
+    staging.run(200);
+    production.run(30);
+
+    assertThat(timeline().bases()).contains(original);
+    assertThat(production.archiver.recentGap().orElseThrow()).contains("from a clone");
+    for (ArchivedStore member : List.of(production, staging)) {
+      selected = member.archiver.status().orElseThrow().timeline();
+      assertThat(keysAt(timeline().lastRevision())).isEqualTo(keys(member));
+    }
+  }
+
+  @Test
+  void bucket_losesEverything_isNotRestorableAndGetsBasesWithBackoff() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("", HOUR, HOUR);
+    member.run(3);
+    FileOperations.deleteTree(bucket.files.root());
+    bucket.fault = Fault.UPLOADS_DISCARDED;
+
+    member.run(600);
+
+    assertThat(member.isRestorable()).isFalse();
+    assertThat(bucket.uploadedBases).isBetween(3, 7);
+    bucket.fault = Fault.NONE;
+    member.run(600);
+    assertThat(member.isRestorable()).isTrue();
+    assertThat(keysAt(3)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void listing_isForbidden_isReportedAndStartsNoBase() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("", HOUR, HOUR);
+    member.run(3);
+    bucket.fault = Fault.LISTING_FORBIDDEN;
+
+    member.run(600);
+
+    assertThat(member.isRestorable()).isFalse();
+    assertThat(member.archiver.error()).isEqualTo("cannot list the archive: forbidden");
+    assertThat(bucket.uploadedBases).isOne();
+  }
+
+  @Test
+  void recipients_changedAndThenRemoved_newKeySufficesAndNoPlaintextFollows() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("A", HOUR, HOUR);
+    member.run(3);
+    member.restart("B", HOUR, HOUR);
+    member.run(3);
+    long last = member.put("k", "v");
+    member.run(2);
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+    List<ArchiveObject> before = timeline().objects();
+
+    member.restart("", HOUR, HOUR);
+    member.put("k", "secret");
+    member.run(10);
+
+    assertThat(member.archiver.error()).contains("no --archive-recipients");
+    assertThat(timeline().objects()).isEqualTo(before);
+  }
+
+  @Test
+  void baseFromASlowClock_restoredToBeforeItsLastWrite_isNotTrusted() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.clockError = Duration.ofSeconds(-30);
+    member.run(75);
+    Instant before = member.now();
+    member.run(3);
+    member.put("k", "mistake");
+    member.run(15);
+
+    assertThat(timeline().bases().getLast().revision()).isEqualTo(4);
+    assertThat(reader().pointAt(timeline(), before).revision()).isEqualTo(3);
+  }
+
+  @Test
+  void writeThroughASlowClock_restoredToJustBefore_isAmbiguous() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.run(40);
+    Instant before = member.now();
+    member.run(3);
+    member.proposerError = Duration.ofSeconds(-30);
+    member.put("k", "mistake");
+    member.run(2);
+
+    assertThatThrownBy(() -> reader().pointAt(timeline(), before))
+        .hasMessageContaining("clocks disagree");
+  }
+
+  @Test
+  void download_isCutOff_isRepeated() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.cutDownloads = 1;
+
+    assertThat(keysAt(3)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void formerWriter_stopsAfterItsSuccessor_archivesTheLastWrite() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.isLeader = false;
+    member.run(1);
+    long last = member.put("k", "drained");
+
+    var unused = member.archiver.stop();
+    member.run(1);
+
+    assertThat(keysAt(last)).isEqualTo(keys(member));
   }
 }

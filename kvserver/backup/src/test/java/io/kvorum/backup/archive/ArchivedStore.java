@@ -10,10 +10,13 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterMetaKey;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -48,7 +52,12 @@ final class ArchivedStore implements AutoCloseable {
       };
 
   final MvccStore store;
-  final Archiver archiver;
+  final Archiver.Sources sources;
+  Archiver archiver;
+  Duration clockError = Duration.ZERO;
+  private final List<TermHistory.Position> terms =
+      new ArrayList<>(List.of(new TermHistory.Position(new EntryId(5, 1), 7)));
+  Duration proposerError = Duration.ZERO;
   boolean isLeader = true;
   boolean hasLeader = true;
   Duration elapsed = Duration.ZERO;
@@ -57,7 +66,9 @@ final class ArchivedStore implements AutoCloseable {
   enum Fault {
     NONE,
     UNREACHABLE,
-    RESPONSES_LOST
+    RESPONSES_LOST,
+    LISTING_FORBIDDEN,
+    UPLOADS_DISCARDED
   }
 
   /// Keeps its objects in a directory, but is not one.
@@ -65,6 +76,8 @@ final class ArchivedStore implements AutoCloseable {
     final DirectoryStore files;
     Fault fault = Fault.NONE;
     int requests;
+    int uploadedBases;
+    int cutDownloads;
 
     Bucket(Path root) {
       files = new DirectoryStore(root);
@@ -80,6 +93,9 @@ final class ArchivedStore implements AutoCloseable {
 
     @Override
     public List<Item> list(String directory, String startAfter, int limit) throws IOException {
+      if (fault == Fault.LISTING_FORBIDDEN) {
+        throw new IOException("forbidden");
+      }
       return request().list(directory, startAfter, limit);
     }
 
@@ -91,6 +107,10 @@ final class ArchivedStore implements AutoCloseable {
     @Override
     public void put(String name, Path file) throws IOException {
       Path target = request().root().resolve(name);
+      uploadedBases += name.contains(ArchiveObject.Base.DIRECTORY) ? 1 : 0;
+      if (fault == Fault.UPLOADS_DISCARDED) {
+        return;
+      }
       Files.createDirectories(requireNonNull(target.getParent()));
       Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
       if (fault == Fault.RESPONSES_LOST) {
@@ -100,7 +120,7 @@ final class ArchivedStore implements AutoCloseable {
 
     @Override
     public InputStream open(String name) throws IOException {
-      return request().open(name);
+      return cutDownloads-- > 0 ? new ByteArrayInputStream(new byte[3]) : request().open(name);
     }
 
     @Override
@@ -125,26 +145,64 @@ final class ArchivedStore implements AutoCloseable {
     apply(batch -> batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), membership.toByteString()));
     // A directory is left uncompressed, so that both kinds of segments are tested.
     Optional<Compression> compression = Optional.of(DEFLATE).filter(it -> bucket instanceof Bucket);
-    archiver =
-        newArchiver(
-            new Archiver.Config(
-                bucket, compression, Optional.empty(), interval, BASE_INTERVAL, keep),
-            new Incarnation(0, incarnation));
-  }
-
-  private Archiver newArchiver(Archiver.Config config, Incarnation incarnation) {
-    return new Archiver(
-        config,
+    sources =
         new Archiver.Sources(
             store,
             new OnlineBackupSource(store, temp),
-            incarnation,
+            new Incarnation(0, incarnation),
+            () -> new TermHistory(terms, store.appliedIndex()),
+            () -> new ArchiveSettings(membership),
             () -> isLeader,
             () -> hasLeader,
             (loop, requirement, callback) -> callback.onReadReady(),
             temp,
             Runnable::run,
-            this::now));
+            () -> now().plus(clockError),
+            () -> elapsed.toNanos());
+    archiver =
+        new Archiver(
+            new Archiver.Config(
+                bucket,
+                compression,
+                Optional.empty(),
+                interval,
+                BASE_INTERVAL,
+                keep,
+                Duration.ZERO),
+            sources);
+  }
+
+  /// Starts another archiver, in a new term.
+  ///
+  /// @param key one letter that precedes each object in place of encryption, or empty
+  void restart(String key, Duration baseInterval, Duration minAge) {
+    terms.add(
+        new TermHistory.Position(
+            new EntryId(terms.size() + 5, store.appliedIndex() + 1), temp.hashCode() | 1));
+    apply(batch -> {});
+    Encryption encryption =
+        Encryption.to(
+            List.of(key),
+            out -> {
+              out.write(key.charAt(0));
+              return out;
+            });
+    Archiver.Config old = archiver.config();
+    archiver =
+        new Archiver(
+            new Archiver.Config(
+                old.store(),
+                old.compression(),
+                Optional.of(encryption).filter(it -> !key.isEmpty()),
+                old.interval(),
+                baseInterval,
+                old.retainedBases(),
+                minAge),
+            sources);
+  }
+
+  boolean isRestorable() {
+    return archiver.status().orElseThrow().isRestorable();
   }
 
   Instant now() {
@@ -172,7 +230,10 @@ final class ArchivedStore implements AutoCloseable {
         batch -> {
           WriteTxn txn =
               batch.beginWrite(
-                  new RevisionMetadata(now().toEpochMilli(), user, RevisionMetadata.Cause.REQUEST));
+                  new RevisionMetadata(
+                      now().plus(proposerError).toEpochMilli(),
+                      user,
+                      RevisionMetadata.Cause.REQUEST));
           command.accept(txn);
           txn.end();
         });

@@ -12,14 +12,15 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class TimelineWriterTest {
   private static final String TIMELINE = "0000000000000001";
-  private static final Content CONTENT = new Content("a".repeat(64), false, false, 1);
+  private static final Content CONTENT = new Content("a".repeat(64), false, "", 1, 1);
+  private static final LogPosition POSITION = new LogPosition(5, 1, 7, 1);
 
   /// Holds only names, and records how many of them a caller has listed without deleting them.
   private static final class NameStore implements ObjectStore {
@@ -66,25 +67,28 @@ class TimelineWriterTest {
   }
 
   @Test
-  void prune_morePagesThanFitInMemory_holdsOneAtATime() throws IOException {
+  void prune_morePagesThanFitInMemory_holdsOneAtATime(@TempDir Path directory) throws IOException {
     int segments = 4 * ObjectStore.PAGE_SIZE;
     int newestBase = segments / 2 + 5;
     NameStore store = new NameStore();
-    store.add(new Base(1, 0, 1, CONTENT));
-    store.add(new Base(newestBase, 0, 1, CONTENT));
+    Base expired = new Base(1, 0, "host", POSITION, CONTENT);
+    Base kept = new Base(newestBase, 0, "host", POSITION, CONTENT);
+    store.add(expired);
+    store.add(kept);
     for (int revision = 1; revision <= segments; revision++) {
-      store.add(new Segment(revision, revision, revision - 1, 0, 1, Segment.NO_PARENT, CONTENT));
+      store.add(
+          new Segment(
+              revision,
+              0,
+              new ArchiveObject.Start(revision - 1, Segment.NO_PARENT, 0, 0),
+              POSITION,
+              CONTENT));
     }
-    var config =
-        new Archiver.Config(
-            store,
-            Optional.empty(),
-            Optional.empty(),
-            Duration.ofSeconds(1),
-            Duration.ofHours(1),
-            1);
 
-    TimelineWriter.latest(config, Path.of("unused"), () -> 0, TIMELINE).prune();
+    try (var member = new ArchivedStore(directory, store, 1, Duration.ofSeconds(1), 1)) {
+      new TimelineWriter(member.archiver.config(), member.sources, TIMELINE)
+          .prune(List.of(expired), kept);
+    }
 
     assertThat(store.mostListed).isLessThanOrEqualTo(ObjectStore.PAGE_SIZE + 2);
     Timeline rest = Timeline.listAll(store).getFirst();

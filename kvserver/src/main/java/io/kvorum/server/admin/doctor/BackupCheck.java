@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Checks the archive, or else the age of the latest backup. A member finds its archive again after
 /// a restart, but forgets downloads, and never learns of copies made by other means. The absence of
@@ -35,63 +36,93 @@ final class BackupCheck {
         cluster.reports().stream()
             .filter(report -> report.getBackups().getBaseIntervalMillis() > 0)
             .toList();
-    if (archiving.isEmpty()) {
+    String mismatch =
+        cluster.mostRecent().map(it -> it.getBackups().getSettingsMismatch()).orElse("");
+    if (!mismatch.isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "The members disagree about the archive: %s.".formatted(mismatch),
+          "Restart them with the same --archive and --archive-recipients.");
+    } else if (archiving.isEmpty()) {
       checkDownloads(cluster, findings);
       return findings;
     }
     archiving.forEach(report -> checkArchive(report, findings));
-    Optional<HealthReport> freshest =
-        archiving.stream()
-            .filter(report -> report.getBackups().getRestorable())
-            .min(Comparator.comparingLong(report -> report.getBackups().getArchiveAgeMillis()));
-    if (freshest.isPresent()) {
-      findings.addOkIfEmpty(
-          "The archive is written by %s. %s"
-              .formatted(name(freshest.get()), reach(freshest.get().getBackups())));
-    } else if (findings.toList().isEmpty()) {
-      findings.add(
-          Severity.INFO,
-          "No member that responds has completed a backup to the archive yet.",
-          "Check again in a few minutes. Only the leader writes to a bucket, so every member needs --archive.");
-    }
+    archiving.stream()
+        .filter(report -> report.getBackups().hasArchiveAgeMillis())
+        .min(Comparator.comparingLong(report -> report.getBackups().getArchiveAgeMillis()))
+        .ifPresentOrElse(
+            writer ->
+                findings.addOkIfEmpty(
+                    "%s writes the timeline %s of the archive. %s"
+                        .formatted(
+                            name(writer),
+                            writer.getBackups().getTimeline(),
+                            reach(writer.getBackups()))),
+            () ->
+                findings.add(
+                    Severity.WARNING,
+                    "No member that responds writes the archive.",
+                    "Only the leader writes to a bucket, so check that there is one, and that it has --archive."));
     return findings;
+  }
+
+  /// Returns the revision that all writers have reached, if the changes are archived.
+  static OptionalLong archivedRevision(ClusterReport cluster) {
+    List<HealthReport.Backups> archiving =
+        cluster.reports().stream()
+            .map(HealthReport::getBackups)
+            .filter(it -> it.getIntervalMillis() > 0)
+            .toList();
+    return archiving.isEmpty()
+        ? OptionalLong.empty()
+        : OptionalLong.of(
+            archiving.stream()
+                .filter(it -> it.hasArchiveAgeMillis())
+                .mapToLong(it -> it.getArchivedRevision())
+                .min()
+                .orElse(0));
   }
 
   private static void checkArchive(HealthReport report, Findings findings) {
     HealthReport.Backups backups = report.getBackups();
-    long baseAgeMillis =
-        backups.hasBaseAgeMillis() ? backups.getBaseAgeMillis() : backups.getArchiveAgeMillis();
     if (!backups.getError().isEmpty()) {
       findings.add(
           Severity.WARNING,
-          "%s cannot write to the archive: %s. %s"
-              .formatted(name(report), backups.getError(), reach(backups))
-              .strip(),
-          "Check that --archive is reachable and writable, and has room for two backups. The member keeps trying.");
-    } else if (baseAgeMillis / MAX_MISSED_INTERVALS > backups.getBaseIntervalMillis()
-        || (backups.getIntervalMillis() > 0
-            && (backups.getArchiveAgeMillis() - MAX_LAG.toMillis()) / MAX_MISSED_INTERVALS
-                > backups.getIntervalMillis())) {
+          "%s %s. %s".formatted(name(report), backups.getError(), reach(backups)).strip(),
+          "Check that --archive is reachable, has room, and lets the member list, write, and delete. The member keeps trying.");
+    } else if (backups.hasArchiveAgeMillis() && !backups.getRestorable()) {
+      findings.add(
+          Severity.WARNING,
+          "%s has not found a complete backup in the archive.".formatted(name(report)),
+          "The member writes one by itself. Check again in a minute, and meanwhile run `kvorum snapshot save FILE`.");
+    } else if (isBehind(backups)) {
       findings.add(
           Severity.WARNING,
           "The archive of %s is behind. %s".formatted(name(report), reach(backups)),
           "Check the speed of the disk or network behind --archive, and take a backup now with `kvorum snapshot save FILE`.");
     }
-    if (backups.getGaps() > 0) {
+    if (!backups.getGap().isEmpty()) {
       findings.add(
           Severity.WARNING,
-          "The archive has a gap, because %s dropped history before it could archive it."
-              .formatted(name(report)),
-          "`kvorum snapshot list` shows what can be restored. Raise --undo-window-bytes to bridge longer outages.");
+          "%s has found a gap in the archive: %s.".formatted(name(report), backups.getGap()),
+          "`kvorum snapshot list` shows what can be restored. Check for lifecycle rules, and for other clusters with the same --archive. To bridge longer outages, raise --undo-window-bytes.");
     }
   }
 
+  private static boolean isBehind(HealthReport.Backups backups) {
+    return backups.getBaseAgeMillis() / MAX_MISSED_INTERVALS > backups.getBaseIntervalMillis()
+        || (backups.getIntervalMillis() > 0
+            && (backups.getArchiveAgeMillis() - MAX_LAG.toMillis()) / MAX_MISSED_INTERVALS
+                > backups.getIntervalMillis());
+  }
+
   private static String reach(HealthReport.Backups backups) {
-    if (!backups.getRestorable()) {
-      return backups.hasArchiveAgeMillis() ? "No backup is known yet." : "";
-    }
-    return "Every write older than %s can be restored, and the latest base backup was taken %s ago."
-        .formatted(duration(backups.getArchiveAgeMillis()), duration(backups.getBaseAgeMillis()));
+    return backups.getRestorable()
+        ? "A restore would lose %s of writes, and the latest base backup was taken %s ago."
+            .formatted(
+                duration(backups.getArchiveAgeMillis()), duration(backups.getBaseAgeMillis()))
+        : "";
   }
 
   private static void checkDownloads(ClusterReport cluster, Findings findings) {

@@ -49,6 +49,7 @@ final class Diagnosis {
     Severity severity = findings.getFirst().getSeverity();
     DoctorResponse.Builder response = DoctorResponse.newBuilder();
     StandbyCheck.status(cluster).ifPresent(response::setStandby);
+    BackupCheck.archivedRevision(cluster).ifPresent(response::setArchivedRevision);
     return response
         .setSeverity(severity)
         .setVerdict(verdict(severity, quorum))

@@ -5,6 +5,7 @@ import static io.kvorum.server.config.Settings.LEADER_PRIORITY;
 import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kvorum.backup.archive.ArchiveSettings;
 import io.kvorum.backup.archive.Archiver;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.admin.LeaderChange;
@@ -247,6 +248,16 @@ public final class HealthReporter {
 
   private HealthReport.Backups.Builder backups() {
     HealthReport.Backups.Builder backups = HealthReport.Backups.newBuilder();
+    config
+        .archive()
+        .ifPresent(
+            it ->
+                backups
+                    .setBaseIntervalMillis(it.baseInterval().toMillis())
+                    .setIntervalMillis(it.interval().toMillis()));
+    new ArchiveSettings(sources.cluster().get().membership())
+        .findMismatch()
+        .ifPresent(backups::setSettingsMismatch);
     recorder.archiver().ifPresent(archiver -> describe(archiver, backups));
     recorder
         .downloadNanos()
@@ -255,14 +266,17 @@ public final class HealthReporter {
   }
 
   private void describe(Archiver archiver, HealthReport.Backups.Builder backups) {
-    backups
-        .setBaseIntervalMillis(archiver.config().baseInterval().toMillis())
-        .setIntervalMillis(archiver.config().interval().toMillis())
-        .setError(archiver.error())
-        .setGaps(archiver.gaps());
+    backups.setError(archiver.error()).setGap(archiver.recentGap().orElse(""));
+    String copy =
+        archiver.config().store().directory().map(it -> it.getFileName() + "/").orElse("");
     Optional<Archiver.Status> status = archiver.status();
     status.ifPresent(
-        it -> backups.setArchiveAgeMillis(it.ageMillis()).setRestorable(it.isRestorable()));
+        it ->
+            backups
+                .setArchiveAgeMillis(it.ageMillis())
+                .setRestorable(it.isRestorable())
+                .setArchivedRevision(it.revision())
+                .setTimeline(copy + it.timeline()));
     status
         .flatMap(Archiver.Status::latestBase)
         .ifPresent(

@@ -58,10 +58,7 @@ final class RollbackReport {
   }
 
   void addWrittenRevision(long revision) {
-    if (response.getFirstWrittenRevision() == 0) {
-      response.setFirstWrittenRevision(revision);
-    }
-    response.setLastWrittenRevision(revision);
+    response.addWrittenRevisions(revision);
   }
 
   void markAtomic() {
@@ -72,7 +69,7 @@ final class RollbackReport {
   /// call.
   Scan.Step<RollbackResponse> send(RollbackSummary.State state, ResponseHeader header) {
     RollbackResponse built = response.setHeader(header).setSummary(summary.setState(state)).build();
-    response.clearActions();
+    response.clearActions().clearWrittenRevisions();
     return new Scan.Step<>(Optional.of(built), state != RollbackSummary.State.RUNNING);
   }
 }

@@ -11,6 +11,7 @@ import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.server.rpc.GrpcErrors;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,11 @@ final class Selection {
     this.globBytes = selector.getGlobsList().stream().mapToLong(ByteString::size).sum();
     if (globBytes > MAX_GLOB_BYTES) {
       throw Scan.invalid("the globs have more than %d bytes".formatted(MAX_GLOB_BYTES));
+    }
+    for (int i = 1; i < selector.getRevisionsCount(); i++) {
+      if (selector.getRevisions(i - 1) >= selector.getRevisions(i)) {
+        throw Scan.invalid("the selector's revisions are not in ascending order");
+      }
     }
     this.selector = selector;
     this.globs = selector.getGlobsList().stream().map(Glob::new).toList();
@@ -128,17 +134,19 @@ final class Selection {
   }
 
   boolean contains(StoredVersion change) {
-    return contains(change.key()) && !(onlyDeleted() && change.isLive()) && isByAuthor(change);
+    return contains(change.key()) && !(onlyDeleted() && change.isLive()) && isSelected(change);
   }
 
   /// Returns the part of `interval` in which a key's selected changes were made, if the key is
-  /// selected. With an author, that is the last of that principal's runs of consecutive changes.
+  /// selected. With an author or revisions, that is the last run of consecutive selected changes.
   Optional<Interval> changesOf(VersionChain key, Interval interval) {
     if (!contains(key.key())) {
       return Optional.empty();
     }
     Optional<Interval> changes =
-        selector.getAuthor().isEmpty() ? Optional.of(interval) : lastRun(key, interval);
+        selector.getAuthor().isEmpty() && selector.getRevisionsCount() == 0
+            ? Optional.of(interval)
+            : lastRun(key, interval);
     return changes.filter(run -> !onlyDeleted() || key.at(run.last()).isEmpty());
   }
 
@@ -155,7 +163,7 @@ final class Selection {
             .asRuntimeException();
       }
       long revision = change.get().modRevision();
-      if (isByAuthor(change.get())) {
+      if (isSelected(change.get())) {
         run = Optional.of(new Interval(revision - 1, run.map(Interval::last).orElse(revision)));
       } else if (run.isPresent()) {
         break;
@@ -164,7 +172,11 @@ final class Selection {
     return run;
   }
 
-  private boolean isByAuthor(StoredVersion change) {
+  private boolean isSelected(StoredVersion change) {
+    if (selector.getRevisionsCount() > 0
+        && Collections.binarySearch(selector.getRevisionsList(), change.modRevision()) < 0) {
+      return false;
+    }
     return selector.getAuthor().isEmpty()
         || change.origin().filter(origin -> origin.user().equals(selector.getAuthor())).isPresent();
   }

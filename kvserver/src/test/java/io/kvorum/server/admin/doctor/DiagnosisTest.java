@@ -519,22 +519,26 @@ class DiagnosisTest {
 
   @Test
   void archiveFailing_diagnosed_isAWarningDespiteADownload() {
-    change(3, archive(7_200_000, 7_300_000, "error: 'the bucket is gone'"));
+    change(
+        3,
+        archive(7_200_000, 7_300_000, "error: 'cannot write to the archive: the bucket is gone'"));
 
     assertOnlyProblem(
         WARNING,
         "backup",
-        "n3 cannot write to the archive: the bucket is gone. Every write older than 2 hours",
+        "n3 cannot write to the archive: the bucket is gone. A restore would lose 2 hours",
         "--archive");
   }
 
   @Test
   void followerCannotReachTheBucket_diagnosed_isAWarningBeforeItLeads() {
     change(1, archive(500, 1000, "interval_millis: 1000"));
-    change(2, "backups { base_interval_millis: 3600000 error: 'no credentials' }");
+    change(
+        2,
+        "backups { base_interval_millis: 3600000 error: 'cannot list the archive: no credentials' }");
 
     assertOnlyProblem(
-        WARNING, "backup", "n2 cannot write to the archive: no credentials.", "--archive");
+        WARNING, "backup", "n2 cannot list the archive: no credentials.", "--archive");
   }
 
   @Test
@@ -555,16 +559,23 @@ class DiagnosisTest {
 
   @Test
   void archiveHasAGap_diagnosed_isAWarning() {
-    change(1, archive(500, 1000, "interval_millis: 1000 gaps: 1"));
+    change(1, archive(500, 1000, "interval_millis: 1000 gap: 'x'"));
 
-    assertOnlyProblem(WARNING, "backup", "has a gap, because n1", "snapshot list");
+    assertOnlyProblem(WARNING, "backup", "n1 has found a gap", "snapshot list");
   }
 
   @Test
-  void firstBaseInProgress_diagnosed_isANote() {
+  void noCompleteChainListed_diagnosed_isAWarning() {
     change(3, "backups { base_interval_millis: 3600000 archive_age_millis: 5000 }");
 
-    assertOnlyProblem(INFO, "backup", "completed a backup to the archive yet", "again");
+    assertOnlyProblem(WARNING, "backup", "not found a complete backup", "again");
+  }
+
+  @Test
+  void archiveWithoutAWriter_diagnosed_isAWarning() {
+    change(3, "backups { base_interval_millis: 3600000 }");
+
+    assertOnlyProblem(WARNING, "backup", "No member that responds writes", "--archive");
   }
 
   private static String archive(long ageMillis, long baseAgeMillis, String fields) {

@@ -1,7 +1,7 @@
 import { ApiError, stream } from "../../../lib/api.js";
 import { fromBase64, toBase64 } from "../../../lib/bytes.js";
 import { num } from "../../../lib/format.js";
-import { MAX_VALUE_BYTES } from "../../keys/show.js";
+import { MAX_VALUE_BYTES, show } from "../../keys/show.js";
 
 /** @import { Bytes } from "../../../lib/bytes.js" */
 
@@ -48,10 +48,26 @@ export async function findDeletion(name, until, signal) {
         deletion ??= { revision: 0, until: num((version ? header : revision).revision) };
         deletion.revision = num(revision.revision) - 1;
       } else if (deletion) {
-        return deletion;
+        return checkStart(name, deletion, signal);
       }
     }
   }
-  if (deletion) return deletion;
+  if (deletion) return checkStart(name, deletion, signal);
   throw new ApiError("failed", "The history has no deletion of this namespace.");
+}
+
+/**
+ * Returns the deletion, provided that the namespace is known not to have been terminating before it.
+ *
+ * @param {string} name
+ * @param {{ revision: number, until: number }} deletion
+ * @param {AbortSignal} signal
+ */
+async function checkStart(name, deletion, signal) {
+  const { version } = await show(namespaceKey(name), { revision: deletion.revision, signal });
+  if (version?.value.kubernetes && !isDeleted(version)) return deletion;
+  throw new ApiError(
+    "failed",
+    "The start of the deletion is unknown: the namespace is encrypted, or its history is incomplete.",
+  );
 }

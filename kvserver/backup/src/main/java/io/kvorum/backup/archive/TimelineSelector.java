@@ -1,0 +1,106 @@
+package io.kvorum.backup.archive;
+
+import io.kvorum.raft.recovery.TermHistory;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+
+/// Finds the timeline that a cluster may write: one that has nothing but its own history.
+record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
+  private static final String NAME = "[0-9a-f]{16}(\\.\\d{1,9})?";
+
+  /// Lists the recent objects of this incarnation's timelines, in the order of their numbers.
+  List<Timeline> listCandidates() throws IOException {
+    List<Timeline> candidates = new ArrayList<>();
+    for (String name : config.store().listDirectories()) {
+      boolean isCandidate = name.startsWith(sources.incarnation().toString());
+      if (name.matches(NAME) && (isCandidate || config.encryption().isEmpty())) {
+        Timeline recent = list(name);
+        if (isCandidate) {
+          candidates.add(recent);
+        }
+      }
+    }
+    candidates.sort(Comparator.comparingInt(TimelineSelector::numberOf));
+    return candidates;
+  }
+
+  /// Lists the recent objects of a timeline.
+  ///
+  /// @throws EncryptedException if this member would add plaintext to them
+  Timeline list(String directory) throws IOException {
+    Timeline recent = new TimelineWriter(config, sources, directory).listRecent();
+    if (config.encryption().isEmpty()
+        && recent.objects().stream().anyMatch(it -> it.content().isEncrypted())) {
+      throw new EncryptedException();
+    }
+    return recent;
+  }
+
+  /// The archive is encrypted, and this member has no recipients.
+  static final class EncryptedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    EncryptedException() {
+      super(
+          "it is encrypted, but this member has no --archive-recipients; to stop encrypting, use another --archive");
+    }
+  }
+
+  /// Returns the candidate that has the most of this member's history, and no other.
+  Optional<Timeline> findOwn(List<Timeline> candidates) {
+    return candidates.reversed().stream()
+        .filter(this::isOwn)
+        .max(Comparator.comparingLong(Timeline::lastIndex));
+  }
+
+  /// Returns whether this member has applied everything in a timeline.
+  boolean isOwn(Timeline recent) {
+    TermHistory history = sources.history().get();
+    List<LogPosition> positions = recent.objects().stream().map(ArchiveObject::position).toList();
+    return positions.isEmpty()
+        || (positions.getLast().isIn(history)
+            && positions.stream().allMatch(it -> it.isBefore(history) || it.isIn(history)));
+  }
+
+  /// Returns an empty timeline with an unused name.
+  Timeline newTimeline(List<Timeline> candidates) {
+    String suffix = candidates.isEmpty() ? "" : "." + (numberOf(candidates.getLast()) + 1);
+    return new Timeline(sources.incarnation() + suffix, List.of());
+  }
+
+  private static int numberOf(Timeline timeline) {
+    int dot = timeline.directory().indexOf('.');
+    return dot < 0 ? 1 : Integer.parseInt(timeline.directory().substring(dot + 1));
+  }
+
+  /// Waits until the store has everything that this cluster can have archived so far.
+  ///
+  /// @return false if there is no quorum
+  boolean catchUp() throws InterruptedException {
+    BlockingQueue<Boolean> outcome = new ArrayBlockingQueue<>(1);
+    sources
+        .readBarrier()
+        .whenReady(
+            Runnable::run,
+            LinearizableReads.Requirement.APPLIED,
+            new LinearizableReads.Callback() {
+              @Override
+              public void onReadReady() {
+                outcome.add(true);
+              }
+
+              @Override
+              public void onFailure(ReadFailure failure) {
+                outcome.add(false);
+              }
+            });
+    return outcome.take();
+  }
+}
