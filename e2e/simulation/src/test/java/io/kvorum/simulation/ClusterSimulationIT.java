@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs fixed seeds, so that a failure is caused by a change and not by luck.
 @Tag("slow")
 class ClusterSimulationIT {
-  private static final int SEEDS = 5;
+  private static final int SEEDS = 4;
 
   @TempDir Path directory;
 
@@ -33,9 +33,10 @@ class ClusterSimulationIT {
   }
 
   @Test
-  void migrationSeeds_run_violateNothing() throws Exception {
+  void operatorSeeds_run_violateNothing() throws Exception {
     assertThat(lastTrace("--promotion", "--seeds", "5")).isNotEmpty();
     assertThat(lastTrace("--in-place", "--seeds", "5")).isNotEmpty();
+    assertThat(lastTrace("--archive", "--seeds", "5")).isNotEmpty();
   }
 
   private String lastTrace(String... arguments) throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package io.kvorum.simulation;
 
 import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAILURE;
 
+import io.kvorum.backup.archive.ArchiveProvider;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.MemoryEngine;
@@ -44,6 +45,7 @@ final class Node {
   private Optional<KvorumServer> server = Optional.empty();
   private int holds;
   private boolean mayRefuse;
+  private ArchiveProvider archives = ArchiveProvider.BUILT_IN;
 
   /// @param observers supplies the observer for each database that is opened
   Node(SimulatedHost host, TinyLimits limits, Supplier<Consumer<MemoryRows>> observers) {
@@ -81,6 +83,10 @@ final class Node {
     mayRefuse = true;
   }
 
+  void setArchives(ArchiveProvider provider) {
+    archives = provider;
+  }
+
   int leaderPriority() {
     return Integer.parseInt(settings.getOrDefault("leader-priority", "0"));
   }
@@ -112,6 +118,7 @@ final class Node {
           KvorumServer.builder()
               .setAll(settings)
               .hooks(limits)
+              .archives(archives)
               .onFailure(cause -> exit(self, cause))
               .onRemoval(self::kill)
               .start();

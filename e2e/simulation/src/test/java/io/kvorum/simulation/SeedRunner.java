@@ -25,7 +25,8 @@ final class SeedRunner {
 
   private static final int MAX_LOAD = 100;
 
-  private static final List<String> SCENARIOS = List.of("--standby", "--promotion", "--in-place");
+  private static final List<String> SCENARIOS =
+      List.of("--standby", "--promotion", "--in-place", "--archive");
   private static final List<String> OPTIONS =
       List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
@@ -149,9 +150,13 @@ final class SeedRunner {
         switch (scenario) {
           case "--standby" -> StandbySimulation.run(seed, timeline);
           case "--promotion" ->
-              MigrationSimulation.run(seed, MigrationRun.Method.PROMOTION, timeline);
+              SimulatedPlatform.run(
+                  seed, timeline, it -> new MigrationRun(it, MigrationRun.Method.PROMOTION)::run);
           case "--in-place" ->
-              MigrationSimulation.run(seed, MigrationRun.Method.IN_PLACE, timeline);
+              SimulatedPlatform.run(
+                  seed, timeline, it -> new MigrationRun(it, MigrationRun.Method.IN_PLACE)::run);
+          case "--archive" ->
+              SimulatedPlatform.run(seed, timeline, it -> new ArchiveSimulation(it)::run);
           default -> Simulation.run(seed, load, timeline);
         };
     alarm.cancel();

@@ -23,6 +23,7 @@ public final class Violation extends AssertionError {
     LOCK,
     PERMISSION,
     STANDBY,
+    ARCHIVE,
     BUDGET,
     LIVENESS,
     NO_UNEXPLAINED_FAILURE;

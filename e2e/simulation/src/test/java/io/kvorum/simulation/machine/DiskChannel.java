@@ -125,8 +125,10 @@ final class DiskChannel extends FileChannel {
   }
 
   @Override
-  public long transferTo(long from, long count, WritableByteChannel target) {
-    throw SimulatedDisk.notSimulated();
+  public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
+    ByteBuffer bytes =
+        ByteBuffer.allocate(Math.clamp(Math.min(count, size() - position), 0, 1 << 20));
+    return read(bytes, position) <= 0 ? 0 : target.write(bytes.flip());
   }
 
   @Override

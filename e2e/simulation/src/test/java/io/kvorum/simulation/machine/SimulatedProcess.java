@@ -58,7 +58,7 @@ public final class SimulatedProcess {
     return thread;
   }
 
-  Thread newThread(String name, Runnable task) {
+  public Thread newThread(String name, Runnable task) {
     return new SimulatedThread(this, host.carrier(), name, task).thread();
   }
 

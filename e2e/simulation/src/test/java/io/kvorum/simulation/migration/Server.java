@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /// One member's machine, with the process that runs there and a client for it.
-final class Server implements AutoCloseable {
+public final class Server implements AutoCloseable {
   static final String PASSWORD = "secret";
   static final String ROOT = "root:" + PASSWORD;
 
@@ -38,12 +38,12 @@ final class Server implements AutoCloseable {
   /// @param keys those that it is known to contain
   record Volume(Set<String> keys, int settledStarts) {}
 
-  Server(Platform platform, Machine machine) {
+  public Server(Platform platform, Machine machine) {
     this.platform = platform;
     this.machine = machine;
   }
 
-  Machine machine() {
+  public Machine machine() {
     return machine;
   }
 
@@ -52,7 +52,7 @@ final class Server implements AutoCloseable {
     return program;
   }
 
-  boolean isRunning() {
+  public boolean isRunning() {
     return process.filter(Job::isRunning).isPresent();
   }
 
@@ -61,7 +61,7 @@ final class Server implements AutoCloseable {
     return process.map(Job::output).orElse("");
   }
 
-  void start(Program next, Map<String, String> settings) {
+  public void start(Program next, Map<String, String> settings) {
     platform.record("start " + next, this + " " + settings.keySet());
     close();
     program = next;
@@ -77,7 +77,7 @@ final class Server implements AutoCloseable {
                     .callTimeout(CALL_TIMEOUT)));
   }
 
-  void kill() {
+  public void kill() {
     if (isRunning()) {
       platform.record("kill", toString());
       process.ifPresent(Job::kill);
@@ -86,7 +86,7 @@ final class Server implements AutoCloseable {
   }
 
   /// Stops the process, gracefully or not.
-  void stop() {
+  public void stop() {
     if (isRunning() && platform.chance(0.25)) {
       platform.record("stop", toString());
       machine.stop();
@@ -96,7 +96,7 @@ final class Server implements AutoCloseable {
 
   /// Makes a call, and returns empty if it fails.
   @CanIgnoreReturnValue
-  <T> Optional<T> call(Function<RpcClient, CompletableFuture<T>> call) {
+  public <T> Optional<T> call(Function<RpcClient, CompletableFuture<T>> call) {
     try {
       return client.filter(_ -> isRunning()).map(call).map(CompletableFuture::join);
     } catch (CompletionException | CancellationException _) {

@@ -18,7 +18,6 @@ import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.machine.SimulatedNetwork;
 import io.kvorum.simulation.machine.SimulatedProcess;
 import io.kvorum.simulation.machine.Timeline;
-import io.kvorum.simulation.migration.MigrationRun;
 import io.kvorum.simulation.migration.Platform;
 import io.kvorum.simulation.migration.Platform.Image;
 import io.kvorum.simulation.migration.Platform.Job;
@@ -37,13 +36,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a [MigrationRun] on simulated machines, with the real servers and commands of Kvorum.
-final class MigrationSimulation implements Platform {
+/// Simulated machines in a network of their own, with the real servers and commands of Kvorum.
+final class SimulatedPlatform implements Platform {
   private static final long MAX_EVENTS = 10_000_000;
 
   private final Scheduler scheduler;
@@ -53,22 +53,28 @@ final class MigrationSimulation implements Platform {
   private final SimulatedEtcd etcd = new SimulatedEtcd();
   private final List<SimulatedMachine> machines = new ArrayList<>();
 
-  private MigrationSimulation(long seed, Timeline timeline) {
-    this.scheduler = Scheduler.activate(seed, timeline);
+  SimulatedPlatform(Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.network = new SimulatedNetwork();
     this.adminHost = network.addHost("admin", 1);
     this.process = adminHost.newProcess();
   }
 
   /// See [Simulation#run].
-  static Simulation.Outcome run(long seed, MigrationRun.Method method, Optional<PrintStream> out) {
+  static Simulation.Outcome run(
+      long seed, Optional<PrintStream> out, Function<SimulatedPlatform, Runnable> scenario) {
     Timeline timeline = new Timeline(out);
-    MigrationSimulation platform = new MigrationSimulation(seed, timeline);
-    Scheduler scheduler = platform.scheduler;
-    Thread main = platform.process.start("operator", new MigrationRun(platform, method)::run);
+    Scheduler scheduler = Scheduler.activate(seed, timeline);
+    SimulatedPlatform platform = new SimulatedPlatform(scheduler);
+    Thread main = platform.process.start("operator", scenario.apply(platform));
     Optional<Throwable> failure = scheduler.run(MAX_EVENTS, () -> !main.isAlive());
     return new Simulation.Outcome(
         failure, scheduler.trace(), Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
+  }
+
+  /// Returns the nodes of all machines, in order.
+  List<Node> nodes() {
+    return machines.stream().map(machine -> machine.node).toList();
   }
 
   @Override
@@ -160,7 +166,7 @@ final class MigrationSimulation implements Platform {
                       Map.of(),
                       () -> true,
                       CompletableFuture::new,
-                      MigrationSimulation::withThreads),
+                      SimulatedPlatform::withThreads),
                   arguments);
           String text = output.toString(UTF_8);
           NO_UNEXPLAINED_FAILURE.check(
@@ -179,7 +185,7 @@ final class MigrationSimulation implements Platform {
 
   @Override
   public RpcClient connect(RpcClient.Builder builder) {
-    return withThreads(builder).build();
+    return builder.threadFactory(task -> process.newThread("grpc", task)).build();
   }
 
   @Override
