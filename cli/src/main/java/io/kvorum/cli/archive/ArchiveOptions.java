@@ -79,7 +79,10 @@ public final class ArchiveOptions {
               .formatted(String.join(", ", all.stream().map(Timeline::name).distinct().toList())));
     }
     Timeline longest =
-        Collections.max(selected, Comparator.comparingLong(Timeline::lastRestorableRevision));
+        Collections.max(
+            selected,
+            Comparator.comparingLong(Timeline::lastRestorableRevision)
+                .thenComparingLong(Timeline::lastIndex));
     if (selected.stream().anyMatch(it -> !it.equals(longest) && it.conflictsWith(longest))) {
       throw CommandException.badArguments(
           "these copies come from different clusters, so choose one with --incarnation: "

@@ -2,6 +2,7 @@ package io.kvorum.cli.archive;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.backup.archive.ArchiveException;
 import io.kvorum.backup.archive.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,8 +34,10 @@ import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.ObjectStorageClass;
 import software.amazon.awssdk.services.s3.paginators.ListObjectsV2Iterable;
 import software.amazon.awssdk.utils.Md5Utils;
 import software.amazon.awssdk.utils.io.LengthAwareInputStream;
@@ -105,8 +108,17 @@ final class S3Store implements ObjectStore {
         () ->
             listPages(request).contents().stream()
                 .limit(limit)
-                .map(object -> new Item(object.key().substring(prefix.length()), object.size()))
+                .map(
+                    object ->
+                        new Item(
+                            object.key().substring(prefix.length()),
+                            object.size(),
+                            isCold(object.storageClass())))
                 .toList());
+  }
+
+  private static boolean isCold(@Nullable ObjectStorageClass type) {
+    return type == ObjectStorageClass.GLACIER || type == ObjectStorageClass.DEEP_ARCHIVE;
   }
 
   @Override
@@ -249,6 +261,9 @@ final class S3Store implements ObjectStore {
     return switch (failure) {
       case Error error -> throw error;
       case NoSuchKeyException _ -> new NoSuchFileException(toString());
+      case InvalidObjectStateException _ ->
+          new ArchiveException(
+              this + " has objects in cold storage; thaw them with `aws s3api restore-object`");
       case AwsServiceException e ->
           new IOException(
               "%s answered %d %s"

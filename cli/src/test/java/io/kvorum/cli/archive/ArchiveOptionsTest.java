@@ -24,6 +24,7 @@ class ArchiveOptionsTest {
   @Test
   void open_severalMembersCopies_selectsTheOneThatRestoresTheMost() throws IOException {
     add("n1", base(), segment(1, 5), segment(9, 10));
+    add("n0", new Base(8, 0, "host", new LogPosition(1, 1, 7, 7), CONTENT));
     add("n2", base(), segment(1, 8));
     add("n3", segment(1, 12));
 

@@ -206,7 +206,7 @@ final class ArchiveWriter {
     }
     if (recent.lastIndex() < current.index
         || (current.verifiedNanos.isPresent() && recent.planLatest().isEmpty())) {
-      onGap("objects have been deleted or truncated");
+      onGap("objects have been deleted, truncated, or moved to cold storage");
     }
     if (!current.segments.last().map(recent.segments()::contains).orElse(true)
         && config.interval().isPositive()) {

@@ -15,7 +15,13 @@ public interface ObjectStore {
   int PAGE_SIZE = 10_000;
 
   /// An object.
-  record Item(String name, long bytes) {}
+  ///
+  /// @param isCold whether its storage class has to be thawed before it can be read
+  record Item(String name, long bytes, boolean isCold) {
+    public Item(String name, long bytes) {
+      this(name, bytes, false);
+    }
+  }
 
   /// Returns, in order, the first `limit` objects below `directory`, at any depth, whose names sort
   /// after `startAfter`.

@@ -61,7 +61,11 @@ final class RetrySchedule {
           .log("failed to " + action + " the archive");
     }
     failures++;
-    error = "cannot %s the archive: %s".formatted(action, ErrorMessages.of(failure));
+    error =
+        "cannot %s the archive: %s"
+            .formatted(
+                failure instanceof TimelineSelector.EncryptedException ? "write to" : action,
+                ErrorMessages.of(failure));
     sinceNanos = nowNanos;
     delay = backoff;
     backoff = Collections.min(List.of(backoff.multipliedBy(2), maxBackoff));

@@ -215,7 +215,7 @@ public final class Timeline {
   }
 
   /// Returns the highest log index of any object that is whole.
-  long lastIndex() {
+  public long lastIndex() {
     return listing.stream()
         .filter(Listed::isWhole)
         .mapToLong(it -> it.object().position().index())

@@ -66,7 +66,9 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
             prefix + kind,
             prefix + startAfter,
             item -> {
-              var listed = Listed.parse(item.name().substring(prefix.length()), item.bytes());
+              var listed =
+                  Listed.parse(item.name().substring(prefix.length()), item.bytes())
+                      .map(it -> new Listed(it.object(), it.isWhole() && !item.isCold()));
               return listed.isEmpty() || visitor.visit(listed.get());
             });
   }

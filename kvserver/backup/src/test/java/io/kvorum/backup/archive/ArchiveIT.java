@@ -685,4 +685,14 @@ class ArchiveIT implements ArchiveReader.Listener {
 
     assertThat(keysAt(last)).isEqualTo(keys(member));
   }
+
+  @Test
+  void objects_movedToColdStorage_areNotRestorable() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.fault = Fault.COLD;
+
+    member.run(20);
+
+    assertThat(member.isRestorable()).isFalse();
+  }
 }

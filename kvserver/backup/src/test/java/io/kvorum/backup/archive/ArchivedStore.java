@@ -68,7 +68,8 @@ final class ArchivedStore implements AutoCloseable {
     UNREACHABLE,
     RESPONSES_LOST,
     LISTING_FORBIDDEN,
-    UPLOADS_DISCARDED
+    UPLOADS_DISCARDED,
+    COLD
   }
 
   /// Keeps its objects in a directory, but is not one.
@@ -96,7 +97,9 @@ final class ArchivedStore implements AutoCloseable {
       if (fault == Fault.LISTING_FORBIDDEN) {
         throw new IOException("forbidden");
       }
-      return request().list(directory, startAfter, limit);
+      return request().list(directory, startAfter, limit).stream()
+          .map(it -> new Item(it.name(), it.bytes(), fault == Fault.COLD))
+          .toList();
     }
 
     @Override

@@ -90,7 +90,7 @@ final class BackupCheck {
       findings.add(
           Severity.WARNING,
           "%s %s. %s".formatted(name(report), backups.getError(), reach(backups)).strip(),
-          "Check that --archive is reachable, has room, and lets the member list, write, and delete. The member keeps trying.");
+          "Check the member's --archive-* flags, and that --archive is reachable, has room, and lets the member list, write, and delete. The member keeps trying.");
     } else if (backups.hasArchiveAgeMillis() && !backups.getRestorable()) {
       findings.add(
           Severity.WARNING,
