@@ -97,6 +97,7 @@ final class ScheduledMaintenance {
             new Archiver.Sources(
                 store,
                 member.backups(),
+                replica.self(),
                 replica.clusterState().incarnation(),
                 replica::history,
                 this::archiveSettings,

@@ -110,9 +110,9 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
               + Escaping.key(key)
               + "; see 'rollback --backup' for older ones");
     }
-    if (!isActive(session, key, deletion.first - 1)) {
+    if (deletion.isUnreadable || !isActive(session, key, deletion.first - 1)) {
       throw new CommandException(
-          "cannot tell where the deletion began, because the Namespace object is encrypted or its history is incomplete; find its first revision with 'kvorum ctl history %s', and give the range FIRST..%d"
+          "cannot tell where the deletion began, because the Namespace object is encrypted or its history is incomplete; find the update that marked it as terminating with 'kvorum ctl history %s', and give the range FIRST..%d"
               .formatted(Escaping.key(key), deletion.last));
     }
     return new RevisionSpan(deletion.first, deletion.last);
@@ -135,11 +135,13 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
     private long first;
     private long last;
     private boolean isComplete;
+    private boolean isUnreadable; // a version after the last known deletion may be terminating
 
     void add(KeyChange change, long currentRevision) {
       String content = change.getVersion().getValue().getContent().toStringUtf8();
       boolean isDelete = !change.hasVersion();
-      if (!isComplete && (isDelete || TERMINATING.matcher(content).find())) {
+      isUnreadable |= last == 0 && !isDelete && !change.getVersion().getValue().hasKubernetes();
+      if (!isComplete && (isDelete || isUnreadable || TERMINATING.matcher(content).find())) {
         first = change.getRevision().getRevision();
         if (last == 0) {
           last = isDelete ? first : currentRevision;

@@ -45,7 +45,8 @@ public final class ArchiveOptions {
     List<Timeline> timelines = Timeline.listAll(store);
     if (timelines.isEmpty()) {
       throw new CommandException(
-          store + " has no backups; give the location that the members have as --archive");
+          store
+              + " has no backups in the format of this version; give the location that the members have as --archive");
     }
     return timelines;
   }
@@ -65,13 +66,13 @@ public final class ArchiveOptions {
         identities.isEmpty() ? Optional.empty() : Optional.of(AgeKeys.decryptWith(identities));
     ObjectStore store = openStore(location);
     List<Timeline> all = list(store);
+    boolean isFullName = all.stream().map(Timeline::fullName).anyMatch(incarnation::equals);
     List<Timeline> selected =
         all.stream()
             .filter(
                 it ->
                     incarnation.isEmpty()
-                        || incarnation.equals(it.name())
-                        || incarnation.equals(it.fullName()))
+                        || incarnation.equals(isFullName ? it.fullName() : it.name()))
             .toList();
     if (selected.stream().map(Timeline::name).distinct().count() != 1) {
       throw CommandException.badArguments(

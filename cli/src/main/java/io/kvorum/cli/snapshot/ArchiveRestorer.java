@@ -49,7 +49,8 @@ final class ArchiveRestorer implements ArchiveReader.Listener {
                 plan.point(),
                 time.map(it -> describe(it, wanted))
                     .orElse("whose time the archive does not record")));
-    if (wanted.isPresent() && plan.revision() == plan.timeline().lastRevision()) {
+    if (wanted.isPresent()
+        && plan.point().equals(plan.timeline().endOf(plan.timeline().lastRevision()))) {
       context.warn(
           "Warning: the archive ends there. If the cluster took more writes before %s, they are missing."
               .formatted(wanted.get()));

@@ -23,9 +23,9 @@ class ArchiveOptionsTest {
 
   @Test
   void open_severalMembersCopies_selectsTheOneThatRestoresTheMost() throws IOException {
-    add("n1", base(), segment(1, 5), segment(9, 10));
-    add("n0", new Base(8, 0, "host", new LogPosition(1, 1, 7, 7), CONTENT));
-    add("n2", base(), segment(1, 8));
+    add("n1", base(1), segment(1, 5), segment(9, 10));
+    add("n0", new Base(8, 0, 4, "host", new LogPosition(1, 1, 7, 7), CONTENT));
+    add("n2", base(2), segment(1, 8));
     add("n3", segment(1, 12));
 
     OpenArchive opened = new ArchiveOptions().open(archive.toString());
@@ -36,15 +36,24 @@ class ArchiveOptionsTest {
 
   @Test
   void open_copiesFromDifferentClusters_asksForOne() throws IOException {
-    add("n1", base(), segment(1, 5));
-    add("n2", base(), new Base(9, 0, "clone", new LogPosition(2, 2, 8, 9), CONTENT));
+    add("n1", base(1), segment(1, 5));
+    add("n2", base(2), new Base(9, 0, 2, "clone", new LogPosition(2, 2, 8, 9), CONTENT));
 
     assertThatThrownBy(() -> new ArchiveOptions().open(archive.toString()))
         .hasMessageContaining("different clusters");
   }
 
-  private static Base base() {
-    return new Base(1, 0, "host", new LogPosition(1, 1, 7, 1), CONTENT);
+  @Test
+  void open_oneMemberUnderTwoNames_asksForOne() throws IOException {
+    add("n1", base(1));
+    add("staging", base(1), segment(1, 5));
+
+    assertThatThrownBy(() -> new ArchiveOptions().open(archive.toString()))
+        .hasMessageContaining("different clusters");
+  }
+
+  private static Base base(long member) {
+    return new Base(1, 0, member, "host", new LogPosition(1, 1, 7, 1), CONTENT);
   }
 
   /// Returns a segment that starts a chain.

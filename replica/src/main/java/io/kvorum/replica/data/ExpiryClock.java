@@ -4,6 +4,7 @@ import io.kvorum.mvcc.rocks.RevisionMetadata;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /// The time by which history expires. It believes a forward jump of the clock only once that has
 /// lasted for a while, and until then advances with the monotonic clock. Not thread-safe.
@@ -22,10 +23,13 @@ final class ExpiryClock {
   /// Returns milliseconds since the Unix epoch.
   ///
   /// @param lastWriteMillis what the first call compares the clock with, or 0 if it is unknown
-  long millis(long nowNanos, long lastWriteMillis) {
+  long millis(long nowNanos, LongSupplier lastWriteMillis) {
     Reading now = new Reading(clock.millis(), nowNanos);
     Reading last =
-        trusted.orElse(lastWriteMillis == 0 ? now : new Reading(lastWriteMillis, nowNanos));
+        trusted
+            .or(() -> Optional.of(new Reading(lastWriteMillis.getAsLong(), nowNanos)))
+            .filter(it -> it.millis() != 0)
+            .orElse(now);
     Duration elapsed = Duration.ofNanos(nowNanos - last.nanos());
     long expectedMillis = last.millis() + elapsed.toMillis();
     boolean isBelieved =

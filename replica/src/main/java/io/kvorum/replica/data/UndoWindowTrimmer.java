@@ -90,7 +90,7 @@ public final class UndoWindowTrimmer {
     if (isDue(Duration.ofNanos(nowNanos - lastTrimNanos), diskBytes)) {
       lastTrimNanos = nowNanos;
       wasOutOfSpace = diskBytes == 0;
-      run(txn -> trim(txn, diskBytes, expiry.millis(nowNanos, timeOf(txn, txn.currentRevision()))));
+      run(txn -> trim(txn, diskBytes, expiry.millis(nowNanos, () -> lastPlausibleTime(txn))));
     } else if (start.revision() != oldest() && store.currentRevision() > oldest()) {
       run(this::readStart);
     }
@@ -162,6 +162,18 @@ public final class UndoWindowTrimmer {
       }
     }
     window.trim(wanted, Math.max(byDisk, byHolds));
+  }
+
+  /// Returns the time of the last write, unless a jump of the clock may have just preceded it.
+  private long lastPlausibleTime(ReadTxn txn) {
+    long lastMillis = timeOf(txn, txn.currentRevision());
+    long durationMillis = limits.duration().toMillis();
+    long expired = lastRevisionAt(txn, lastMillis - durationMillis);
+    boolean hasJump =
+        expired > 0
+            && expired < txn.currentRevision()
+            && timeOf(txn, expired + 1) - timeOf(txn, expired) > durationMillis;
+    return hasJump ? timeOf(txn, expired) : lastMillis;
   }
 
   /// Returns the revision that was current at a time, or −1 if all retained changes are later. A

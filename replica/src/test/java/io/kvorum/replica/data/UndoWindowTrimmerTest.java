@@ -146,6 +146,14 @@ class UndoWindowTrimmerTest {
     }
 
     clockError = DAY.multipliedBy(365);
+    ApplyBatch batch = store.newBatch();
+    WriteTxn txn =
+        batch.beginWrite(
+            new RevisionMetadata(
+                now.plus(clockError).toMillis(), "", RevisionMetadata.Cause.REQUEST));
+    txn.put(ByteString.copyFromUtf8("fast"), ByteString.EMPTY, 0);
+    txn.end();
+    batch.commit(1, 1);
 
     assertThat(startAfter(Duration.ofHours(1), trimmer)).isEqualTo(1);
     assertThat(startAfter(DAY, trimmer)).isEqualTo(101);

@@ -65,23 +65,30 @@ public sealed interface ArchiveObject {
   ///
   /// @param timeMillis when it was taken
   /// @param host the name and address of the machine that took it
-  record Base(long revision, long timeMillis, String host, LogPosition position, Content content)
+  record Base(
+      long revision,
+      long timeMillis,
+      long memberId,
+      String host,
+      LogPosition position,
+      Content content)
       implements ArchiveObject {
     static final String DIRECTORY = "bases/";
     private static final Pattern NAME =
         Pattern.compile(
             DIRECTORY
-                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<host>[\\w.-]+)"
+                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<member>[0-9a-f]{1,16})-(?<host>[\\w.-]+)"
                 + Content.PATTERN);
 
     @Override
     public String name() {
       return String.format(
           Locale.ROOT,
-          "%s%019d-%d-%s-%s-%s",
+          "%s%019d-%d-%x-%s-%s-%s",
           DIRECTORY,
           revision,
           timeMillis,
+          memberId,
           host,
           position,
           content.toSuffix(".db"));
@@ -156,6 +163,7 @@ public sealed interface ArchiveObject {
           new Base(
               number(base, "revision"),
               number(base, "time"),
+              HexFormat.fromHexDigitsToLong(base.group("member")),
               base.group("host"),
               position(base),
               Content.of(base)));

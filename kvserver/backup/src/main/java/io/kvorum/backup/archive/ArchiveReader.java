@@ -15,7 +15,6 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.common.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
-import io.kvorum.mvcc.rocks.RevisionMetadata;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.FilterInputStream;
@@ -47,6 +46,9 @@ import java.util.concurrent.locks.LockSupport;
 public final class ArchiveReader {
   /// The number of segments that are downloaded ahead of the one that is being applied.
   private static final int PREFETCHED_SEGMENTS = 8;
+
+  /// How long after its own time a revision may arrive before a clock counts as wrong.
+  private static final long MAX_COMMIT_MILLIS = 1_000;
 
   private static final int DOWNLOAD_ATTEMPTS = 5;
   private static final Duration DOWNLOAD_BACKOFF = Duration.ofMillis(250);
@@ -103,7 +105,14 @@ public final class ArchiveReader {
       } else if (straddling.isEmpty()) {
         revision = segment.revision();
       } else if (segment.timeMillis() != 0) {
-        throw ambiguous(time, straddling.get().after(), segment.revision());
+        throw ambiguous(
+            time,
+            straddling.get().after(),
+            timeline.segments().stream()
+                .filter(it -> it.timeMillis() <= millis)
+                .toList()
+                .getLast()
+                .revision());
       }
     }
     long limit =
@@ -160,13 +169,12 @@ public final class ArchiveReader {
   /// Returns whether the writer saw a revision arrive after `millis`, and long after its own time.
   private static boolean isBackdated(Segment segment, long revisionMillis, long millis) {
     return revisionMillis != 0
-        && segment.start().timeMillis()
-            > Math.max(millis, revisionMillis + RevisionMetadata.MAX_SKEW_MILLIS);
+        && segment.start().timeMillis() > Math.max(millis, revisionMillis + MAX_COMMIT_MILLIS);
   }
 
   private static ArchiveException ambiguous(Instant time, long first, long last) {
     return new ArchiveException(
-        "the members' clocks disagree about %s, which can be any revision from %d to at least %d; use a revision"
+        "the members' clocks disagree about %s, which can be any revision from %d to about %d; find it with `kvorum ctl history --backup`, and use a revision"
             .formatted(time, first, last));
   }
 
@@ -174,6 +182,11 @@ public final class ArchiveReader {
   /// taken. It is empty if the archive does not say.
   public Optional<Instant> timeOf(Timeline.Plan plan) throws IOException {
     long revision = plan.revision();
+    if (plan.point().addenda() > 0) {
+      return Optional.of(
+          Instant.ofEpochMilli(
+              plan.timeline().addendaTo(revision).get(plan.point().addenda() - 1).timeMillis()));
+    }
     long millis = plan.base().revision() == revision ? plan.base().timeMillis() : 0;
     for (Segment segment : plan.timeline().segments()) {
       if (segment.revision() == revision && !segment.isAddendum() && segment.timeMillis() != 0) {

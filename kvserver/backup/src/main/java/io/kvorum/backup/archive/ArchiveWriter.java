@@ -132,7 +132,7 @@ final class ArchiveWriter {
     }
   }
 
-  /// Archives the revisions that the archive lacks, even if this member is not the writer.
+  /// Archives the changes that the archive lacks, even if this member is not the writer.
   void flush() {
     try {
       if (session.isEmpty()) {
@@ -141,8 +141,7 @@ final class ArchiveWriter {
                 .findOwn(selector.listCandidates())
                 .filter(
                     it ->
-                        !it.segments().isEmpty()
-                            && it.lastRevision() < sources.store().currentRevision())
+                        !it.segments().isEmpty() && it.lastIndex() < sources.store().appliedIndex())
                 .map(this::newSession);
       }
       boolean isComplete = session.isEmpty();
@@ -236,9 +235,7 @@ final class ArchiveWriter {
     current.base = newest;
     current.index = recent.lastIndex();
     Optional<Base> oldestKept = retention.findOldestKept(recent.bases(), now());
-    if (isRestorable
-        && oldestKept.isPresent()
-        && sources.settings().get().findMismatch().isEmpty()) {
+    if (oldestKept.isPresent() && sources.settings().get().findMismatch().isEmpty()) {
       prune(current.timeline, recent, oldestKept.get());
     }
   }

@@ -4,6 +4,7 @@ import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.backup.archive.ArchiveObject.Base;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.read.LinearizableReads;
@@ -103,6 +104,7 @@ public final class Archiver {
   public record Sources(
       MvccStore store,
       OnlineBackupSource backups,
+      MemberId self,
       Incarnation incarnation,
       Supplier<TermHistory> history,
       Supplier<ArchiveSettings> settings,

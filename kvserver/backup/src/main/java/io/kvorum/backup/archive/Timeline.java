@@ -114,7 +114,8 @@ public final class Timeline {
         "",
         item -> {
           Matcher name = OBJECT.matcher(item.name());
-          if (name.matches()) {
+          // A longer prefix in a bucket belongs to another archive.
+          if (name.matches() && (store.directory().isPresent() || !name.group(1).contains("/"))) {
             Listed.parse(name.group(2), item.bytes())
                 .ifPresent(objects.computeIfAbsent(name.group(1), key -> new ArrayList<>())::add);
           }
@@ -161,6 +162,11 @@ public final class Timeline {
 
   /// Returns whether two members' copies of a timeline have come from different clusters.
   public boolean conflictsWith(Timeline other) {
+    if (!bases.isEmpty()
+        && !other.bases.isEmpty()
+        && bases.getLast().memberId() == other.bases.getLast().memberId()) {
+      return true; // a clone under another name
+    }
     return new Timeline(directory, Stream.concat(listing.stream(), other.listing.stream()).toList())
             .branches()
             .size()
@@ -279,8 +285,15 @@ public final class Timeline {
     return new Point(revision, addendaTo(revision).size());
   }
 
-  List<Segment> addendaTo(long revision) {
-    return segments.stream().filter(it -> it.revision() == revision && it.isAddendum()).toList();
+  /// Without segments, only further bases can record changes that have no revision.
+  List<? extends ArchiveObject> addendaTo(long revision) {
+    return segments.isEmpty()
+        ? basesAt(revision).stream().skip(1).toList()
+        : segments.stream().filter(it -> it.revision() == revision && it.isAddendum()).toList();
+  }
+
+  private List<Base> basesAt(long revision) {
+    return bases.stream().filter(base -> base.revision() == revision).toList();
   }
 
   /// Returns how to restore the latest point, if that is possible.
@@ -300,6 +313,9 @@ public final class Timeline {
     Point end = endOf(revision);
     if (point.addenda() > end.addenda()) {
       throw new ArchiveException("%s has %s, but not %s".formatted(directory, end, point));
+    }
+    if (segments.isEmpty() && from == revision && !basesAt(revision).isEmpty()) {
+      return new Plan(this, basesAt(revision).get(point.addenda()), List.of(), point);
     }
     // A base at the revision itself can contain addenda that the point excludes.
     List<Base> candidates = new ArrayList<>();
@@ -332,8 +348,8 @@ public final class Timeline {
   private Optional<List<Segment>> findChain(Base base, Point point) {
     long revision = point.revision();
     Stream<Segment> ends =
-        point.addenda() > 0
-            ? Stream.of(addendaTo(revision).get(point.addenda() - 1))
+        point.addenda() > 0 && addendaTo(revision).get(point.addenda() - 1) instanceof Segment last
+            ? Stream.of(last)
             : Stream.concat(
                 segments.reversed().stream()
                     .filter(it -> it.revision() == revision && !it.isAddendum()),

@@ -4,6 +4,8 @@ import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,18 +19,41 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
 
   /// Lists the recent objects of this incarnation's timelines, in the order of their numbers.
   List<Timeline> listCandidates() throws IOException {
+    if (config.encryption().isEmpty()) {
+      checkNotEncrypted();
+    }
     List<Timeline> candidates = new ArrayList<>();
     for (String name : config.store().listDirectories()) {
-      boolean isCandidate = name.startsWith(sources.incarnation().toString());
-      if (name.matches(NAME) && (isCandidate || config.encryption().isEmpty())) {
-        Timeline recent = list(name);
-        if (isCandidate) {
-          candidates.add(recent);
-        }
+      if (name.matches(NAME) && name.startsWith(sources.incarnation().toString())) {
+        candidates.add(list(name));
       }
     }
     candidates.sort(Comparator.comparingInt(TimelineSelector::numberOf));
     return candidates;
+  }
+
+  /// Looks at the bases of all timelines, in the copies of all members.
+  private void checkNotEncrypted() throws IOException {
+    List<ObjectStore> copies = List.of(config.store());
+    Optional<Path> root = config.store().directory().map(Path::getParent);
+    if (root.isPresent()) {
+      copies =
+          new DirectoryStore(root.get())
+              .listDirectories().stream()
+                  .map(root.get()::resolve)
+                  .filter(Files::isReadable)
+                  .<ObjectStore>map(DirectoryStore::new)
+                  .toList();
+    }
+    for (ObjectStore copy : copies) {
+      for (String name : copy.listDirectories()) {
+        if (name.matches(NAME)
+            && !copy.scan(
+                name + "/" + ArchiveObject.Base.DIRECTORY, "", it -> !it.name().endsWith(".age"))) {
+          throw new EncryptedException();
+        }
+      }
+    }
   }
 
   /// Lists the recent objects of a timeline.

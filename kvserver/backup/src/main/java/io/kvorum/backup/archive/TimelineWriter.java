@@ -125,6 +125,7 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
           new Base(
               target.revision,
               target.timeMillis,
+              sources.self().value(),
               localHost(),
               positionOf(target.index),
               file.finish());

@@ -695,4 +695,27 @@ class ArchiveIT implements ArchiveReader.Listener {
 
     assertThat(member.isRestorable()).isFalse();
   }
+
+  @Test
+  void onlyBases_restoredToBeforeAUserWasDeleted_haveTheUser() throws IOException {
+    ArchivedStore member = open(1, Duration.ZERO, 24);
+    member.apply(batch -> batch.putAuth(bytes("alice"), bytes("user")));
+    member.run(70);
+    Instant whileSheExisted = member.now();
+    member.apply(batch -> batch.removeAuth(bytes("alice")));
+    member.run(70);
+
+    assertThat(users(reader().pointAt(timeline(), whileSheExisted)))
+        .containsExactly(bytes("alice"));
+  }
+
+  @Test
+  void bucket_hasAnotherArchiveBelowItsPrefix_doesNotListIt() throws IOException {
+    archiveRevisionsUpTo(3);
+    Base base = timeline().bases().getFirst();
+
+    bucket.put("staging/" + timeline().pathOf(base), fileOf(base));
+
+    assertThat(Timeline.listAll(bucket)).hasSize(1);
+  }
 }

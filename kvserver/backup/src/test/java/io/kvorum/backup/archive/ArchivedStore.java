@@ -11,6 +11,7 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.raft.EntryId;
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.proto.storage.Member;
@@ -152,6 +153,7 @@ final class ArchivedStore implements AutoCloseable {
         new Archiver.Sources(
             store,
             new OnlineBackupSource(store, temp),
+            new MemberId(1),
             new Incarnation(0, incarnation),
             () -> new TermHistory(terms, store.appliedIndex()),
             () -> new ArchiveSettings(membership),

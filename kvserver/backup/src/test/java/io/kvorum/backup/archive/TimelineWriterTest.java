@@ -71,8 +71,8 @@ class TimelineWriterTest {
     int segments = 4 * ObjectStore.PAGE_SIZE;
     int newestBase = segments / 2 + 5;
     NameStore store = new NameStore();
-    Base expired = new Base(1, 0, "host", POSITION, CONTENT);
-    Base kept = new Base(newestBase, 0, "host", POSITION, CONTENT);
+    Base expired = new Base(1, 0, 1, "host", POSITION, CONTENT);
+    Base kept = new Base(newestBase, 0, 1, "host", POSITION, CONTENT);
     store.add(expired);
     store.add(kept);
     for (int revision = 1; revision <= segments; revision++) {
