@@ -697,16 +697,15 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   @Test
-  void onlyBases_restoredToBeforeAUserWasDeleted_haveTheUser() throws IOException {
+  void onlyBases_restoredToBeforeALeaseWasRevoked_haveTheLease() throws IOException {
     ArchivedStore member = open(1, Duration.ZERO, 24);
-    member.apply(batch -> batch.putAuth(bytes("alice"), bytes("user")));
+    member.apply(batch -> batch.putLease(new LeaseRecord(7, 100, 0, 1)));
     member.run(70);
-    Instant whileSheExisted = member.now();
-    member.apply(batch -> batch.removeAuth(bytes("alice")));
+    Instant whileItExisted = member.now();
+    member.apply(batch -> batch.removeLease(7));
     member.run(70);
 
-    assertThat(users(reader().pointAt(timeline(), whileSheExisted)))
-        .containsExactly(bytes("alice"));
+    assertThat(restore(reader().pointAt(timeline(), whileItExisted), ReadTxn::leases)).hasSize(1);
   }
 
   @Test
