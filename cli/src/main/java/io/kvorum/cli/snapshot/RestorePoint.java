@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Optional;
@@ -61,7 +62,8 @@ final class RestorePoint {
   /// Lists an archive, and resolves the point.
   ArchiveRestorer open(String location, CommandContext context) throws IOException {
     Optional<Instant> wanted =
-        Optional.ofNullable(time).map(text -> parseTime(text, Clock.systemDefaultZone()));
+        Optional.ofNullable(time)
+            .map(text -> parseTime(text, Clock.system(ZoneId.systemDefault())));
     if (wanted.isPresent() && revision != null) {
       throw eitherRevisionOrTime();
     }

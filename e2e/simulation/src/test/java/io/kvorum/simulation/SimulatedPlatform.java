@@ -124,6 +124,7 @@ final class SimulatedPlatform implements Platform {
 
   @Override
   public Job promote(List<String> arguments, Optional<BooleanSupplier> cutover) {
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // one word
     InputStream keyboard =
         new InputStream() {
           private @Nullable InputStream reply;

@@ -27,7 +27,8 @@ class MigrationIT {
   void migration_anythingGoesWrong_losesNoWriteSilently(
       long seed, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) {
     OptionalProgram.ETCD.require();
-    MigrationRun.Method method = MigrationRun.Method.values()[Math.floorMod(seed, 2)];
+    MigrationRun.Method method =
+        seed % 2 == 0 ? MigrationRun.Method.PROMOTION : MigrationRun.Method.IN_PLACE;
     try (ProcessPlatform platform = new ProcessPlatform(directory, seed)) {
       platform.record(
           "seed", "%d: %s in %s at %s".formatted(seed, method, directory, Instant.now()));

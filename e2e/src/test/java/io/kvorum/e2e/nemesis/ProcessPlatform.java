@@ -37,10 +37,6 @@ import org.junit.jupiter.api.function.ThrowingSupplier;
 /// Gives a migration real processes of etcd and Kvorum. Their peers and standbys reach them through
 /// proxies.
 final class ProcessPlatform implements Platform, AutoCloseable {
-  /// Waits for the test to write its exit status to a file.
-  private static final String CUTOVER =
-      "echo cutting over; until [ -s %1$s ]; do sleep 0.05; done; exit $(cat %1$s)";
-
   private final Path directory;
   private final Random random;
   private final long startNanos = System.nanoTime();
@@ -127,7 +123,11 @@ final class ProcessPlatform implements Platform, AutoCloseable {
     Path status = newPath("cutover");
     List<String> command = call(ServerKind::ctlCommand);
     command.add("promote");
-    cutover.ifPresent(_ -> command.add("--cutover=" + CUTOVER.formatted(status)));
+    cutover.ifPresent(
+        _ ->
+            command.add(
+                "--cutover=echo cutting over; until [ -s %1$s ]; do sleep 0.05; done; exit $(cat %1$s)"
+                    .formatted(status)));
     Job job = launch(command, arguments);
     fork(
         () -> {
