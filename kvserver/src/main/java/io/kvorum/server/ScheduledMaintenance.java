@@ -18,10 +18,14 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Runs a [Member]'s auto-compaction, its archive, and the recovery from a full store, if they are
 /// configured.
 final class ScheduledMaintenance {
+  private static final Logger log = LoggerFactory.getLogger(ScheduledMaintenance.class);
+
   private static final long ARCHIVE_FLUSH_SECONDS = 5;
 
   private final MemberComponents member;
@@ -123,8 +127,17 @@ final class ScheduledMaintenance {
   /// Archives the last writes. The clients must have drained.
   void stop() {
     if (isStoppingGracefully.getAsBoolean() && !replica.clusterState().isCopying()) {
-      archiver.ifPresent(
-          it -> it.stop().completeOnTimeout(null, ARCHIVE_FLUSH_SECONDS, TimeUnit.SECONDS).join());
+      archiver.ifPresent(ScheduledMaintenance::flush);
+    }
+  }
+
+  private static void flush(Archiver archiver) {
+    if (!archiver
+        .stop()
+        .thenApply(done -> true)
+        .completeOnTimeout(false, ARCHIVE_FLUSH_SECONDS, TimeUnit.SECONDS)
+        .join()) {
+      log.atWarn().log("the archive does not respond, and may lack the last writes");
     }
   }
 

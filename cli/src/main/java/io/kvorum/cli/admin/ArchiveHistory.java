@@ -17,6 +17,7 @@ import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.server.admin.inspect.BackupInspector;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -80,7 +81,20 @@ final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
 
   private long resolve(RevisionSelector selector) {
     try {
-      return archive.resolve(selector).revision();
+      long revision = archive.resolve(selector).revision();
+      if (selector.hasTimeMillis() || selector.hasAgeMillis()) {
+        context.warn(
+            "%s selects revision %d%s."
+                .formatted(
+                    selector.hasTimeMillis()
+                        ? Instant.ofEpochMilli(selector.getTimeMillis())
+                        : "That age",
+                    revision,
+                    revision == archive.timeline().lastRevision()
+                        ? ", which is the last in the archive"
+                        : ""));
+      }
+      return revision;
     } catch (IOException e) {
       throw new CommandException(e);
     }

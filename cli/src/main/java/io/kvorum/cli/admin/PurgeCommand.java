@@ -112,7 +112,7 @@ final class PurgeCommand implements Callable<Integer> {
       }
       if (System.nanoTime() - startNanos > ARCHIVE_TIMEOUT.toNanos()) {
         throw new CommandException(
-            "nothing was purged, because the archive has not reached revision %d; try again later, or add --allow-archive-gap"
+            "nothing was purged, because the archive has not reached revision %d; purge that revision once it has, or add --allow-archive-gap"
                 .formatted(revision));
       }
     }

@@ -1,5 +1,6 @@
 package io.kvorum.cli.archive;
 
+import io.kvorum.backup.archive.ArchiveException;
 import io.kvorum.backup.archive.ArchiveReader;
 import io.kvorum.backup.archive.Timeline;
 import io.kvorum.proto.admin.RevisionSelector;
@@ -25,6 +26,9 @@ public record OpenArchive(
 
   /// A member whose clock is wrong sees nothing odd about its own writes, but the others do.
   private Timeline.Point pointAt(Instant time) throws IOException {
+    if (time.isAfter(Instant.now())) {
+      throw new ArchiveException(time + " is in the future; a time without a zone is local");
+    }
     Timeline.Point point = reader.pointAt(timeline, time);
     for (Timeline copy : copies) {
       ArchiveReader.checkNotBackdated(copy, point.revision(), time);

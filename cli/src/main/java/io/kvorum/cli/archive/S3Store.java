@@ -2,7 +2,6 @@ package io.kvorum.cli.archive;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.backup.archive.ArchiveException;
 import io.kvorum.backup.archive.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -262,8 +261,7 @@ final class S3Store implements ObjectStore {
       case Error error -> throw error;
       case NoSuchKeyException _ -> new NoSuchFileException(toString());
       case InvalidObjectStateException _ ->
-          new ArchiveException(
-              this + " has objects in cold storage; thaw them with `aws s3api restore-object`");
+          new IOException("it is in cold storage; thaw it with `aws s3api restore-object`");
       case AwsServiceException e ->
           new IOException(
               "%s answered %d %s"

@@ -49,6 +49,16 @@ final class ArchiveRestorer implements ArchiveReader.Listener {
                 plan.point(),
                 time.map(it -> describe(it, wanted))
                     .orElse("whose time the archive does not record")));
+    plan.timeline().truncated().stream()
+        .filter(
+            it ->
+                it.revision() == plan.revision()
+                    && it.position().index() > plan.timeline().lastIndex())
+        .forEach(
+            it ->
+                onWarning(
+                    it.name()
+                        + " is truncated, so the latest changes to leases and users are missing"));
     if (wanted.isPresent()
         && plan.point().equals(plan.timeline().endOf(plan.timeline().lastRevision()))) {
       context.warn(

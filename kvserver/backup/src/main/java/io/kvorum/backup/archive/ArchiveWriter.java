@@ -142,11 +142,12 @@ final class ArchiveWriter {
                 .filter(
                     it ->
                         !it.segments().isEmpty() && it.lastIndex() < sources.store().appliedIndex())
+                .filter(it -> it.segments().getLast().content().keyId().equals(config.keyId()))
                 .map(this::newSession);
       }
       boolean isComplete = session.isEmpty();
       while (!isComplete && !Thread.currentThread().isInterrupted()) {
-        isComplete = session.orElseThrow().segments.write();
+        isComplete = writeSegment(session.orElseThrow());
       }
     } catch (IOException e) {
       uploads.onFailure(now(), e);

@@ -311,6 +311,9 @@ public final class Timeline {
   public Plan plan(long from, Point point) throws ArchiveException {
     long revision = point.revision();
     Point end = endOf(revision);
+    if (revision < 1) {
+      throw unreachable(revision);
+    }
     if (point.addenda() > end.addenda()) {
       throw new ArchiveException("%s has %s, but not %s".formatted(directory, end, point));
     }
@@ -327,6 +330,13 @@ public final class Timeline {
           .forEach(candidates::add);
     }
     newestBase(from).ifPresent(candidates::add);
+    if (point.addenda() > 0 && !point.equals(end)) {
+      long excludedIndex = addendaTo(revision).get(point.addenda()).position().index();
+      candidates.removeIf(base -> base.position().index() >= excludedIndex);
+      if (candidates.isEmpty()) {
+        throw new ArchiveException("%s starts after %s".formatted(directory, point));
+      }
+    }
     for (Base base : candidates) {
       Optional<List<Segment>> chain = findChain(base, point);
       if (chain.isPresent() || (base.revision() == revision && point.addenda() == 0)) {

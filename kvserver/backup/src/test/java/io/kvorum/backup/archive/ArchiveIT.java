@@ -284,6 +284,8 @@ class ArchiveIT implements ArchiveReader.Listener {
     assertThat(users(timeline().endOf(3))).isEmpty();
     assertThatThrownBy(() -> users(new Timeline.Point(3, 3)))
         .hasMessageContaining("3+2, but not 3+3");
+    Files.delete(fileOf(timeline().bases().getFirst()));
+    assertThatThrownBy(() -> users(point)).hasMessageContaining("starts after 3+1");
   }
 
   @Test
