@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
@@ -368,6 +369,15 @@ class BackupRestoreIT {
         .hasMessage("wal-dir \"" + log + "\" exists");
     assertThat(log.resolve("notes")).hasContent("somebody's text");
     assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void leftoversOfARefusedStart_restored_areNoObstacle() throws Exception {
+    var _ = new TestBackup(4096).writeTo(file);
+    Files.createDirectories(data.resolve("member/wal"));
+    Files.createFile(data.resolve("member/LOCK"));
+
+    assertThatCode(this::restore).doesNotThrowAnyException();
   }
 
   @Test

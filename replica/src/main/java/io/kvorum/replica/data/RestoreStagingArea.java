@@ -79,6 +79,7 @@ public final class RestoreStagingArea implements AutoCloseable {
   private static void deleteIfUnused(Path member) throws IOException, DataDirectoryException {
     Path wal = member.resolve("wal");
     if (Files.isDirectory(member, LinkOption.NOFOLLOW_LINKS)
+        && FileOperations.exists(member.resolve(DataDirectory.LOCK))
         && containsOnly(member, List.of(DataDirectory.LOCK, "wal"))
         && (!FileOperations.exists(wal) || containsOnly(wal, List.of()))) {
       FileChannel lock = DataDirectory.lock(member.resolve(DataDirectory.LOCK));
