@@ -263,7 +263,7 @@ class DoctorIT {
   void neglectedMember_examined_reportsCertificatesBackupsTlsAndAuth() throws Exception {
     TestCa ca = new TestCa(directory.resolve("certificates"));
     Path backups = directory.resolve("backups");
-    Files.createDirectories(backups.resolve("n1/base.part/in-the-way"));
+    Path obstacle = Files.createFile(Files.createDirectories(backups).resolve("n1"));
     EmbeddedMember member = EmbeddedMember.in(directory, "n1");
     URI exposed = URI.create("http://0.0.0.0:" + member.clientPort());
     servers.add(
@@ -284,9 +284,7 @@ class DoctorIT {
             ANONYMOUS,
             it -> messages(it, "backup", WARNING).toString().contains("cannot write"));
 
-    assertThat(message(response, "backup", WARNING))
-        .contains("base.part")
-        .endsWith("No backup is known yet.");
+    assertThat(message(response, "backup", WARNING)).contains(obstacle.toString());
     assertThat(message(response, "certificates", WARNING))
         .isEqualTo("The client certificate of n1 expires in 3 days.");
     assertThat(message(response, "certificates", CRITICAL))
