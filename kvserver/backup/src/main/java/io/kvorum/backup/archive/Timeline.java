@@ -25,9 +25,10 @@ import java.util.stream.Stream;
 /// The objects of one history, and what can be restored from them. It knows only their names.
 /// Immutable.
 public final class Timeline {
-  /// An optional member, the incarnation, and the number of the timeline if that is not the first.
+  /// An optional member, the incarnation, and a suffix if the timeline is not its first.
   private static final Pattern OBJECT =
-      Pattern.compile("((?:[^/]+/)?[0-9a-f]{16}(?:\\.\\d{1,9})?)/((?:bases|changes)/[^/]+)");
+      Pattern.compile(
+          "((?:[^/]+/)?[0-9a-f]{16}(?:\\.\\d{1,9}-[0-9a-f]{8})?)/((?:bases|changes)/[^/]+)");
 
   /// A segment sorts after its parent. One without changes can have the same index.
   private static final Comparator<ArchiveObject> ORDER =
@@ -372,7 +373,11 @@ public final class Timeline {
   private Optional<List<Segment>> chainTo(Segment end, Base base) {
     long baseIndex = base.position().index();
     Deque<Segment> chain = new ArrayDeque<>();
-    for (Segment next = end; next.position().index() > baseIndex; ) {
+    for (Segment next = end;
+        next.position().index() > baseIndex || next.revision() > base.revision(); ) {
+      if (next.position().index() <= baseIndex) {
+        return Optional.empty(); // a later revision at an earlier index is of another history
+      }
       chain.addFirst(next);
       if (next.after() < base.revision()
           || (next.after() == base.revision() && next.start().index() <= baseIndex)) {

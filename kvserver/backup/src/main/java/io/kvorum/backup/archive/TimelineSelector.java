@@ -1,5 +1,6 @@
 package io.kvorum.backup.archive;
 
+import java.util.HexFormat;
 import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
@@ -15,7 +16,7 @@ import java.util.concurrent.BlockingQueue;
 
 /// Finds the timeline that a cluster may write: one that has nothing but its own history.
 record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
-  private static final String NAME = "[0-9a-f]{16}(\\.\\d{1,9})?";
+  private static final String NAME = "[0-9a-f]{16}(\\.\\d{1,9}-[0-9a-f]{8})?";
 
   /// Lists the recent objects of this incarnation's timelines, in the order of their numbers.
   List<Timeline> listCandidates() throws IOException {
@@ -94,15 +95,21 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
             && positions.stream().allMatch(it -> it.isBefore(history) || it.isIn(history)));
   }
 
-  /// Returns an empty timeline with an unused name.
+  /// Returns an empty timeline with an unused name. That depends on the term, because two clusters
+  /// that leave a timeline at the same moment would otherwise meet again in the next.
   Timeline newTimeline(List<Timeline> candidates) {
-    String suffix = candidates.isEmpty() ? "" : "." + (numberOf(candidates.getLast()) + 1);
+    TermHistory history = sources.history().get();
+    String term =
+        HexFormat.of()
+            .toHexDigits(LogPosition.of(history, history.lastIndex()).termId().hashCode());
+    String suffix =
+        candidates.isEmpty() ? "" : "." + (numberOf(candidates.getLast()) + 1) + "-" + term;
     return new Timeline(sources.incarnation() + suffix, List.of());
   }
 
   private static int numberOf(Timeline timeline) {
-    int dot = timeline.directory().indexOf('.');
-    return dot < 0 ? 1 : Integer.parseInt(timeline.directory().substring(dot + 1));
+    String[] parts = timeline.directory().split("[.-]", -1);
+    return parts.length == 1 ? 1 : Integer.parseInt(parts[1]);
   }
 
   /// Waits until the store has everything that this cluster can have archived so far.

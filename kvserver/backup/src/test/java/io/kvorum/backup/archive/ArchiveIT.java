@@ -489,7 +489,7 @@ class ArchiveIT implements ArchiveReader.Listener {
 
     assertThat(bucket.list(timeline().directory() + "/", "", 1000)).isEqualTo(real);
     assertThat(Timeline.listAll(bucket))
-        .extracting(Timeline::name)
+        .extracting(it -> it.name().split("-", -1)[0])
         .containsExactly("0000000000000001", "0000000000000001.2");
   }
 
@@ -718,5 +718,18 @@ class ArchiveIT implements ArchiveReader.Listener {
     bucket.put("staging/" + timeline().pathOf(base), fileOf(base));
 
     assertThat(Timeline.listAll(bucket)).hasSize(1);
+  }
+
+  @Test
+  void twoClones_leaveATimelineAtOnce_chooseDifferentOnes() throws IOException {
+    archiveRevisionsUpTo(3);
+    List<Timeline> listed = List.of(timeline());
+    List<ArchivedStore> clones = List.of(open(1, SECOND, 1), open(1, SECOND, 1));
+    clones.forEach(clone -> clone.restart("", HOUR, HOUR));
+
+    assertThat(clones)
+        .extracting(
+            it -> new TimelineSelector(it.archiver.config(), it.sources).newTimeline(listed).name())
+        .doesNotHaveDuplicates();
   }
 }

@@ -96,4 +96,22 @@ class TimelineWriterTest {
     assertThat(rest.segments().getFirst().revision()).isEqualTo(newestBase);
     assertThat(rest.segments()).hasSize(segments - newestBase + 1);
   }
+
+  @Test
+  void laterRevisionAtAnEarlierIndex_planned_isNotServedFromTheBase() {
+    Base base = new Base(27, 0, 1, "host", new LogPosition(5, 68, 7, 73), CONTENT);
+    Segment foreign =
+        new Segment(
+            32,
+            0,
+            new ArchiveObject.Start(20, Segment.NO_PARENT, 0, 0),
+            new LogPosition(4, 58, 9, 67),
+            CONTENT);
+
+    Timeline timeline =
+        new Timeline(
+            TIMELINE, List.of(new Timeline.Listed(base, true), new Timeline.Listed(foreign, true)));
+
+    assertThat(timeline.planLatest()).isEmpty();
+  }
 }
