@@ -145,8 +145,7 @@ public final class AutoReplace {
       if (result.outcome() instanceof StartupDecision.Quarantine) {
         quarantine(directory);
       } else if (result.outcome() instanceof StartupDecision.MarkRolledBack) {
-        directory.pin().check();
-        rollback.create();
+        directory.markRolledBack();
       } else {
         lifecycle.on(new LifecycleEvent.Recovered()); // in case it waited at the quarantine limit
       }

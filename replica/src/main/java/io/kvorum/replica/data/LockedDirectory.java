@@ -84,6 +84,12 @@ public final class LockedDirectory implements AutoCloseable {
     return KnownPeers.open(DirectoryFiles.openDirectory(memberDirectory), identity.storeUuid());
   }
 
+  /// Creates the [RollbackMarker], unless another volume has taken the directory's place.
+  public void markRolledBack() throws IOException {
+    pin.check();
+    new RollbackMarker(memberDirectory.resolveSibling("")).create();
+  }
+
   /// Durably moves the member's files out of the way, so that the directory counts as empty.
   ///
   /// @return the name of the subdirectory that now holds them, in both the member directory and the

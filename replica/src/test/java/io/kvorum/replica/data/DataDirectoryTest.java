@@ -143,6 +143,7 @@ class DataDirectoryTest {
     try (var locked = LockedDirectory.lock(root, root.resolve("member/wal")).orElseThrow()) {
       swap(root, real);
 
+      assertThatThrownBy(locked::markRolledBack).isInstanceOf(DirectoryChangedException.class);
       assertThatThrownBy(locked::quarantine).isInstanceOf(DirectoryChangedException.class);
     }
   }
