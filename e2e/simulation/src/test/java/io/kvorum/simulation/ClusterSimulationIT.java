@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs fixed seeds, so that a failure is caused by a change and not by luck.
 @Tag("slow")
 class ClusterSimulationIT {
-  private static final int SEEDS = 4;
+  private static final int SEEDS = 6;
 
   @TempDir Path directory;
 
