@@ -11,12 +11,12 @@ public interface ClientCredentials {
   /// Resolves the user and password options, prompting if neither contains the password.
   ///
   /// @param user `name`, `name:password`, or empty for anonymous access
-  static ClientCredentials of(String user, String password, String prompt) {
+  static ClientCredentials of(String user, String password) {
     if (user.isEmpty()) {
       return builder -> builder;
     }
     String[] parts = password.isEmpty() ? user.split(":", 2) : new String[] {user, password};
-    String secret = parts.length == 2 ? parts[1] : readPassword(prompt, ExitCode.ERROR);
+    String secret = parts.length == 2 ? parts[1] : readPassword("Password: ", ExitCode.ERROR);
     return builder -> builder.credentials(parts[0], secret).allowPlaintextCredentials();
   }
 

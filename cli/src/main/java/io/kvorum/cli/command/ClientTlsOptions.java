@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// The TLS settings for connections to one cluster.
 ///
 /// @param required whether endpoints without a scheme use TLS even if no file is given
-public record ClientTlsOptions(
+record ClientTlsOptions(
     @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, boolean required) {
-  public ClientTlsOptions {
+  ClientTlsOptions {
     if ((certFile == null) != (keyFile == null)) {
       throw CommandException.badArguments(
           "a client certificate and its key must be specified together");
@@ -29,7 +29,7 @@ public record ClientTlsOptions(
   }
 
   /// Returns a client builder for `endpoints` with these settings applied.
-  public RpcClient.Builder clientBuilder(List<String> endpoints) {
+  RpcClient.Builder clientBuilder(List<String> endpoints) {
     RpcClient.Builder builder =
         RpcClient.builder(endpoints.stream().map(this::url).toArray(String[]::new));
     if (caFile != null) {

@@ -148,7 +148,7 @@ final class GlobalOptions {
 
   ClientCredentials credentials() {
     return token.isEmpty()
-        ? ClientCredentials.of(user, password, "Password: ")
+        ? ClientCredentials.of(user, password)
         : ClientCredentials.fromToken(token);
   }
 }

@@ -1,5 +1,5 @@
-/// The infrastructure shared by `kvorum ctl`, `kvorum snapshot` and `kvorum mirror`: global
-/// options, client connections, signal handling and exit codes.
+/// The infrastructure shared by `kvorum ctl` and `kvorum snapshot`: global options, client
+/// connections, signal handling and exit codes.
 ///
 /// Start with [CommandRunner], which parses a command line and runs the selected command. Commands
 /// perform all I/O through their [CommandContext].

@@ -4,7 +4,6 @@ import io.kvorum.cli.admin.AdminCommands;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
 import io.kvorum.cli.command.CommandRunner;
-import io.kvorum.cli.mirror.MirrorCommand;
 import io.kvorum.cli.snapshot.SaveCommand;
 import java.util.List;
 import java.util.Objects;
@@ -25,8 +24,7 @@ import picocli.CommandLine.ScopeType;
     description = "A command-line client with etcdctl's commands, flags and output.")
 public final class Ctl {
   /// etcdctl lacks these commands, so they must not claim its abbreviations.
-  private static final Set<String> NEVER_ABBREVIATED =
-      Set.of("leave", "mirror", "promote", "console");
+  private static final Set<String> NEVER_ABBREVIATED = Set.of("leave", "promote", "console");
 
   private Ctl() {}
 
@@ -55,7 +53,6 @@ public final class Ctl {
             new AlarmCommand(context),
             new DefragCommand(context),
             new SnapshotGroup(),
-            new MirrorCommand(context),
             new PromoteCommand(context),
             new ConsoleCommand(context),
             new AuthCommand(context),

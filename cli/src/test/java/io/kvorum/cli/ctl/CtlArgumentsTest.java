@@ -200,8 +200,8 @@ class CtlArgumentsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"leav", "--user leave leav", "mirro"})
-  void leaveOrMirror_abbreviated_isUnknown(String commandLine) {
+  @ValueSource(strings = {"leav", "--user leave leav", "promot"})
+  void leaveOrPromote_abbreviated_isUnknown(String commandLine) {
     assertThat(ctl.run(commandLine).stderr()).startsWith("Error: unknown command");
     assertThat(ctl.server.authorities()).isEmpty();
   }

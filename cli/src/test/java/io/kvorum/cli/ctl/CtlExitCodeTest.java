@@ -59,8 +59,6 @@ class CtlExitCodeTest {
       128 | watch a b --prefix
       128 | snapshot save missing/backup.db --data-dir=
       128 | console --listen=2379
-      128 | mirror
-      128 | mirror --from=n2:2379 --from-cacert=missing
       """)
   void invalidCommandLine_run_failsBeforeSendingAnything(int exitCode, String commandLine) {
     CtlFixture.CtlResult result = ctl.run(commandLine);

@@ -39,7 +39,7 @@ public final class GrpcErrors {
   public static final Status DOWNGRADE_UNSUPPORTED =
       failedPrecondition(
           "kvorum: downgrading a cluster is not supported; start a new one on the older version and"
-              + " copy the keys to it with 'kvorum mirror'");
+              + " copy the keys to it with 'etcdctl make-mirror'");
 
   public static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");

@@ -254,7 +254,9 @@ class MaintenanceServiceIT {
     Status rejection = Calls.failureOf(() -> maintenance.downgrade(request));
 
     assertThat(rejection.getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
-    assertThat(rejection.getDescription()).contains("start a new one").contains("kvorum mirror");
+    assertThat(rejection.getDescription())
+        .contains("start a new one")
+        .contains("etcdctl make-mirror");
   }
 
   @Test
