@@ -56,7 +56,6 @@
     <module>e2e/simulation</module>
     <module>mvcc</module>
     <module>benchmarks</module>
-    <module>benchmarks/embedded</module>
   </modules>
 
   <!-- All dependency versions. docs/decisions/0005-libraries.md explains what each library is for. -->
@@ -89,7 +88,6 @@
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <bouncycastle.version>1.84</bouncycastle.version>
-    <curator.version>5.9.0</curator.version>
     <d3-hierarchy.version>3.1.2</d3-hierarchy.version>
     <docker-java.version>3.7.1</docker-java.version>
     <error-prone.version>2.50.0</error-prone.version>
@@ -107,7 +105,6 @@
     <jetcd.version>0.8.6</jetcd.version>
     <jimfs.version>1.3.1</jimfs.version>
     <jjwt.version>0.13.0</jjwt.version>
-    <jmh.version>1.37</jmh.version>
     <jsdiff.version>5.1.0</jsdiff.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
@@ -306,11 +303,6 @@
         <groupId>org.opentest4j</groupId>
         <artifactId>opentest4j</artifactId>
         <version>${opentest4j.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
       <dependency>
         <groupId>org.rocksdb</groupId>

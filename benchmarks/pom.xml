@@ -21,46 +21,11 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-raft</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-mvcc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-lease</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-replica</artifactId>
-    </dependency>
-    <!-- For the request statistics, which need none of the server's other libraries. -->
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-server</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
       <artifactId>kvorum-e2e</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-proto</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-client-java</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.etcd</groupId>
-      <artifactId>jetcd-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -130,10 +95,6 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
@@ -161,19 +122,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths combine.children="append">
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -1,6 +1,6 @@
-/// JMH microbenchmarks and side-by-side comparisons with etcd. These are not tests and never fail
-/// the build. See `benchmarks/README.md` for how to run them, and `benchmarks/results` for the
-/// results, including the machine and commit they were measured on.
+/// Side-by-side comparisons with etcd. These are not tests and never fail the build. See
+/// `benchmarks/README.md` for how to run them, and `benchmarks/results` for the results, including
+/// the machine and commit they were measured on.
 @NullMarked
 package io.kvorum.benchmarks;
 

@@ -160,9 +160,13 @@ public final class CapacityBenchmark {
 
   private void join(ClusterMember leader, ClusterMember joiner)
       throws IOException, InterruptedException {
-    CatchUpResult result = CatchUpResult.measure(leader, joiner, joiner::start);
-    report("new member, s", result.time().toMillis() / 1e3);
-    report("new member: peak RSS, MiB", result.joiner().peakBytes() / MIB);
+    long revision = RevisionPoller.currentRevision(leader);
+    long startNanos = System.nanoTime();
+    joiner.start();
+    RevisionPoller.await(joiner, revision, Duration.ofMinutes(20));
+    report("new member, s", secondsSince(startNanos));
+    Thread.sleep(Duration.ofSeconds(2)); // the peak can come after the first read
+    report("new member: peak RSS, MiB", ProcessUsage.of(joiner.pid()).peakBytes() / MIB);
   }
 
   private static void write(ClusterMember member, BenchmarkKeys keys, int puts)

@@ -38,11 +38,6 @@ public final class MaintenanceOps {
     }
   }
 
-  /// Returns the store's current revision.
-  public static long revision(ClusterMember member) {
-    return withStub(member, MaintenanceOps::revision);
-  }
-
   private static long revision(KVBlockingStub kv) {
     RangeRequest request =
         RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("nothing")).build();

@@ -18,7 +18,7 @@ final class RevisionPoller {
 
   /// Returns the member's revision, as seen by a serializable read.
   static long currentRevision(ClusterMember member) {
-    ManagedChannel channel = FixedRateWriters.newChannel(member.endpoint());
+    ManagedChannel channel = member.process().newChannel();
     try {
       return revision(channel);
     } finally {
@@ -43,7 +43,7 @@ final class RevisionPoller {
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
 
-    ManagedChannel channel = FixedRateWriters.newChannel(member.endpoint());
+    ManagedChannel channel = member.process().newChannel();
     try {
       while (!hasReached(channel, revision)) {
         awaitNextPoll(member, deadline);

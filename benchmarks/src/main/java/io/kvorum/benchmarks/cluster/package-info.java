@@ -1,4 +1,4 @@
-/// Measures how long a cluster takes to recover when a member joins, rejoins or fails.
+/// Measures backups, restores, and a member with a large store.
 @NullMarked
 package io.kvorum.benchmarks.cluster;
 

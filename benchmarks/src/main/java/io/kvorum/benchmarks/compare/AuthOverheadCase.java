@@ -1,6 +1,5 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,12 +22,11 @@ record AuthOverheadCase(LoadCase load) implements BenchmarkCase {
   }
 
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
     Duration half = duration.dividedBy(2);
-    var _ = load.warmUp(cluster, half);
+    load.warmUp(cluster, half);
     try (AuthFixture auth = new AuthFixture(cluster.member(0))) {
-      return load.withToken(auth.token()).warmUp(cluster, half);
+      load.withToken(auth.token()).warmUp(cluster, half);
     }
   }
 

@@ -1,6 +1,5 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,12 +14,8 @@ interface BenchmarkCase {
   List<Threshold> thresholds();
 
   /// Warms up a server by running the same workload before the measurement.
-  ///
-  /// @return the per-second results
-  default List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
-    return List.of();
-  }
+  default void warmUp(Cluster cluster, Duration duration)
+      throws IOException, InterruptedException {}
 
   /// Runs the case once against one server.
   Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)

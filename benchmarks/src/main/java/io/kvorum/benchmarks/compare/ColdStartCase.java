@@ -30,10 +30,8 @@ record ColdStartCase(
 
   /// Warms up only the load generator. The member under test must be cold.
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
     var _ = run(cluster.member(0), Duration.ZERO, duration);
-    return List.of();
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.kvorum.benchmarks.compare;
 import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.benchmarks.RunInfo;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
@@ -291,7 +290,7 @@ public final class Compare implements Callable<Integer> {
       Map<ServerKind, Cluster> clusters,
       Comparison comparison)
       throws IOException, InterruptedException {
-    warmUp(benchmarkCase, warmUp, clusters, comparison);
+    warmUp(benchmarkCase, warmUp, clusters);
     for (int round = 1; round <= rounds(); round++) {
       for (Map.Entry<ServerKind, Cluster> entry : clusters.entrySet()) {
         Map<BenchmarkMetric, Double> metrics =
@@ -307,19 +306,20 @@ public final class Compare implements Callable<Integer> {
 
   /// Light loads take minutes to warm a server up, so both servers run them at the same time.
   private void warmUp(
-      BenchmarkCase benchmarkCase,
-      Duration duration,
-      Map<ServerKind, Cluster> clusters,
-      Comparison comparison)
+      BenchmarkCase benchmarkCase, Duration duration, Map<ServerKind, Cluster> clusters)
       throws IOException, InterruptedException {
     System.out.println(benchmarkCase.name() + ": warming up");
     try (ExecutorService threads = Executors.newFixedThreadPool(day ? clusters.size() : 1)) {
-      Map<ServerKind, Future<List<PerSecondStats>>> results = new EnumMap<>(ServerKind.class);
-      clusters.forEach(
-          (kind, cluster) ->
-              results.put(kind, threads.submit(() -> benchmarkCase.warmUp(cluster, duration))));
-      for (var result : results.entrySet()) {
-        comparison.recordWarmUp(benchmarkCase, result.getKey(), result.getValue().get());
+      List<Callable<Cluster>> tasks = new ArrayList<>();
+      for (Cluster cluster : clusters.values()) {
+        tasks.add(
+            () -> {
+              benchmarkCase.warmUp(cluster, duration);
+              return cluster;
+            });
+      }
+      for (Future<Cluster> task : threads.invokeAll(tasks)) {
+        var _ = task.get();
       }
     } catch (ExecutionException e) {
       throw new IOException("the warm-up failed", e);

@@ -1,7 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.Median;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.ServerKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -15,9 +14,8 @@ final class Comparison {
 
   /// The results of one server in one case.
   ///
-  /// @param warmUp the per-second results of the warm-up
   /// @param metrics one map per round
-  record ServerResults(List<PerSecondStats> warmUp, List<Map<BenchmarkMetric, Double>> metrics) {
+  record ServerResults(List<Map<BenchmarkMetric, Double>> metrics) {
     /// Returns the median of a metric across rounds, or NaN if the case does not report it.
     double median(BenchmarkMetric metric) {
       return Median.of(
@@ -25,15 +23,13 @@ final class Comparison {
     }
   }
 
-  void recordWarmUp(BenchmarkCase benchmarkCase, ServerKind server, List<PerSecondStats> warmUp) {
-    cases
-        .computeIfAbsent(benchmarkCase, _ -> new EnumMap<>(ServerKind.class))
-        .put(server, new ServerResults(warmUp, new ArrayList<>()));
-  }
-
   void recordRound(
       BenchmarkCase benchmarkCase, ServerKind server, Map<BenchmarkMetric, Double> metrics) {
-    results(benchmarkCase, server).metrics().add(metrics);
+    cases
+        .computeIfAbsent(benchmarkCase, _ -> new EnumMap<>(ServerKind.class))
+        .computeIfAbsent(server, _ -> new ServerResults(new ArrayList<>()))
+        .metrics()
+        .add(metrics);
   }
 
   List<BenchmarkCase> cases() {

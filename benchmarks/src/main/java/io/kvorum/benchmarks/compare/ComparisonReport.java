@@ -1,6 +1,5 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -16,9 +15,6 @@ import java.util.stream.Stream;
 
 /// Writes a comparison as Markdown tables, a plot and a CSV file of raw results.
 final class ComparisonReport {
-  /// The warm-up seconds shown in the cold-start table.
-  private static final int[] COLD_START_SECONDS = {1, 2, 3, 5, 10, 20};
-
   private final Comparison comparison;
   private final String command;
   private final String runInfo;
@@ -76,33 +72,7 @@ final class ComparisonReport {
                 .formatted(benchmarkCase.name(), server, medians(benchmarkCase, server)));
       }
     }
-    lines.addAll(coldStartLines());
     return lines;
-  }
-
-  private List<String> coldStartLines() {
-    List<String> rows = new ArrayList<>();
-    for (BenchmarkCase benchmarkCase : comparison.cases()) {
-      for (ServerKind server : ServerKind.values()) {
-        List<PerSecondStats> warmUpStats = comparison.results(benchmarkCase, server).warmUp();
-        if (!warmUpStats.isEmpty()) {
-          rows.add(
-              "| %s | %s | %s |"
-                  .formatted(benchmarkCase.name(), server, coldStartCells(warmUpStats)));
-        }
-      }
-    }
-    if (!rows.isEmpty()) {
-      rows.addAll(
-          0,
-          List.of(
-              "",
-              "Cold start: operations in the given second of the warm-up.",
-              "",
-              "| case | server | " + coldStartHeader() + " |",
-              "|---|---|" + "---|".repeat(COLD_START_SECONDS.length)));
-    }
-    return rows;
   }
 
   private String row(BenchmarkCase benchmarkCase, Threshold threshold) {
@@ -134,25 +104,6 @@ final class ComparisonReport {
     return metrics().stream()
         .map(metric -> format(comparison.median(benchmarkCase, server, metric)))
         .collect(Collectors.joining(" | "));
-  }
-
-  private static String coldStartHeader() {
-    List<String> names = new ArrayList<>();
-    for (int second : COLD_START_SECONDS) {
-      names.add(second + " s");
-    }
-    return String.join(" | ", names);
-  }
-
-  private static String coldStartCells(List<PerSecondStats> seconds) {
-    List<String> counts = new ArrayList<>();
-    for (int second : COLD_START_SECONDS) {
-      counts.add(
-          second <= seconds.size()
-              ? String.format(Locale.ROOT, "%,d", seconds.get(second - 1).operations())
-              : "");
-    }
-    return String.join(" | ", counts);
   }
 
   /// Returns the CSV lines, one per round and metric.

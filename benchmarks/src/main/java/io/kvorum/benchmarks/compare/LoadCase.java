@@ -5,7 +5,6 @@ import io.kvorum.benchmarks.load.ConnectionSecurity;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.LoadResult;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.ProgressBar;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.cluster.Cluster;
@@ -80,9 +79,8 @@ record LoadCase(
   }
 
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
-    return run(plan(cluster).withDurations(Duration.ZERO, duration)).timeline();
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
+    var _ = run(plan(cluster).withDurations(Duration.ZERO, duration));
   }
 
   @Override

@@ -4,7 +4,6 @@ import io.kvorum.benchmarks.load.ConnectionSecurity;
 import io.kvorum.benchmarks.load.GreedyClient;
 import io.kvorum.benchmarks.load.GreedyWorkload;
 import io.kvorum.benchmarks.load.LatencyProbe;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -46,8 +45,7 @@ record NoisyNeighborCase(GreedyClient greedyClient, Optional<GreedyWorkload> wor
   /// Warms up the measured requests and the greedy puts. The other greedy workloads are skipped,
   /// because a single request can take many seconds on etcd.
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
     if (workload.equals(Optional.of(GreedyWorkload.PUTS))) {
       var _ = measure(cluster, PUT_WARM_UP);
     }
@@ -55,7 +53,6 @@ record NoisyNeighborCase(GreedyClient greedyClient, Optional<GreedyWorkload> wor
         LatencyProbe probe = newProbe(cluster.member(0), auth)) {
       var _ = probe.run(WARM_UP_PROBE_RATE, duration);
     }
-    return List.of();
   }
 
   @Override

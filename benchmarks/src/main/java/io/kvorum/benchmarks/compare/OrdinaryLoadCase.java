@@ -3,7 +3,6 @@ package io.kvorum.benchmarks.compare;
 import io.kvorum.benchmarks.load.ControlPlane;
 import io.kvorum.benchmarks.load.ControlPlane.Shape;
 import io.kvorum.benchmarks.load.ControlPlane.Stats;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -35,11 +34,9 @@ record OrdinaryLoadCase(Shape shape) implements BenchmarkCase {
   }
 
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
     ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), shape);
     var _ = measure(cluster, duration);
-    return List.of();
   }
 
   @Override

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.benchmarks.load.ControlPlane;
 import io.kvorum.benchmarks.load.ControlPlane.Shape;
 import io.kvorum.benchmarks.load.ControlPlane.Stats;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -46,8 +45,7 @@ final class OverloadCase implements BenchmarkCase {
   }
 
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
     ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), SHAPE);
     try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
       load.setRate(FIRST_RATE);
@@ -55,7 +53,6 @@ final class OverloadCase implements BenchmarkCase {
       var _ = load.drain();
       sustainableRates.put(cluster, findSustainableRate(load));
     }
-    return List.of();
   }
 
   @Override

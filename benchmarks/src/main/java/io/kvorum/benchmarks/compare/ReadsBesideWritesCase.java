@@ -1,7 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.load.LoadResult;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
@@ -19,10 +18,8 @@ record ReadsBesideWritesCase(
   private static final int IN_FLIGHT = 64;
 
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
     var _ = measure(cluster, duration);
-    return List.of();
   }
 
   @Override

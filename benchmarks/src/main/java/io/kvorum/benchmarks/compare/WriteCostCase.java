@@ -2,7 +2,6 @@ package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.DiskUsage;
 import io.kvorum.benchmarks.load.LoadResult;
-import io.kvorum.benchmarks.load.LoadResult.PerSecondStats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
@@ -25,11 +24,9 @@ record WriteCostCase(LoadCase load) implements BenchmarkCase {
   }
 
   @Override
-  public List<PerSecondStats> warmUp(Cluster cluster, Duration duration)
-      throws IOException, InterruptedException {
-    var _ = load.warmUp(cluster, duration);
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
+    load.warmUp(cluster, duration);
     ProcessUsage.awaitIdle(cluster.leader().pid());
-    return List.of(); // not a cold start
   }
 
   @Override

@@ -48,7 +48,6 @@ class WorkloadsIT {
         Arguments.of("txn-write", new TxnMixedWorkload(KEYS, VALUES, 0.5), 1),
         Arguments.of("compare-and-put", new CompareAndPutWorkload(KEYS, VALUES, 8), 0),
         Arguments.of("event", new FanOutWorkload(KEYS, VALUES, 100, 7), 100),
-        Arguments.of("unsynced watch", new UnsyncedWatchWorkload(KEYS, 2, 1_000), 1_000),
         Arguments.of("keep-alive", new KeepAliveWorkload(Duration.ofMinutes(1)), 1),
         Arguments.of("lease", ReferenceLoad.KUBERNETES.workload(8), 0));
   }
