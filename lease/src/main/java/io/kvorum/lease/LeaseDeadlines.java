@@ -173,12 +173,6 @@ public final class LeaseDeadlines {
         : OptionalLong.of(lease.remainingNanos(nowNanos) / NANOS_PER_SECOND);
   }
 
-  /// Returns a lease's granted TTL.
-  public OptionalLong grantedSeconds(LeaseId id) {
-    ActiveLease lease = activeLeases.get(id);
-    return lease == null ? OptionalLong.empty() : OptionalLong.of(lease.lease.ttlSeconds());
-  }
-
   /// Returns all leases, unordered. Sorting is far more expensive than this copy, so the caller
   /// does it on another thread.
   public List<ListedLease> list() {

@@ -252,11 +252,6 @@ public final class ApplyBatch {
     MetaTable.put(view.rows, name, bytes);
   }
 
-  public Optional<ByteString> meta(String name) {
-    checkOpen();
-    return MvccStore.wrap(MetaTable.get(view.rows, name));
-  }
-
   /// Stores an auth record. The key layout is defined by the auth store.
   public void putAuth(ByteString key, ByteString value) {
     checkOpen();
@@ -280,11 +275,6 @@ public final class ApplyBatch {
   public void cacheDecodedAuth(Object decoded) {
     checkOpen();
     store.onAuthChanged(new DecodedAuth(decoded));
-  }
-
-  public Optional<ByteString> auth(ByteString key) {
-    checkOpen();
-    return MvccStore.wrap(AuthTable.get(view.rows, key.toByteArray()));
   }
 
   CurrentKeySpace currentKeys() {

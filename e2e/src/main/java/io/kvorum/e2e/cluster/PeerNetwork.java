@@ -77,11 +77,6 @@ public final class PeerNetwork implements AutoCloseable {
     link(route).delay(delay);
   }
 
-  /// Resets the connections that the route's source has opened to its destination.
-  public void reset(Route route) {
-    relay(route).reset();
-  }
-
   /// Resets all connections.
   public void resetAll() {
     relays.values().forEach(Relay::reset);

@@ -54,11 +54,6 @@ public final class FairQueue<T> {
     return entry;
   }
 
-  /// Returns the number of queued items.
-  public int size() {
-    return root.waiting;
-  }
-
   public boolean isEmpty() {
     return root.waiting == 0;
   }

@@ -50,11 +50,6 @@ public final class AuthCommands {
     this.tokens = tokens;
   }
 
-  /// Returns whether auth is enabled.
-  boolean isEnabled() {
-    return state.isEnabled();
-  }
-
   /// Returns a rejection if the command's principal is not authorized to run it.
   public Optional<Rejection> authorize(LogCommand command, ApplyBatch batch) {
     if (!state.isEnabled()) {

@@ -59,24 +59,9 @@ public record Get(RangeRequest request) implements Op {
     return new Get(request.toBuilder().setCountOnly(true).build());
   }
 
-  /// Returns only keys created at or after `revision`.
-  public Get minCreateRevision(long revision) {
-    return new Get(request.toBuilder().setMinCreateRevision(revision).build());
-  }
-
   /// Returns only keys created at or before `revision`.
   public Get maxCreateRevision(long revision) {
     return new Get(request.toBuilder().setMaxCreateRevision(revision).build());
-  }
-
-  /// Returns only keys last modified at or after `revision`.
-  public Get minModRevision(long revision) {
-    return new Get(request.toBuilder().setMinModRevision(revision).build());
-  }
-
-  /// Returns only keys last modified at or before `revision`.
-  public Get maxModRevision(long revision) {
-    return new Get(request.toBuilder().setMaxModRevision(revision).build());
   }
 
   public Get sorted(SortTarget target, SortOrder order) {

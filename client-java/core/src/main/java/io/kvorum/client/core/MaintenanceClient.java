@@ -6,9 +6,6 @@ import io.kvorum.proto.etcd.AlarmRequest.AlarmAction;
 import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.proto.etcd.DefragmentRequest;
 import io.kvorum.proto.etcd.DefragmentResponse;
-import io.kvorum.proto.etcd.DowngradeRequest;
-import io.kvorum.proto.etcd.DowngradeRequest.DowngradeAction;
-import io.kvorum.proto.etcd.DowngradeResponse;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
@@ -71,14 +68,6 @@ public final class MaintenanceClient {
     return callExecutor.write(
         MaintenanceGrpc.getMoveLeaderMethod(),
         MoveLeaderRequest.newBuilder().setTargetID(id).build());
-  }
-
-  /// Validates, enables or cancels a downgrade to a version such as `3.6`. Kvorum never downgrades
-  /// a cluster; its response describes an alternative procedure.
-  public CompletableFuture<DowngradeResponse> downgrade(DowngradeAction action, String version) {
-    return callExecutor.write(
-        MaintenanceGrpc.getDowngradeMethod(),
-        DowngradeRequest.newBuilder().setAction(action).setVersion(version).build());
   }
 
   /// Lists the cluster's active alarms.
