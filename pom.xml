@@ -51,7 +51,7 @@
     <module>embedded/testcontainers</module>
     <module>client-java/examples</module>
     <module>deploy/bom</module>
-    <module>client-java/spring-boot-starter</module>
+    <module>spring-boot-starter</module>
     <module>e2e</module>
     <module>e2e/simulation</module>
     <module>mvcc</module>

@@ -94,7 +94,7 @@
               <goal>run</goal>
             </goals>
             <configuration>
-              <projectsDirectory>${project.basedir}/../../client-java/examples</projectsDirectory>
+              <projectsDirectory>${project.basedir}/../../spring-boot-starter/examples</projectsDirectory>
               <pomIncludes>
                 <pomInclude>spring-cluster/pom.xml</pomInclude>
               </pomIncludes>

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// whitespace and Maven versions.
 class SnippetsTest {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
-  private static final String SPRING_EXAMPLE = "client-java/examples/spring-cluster";
+  private static final String SPRING_EXAMPLE = "spring-boot-starter/examples/spring-cluster";
 
   static Stream<String> documents() throws IOException {
     try (Stream<Path> guides = Files.list(ROOT.resolve("docs/develop"))) {
@@ -30,7 +30,7 @@ class SnippetsTest {
   void everyJavaSnippet_inDocument_isPartOfATest(String document) throws IOException {
     String tests =
         read("e2e/src/test/java/io/kvorum/e2e", "{guides/*IT.java,clients/ContainersIT.java}")
-            + read("client-java/spring-boot-starter/src/test/java", "**IT.java")
+            + read("spring-boot-starter/src/test/java", "**IT.java")
             + read(SPRING_EXAMPLE + "/src", "**.java")
             + read("client-java/examples/src/main/java", "**.java");
 

@@ -7,7 +7,6 @@
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../..</relativePath>
   </parent>
   <artifactId>kvorum-spring-boot-starter</artifactId>
   <name>Kvorum :: spring-boot-starter</name>
