@@ -37,7 +37,7 @@
     <module>proto</module>
     <module>raft</module>
     <module>lease</module>
-    <module>client-java/core</module>
+    <module>client-core</module>
     <module>replica</module>
     <module>kvserver/backup</module>
     <module>kvserver/console</module>

@@ -7,7 +7,6 @@
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../..</relativePath>
   </parent>
   <artifactId>kvorum-client-core</artifactId>
   <name>Kvorum :: client-core</name>
