@@ -6,10 +6,12 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /// Portable operations that [Files] lacks.
@@ -30,6 +32,26 @@ public final class FileOperations {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }
+  }
+
+  /// Atomically renames a file or directory, replacing any file at `to`. A crash can undo the
+  /// rename until the directory is [synced][#syncDirectory].
+  ///
+  /// @throws java.nio.file.AtomicMoveNotSupportedException if `to` is on another file system
+  public static void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  /// Like [#rename], and then syncs the parent of `to`. It syncs neither the contents nor the
+  /// parent of `from`.
+  public static void renameDurably(Path from, Path to) throws IOException {
+    rename(from, to);
+    syncParent(to);
+  }
+
+  /// Makes the creation or removal of `path` durable.
+  public static void syncParent(Path path) throws IOException {
+    syncDirectory(Objects.requireNonNull(path.toAbsolutePath().getParent()));
   }
 
   /// Returns the bytes available to this process on the file system that holds `path`, or

@@ -9,6 +9,7 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.core.MaintenanceClient;
+import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.raft.log.LogOptions;
@@ -19,7 +20,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -107,7 +107,7 @@ public final class SaveCommand implements Callable<Integer> {
     String version;
     try {
       version = download(tempFile);
-      Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
+      FileOperations.rename(tempFile, file);
     } finally {
       Files.deleteIfExists(tempFile);
     }

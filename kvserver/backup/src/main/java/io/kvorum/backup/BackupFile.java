@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.common.Digests;
 import io.kvorum.common.Threads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -121,7 +121,7 @@ public final class BackupFile implements AutoCloseable {
   }
 
   private static void checkDigest(FileChannel file, long bytes) throws IOException {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Digests.sha256();
     ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
     for (long position = 0; position < bytes; position += chunk.limit()) {
       readFully(file, chunk.clear().limit((int) Math.min(CHUNK_BYTES, bytes - position)), position);
@@ -145,14 +145,6 @@ public final class BackupFile implements AutoCloseable {
       }
     }
     chunk.flip();
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
   }
 
   /// Formats bytes as a Go slice, such as `[7 0 255]`.

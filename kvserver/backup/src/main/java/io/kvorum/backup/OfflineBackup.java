@@ -21,7 +21,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.Optional;
@@ -98,8 +97,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
           logOptions.isPresent()
               ? replayAndSave(scratch, tempFile, logOptions.get())
               : saveDatabase(scratch, tempFile);
-      Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
-      FileOperations.syncDirectory(parent);
+      FileOperations.renameDurably(tempFile, file);
       return revision;
     } catch (UnusableLogException e) {
       throw new DataDirectoryException(e.getMessage() + LOST_LOG_REMEDY);

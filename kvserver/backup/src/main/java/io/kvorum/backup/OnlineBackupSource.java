@@ -1,6 +1,7 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.common.Digests;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.CheckpointMetadata;
@@ -21,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 
@@ -171,7 +171,7 @@ public final class OnlineBackupSource {
 
   private ByteString send(CheckpointReader checkpoint, BoltWriter.Header header, Target target)
       throws IOException {
-    MessageDigest sha256 = sha256();
+    MessageDigest sha256 = Digests.sha256();
     OutputStream out =
         chunkedStream(
             target,
@@ -211,14 +211,6 @@ public final class OnlineBackupSource {
           }
         };
     return new BufferedOutputStream(checkedStream, CHUNK_BYTES);
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
   }
 
   /// The store's size, as counted against the quota, approximates both the file size and the space

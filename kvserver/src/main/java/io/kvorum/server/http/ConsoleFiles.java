@@ -1,14 +1,13 @@
 package io.kvorum.server.http;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.common.Digests;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
@@ -85,11 +84,7 @@ final class ConsoleFiles {
   }
 
   private static String etag(ByteString content) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(content.toByteArray());
-      return '"' + HexFormat.of().formatHex(digest, 0, ETAG_BYTES) + '"';
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
-    }
+    byte[] digest = Digests.sha256().digest(content.toByteArray());
+    return '"' + HexFormat.of().formatHex(digest, 0, ETAG_BYTES) + '"';
   }
 }

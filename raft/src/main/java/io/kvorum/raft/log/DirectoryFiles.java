@@ -18,7 +18,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -112,11 +111,7 @@ public final class DirectoryFiles implements LogFiles {
   @Override
   public void rename(String from, String to) throws IOException {
     pin.check();
-    Files.move(
-        directory.resolve(from),
-        directory.resolve(to),
-        StandardCopyOption.ATOMIC_MOVE,
-        StandardCopyOption.REPLACE_EXISTING);
+    FileOperations.rename(directory.resolve(from), directory.resolve(to));
     for (ChannelFile file : openFiles) {
       if (file.path.endsWith(from)) {
         file.path = directory.resolve(to);

@@ -9,7 +9,6 @@ import io.kvorum.raft.log.LogOptions.SyncMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -88,7 +87,7 @@ public final class SnapshotDirectory {
   /// complete snapshot with the same last entry may exist.
   void markComplete(EntryId lastEntry) throws IOException {
     DirectoryFiles.openDirectory(incoming(), syncMode).forceDirectory();
-    Files.move(incoming(), receivedPath(lastEntry), StandardCopyOption.ATOMIC_MOVE);
+    FileOperations.rename(incoming(), receivedPath(lastEntry));
     DirectoryFiles.openDirectory(root, syncMode).forceDirectory();
   }
 

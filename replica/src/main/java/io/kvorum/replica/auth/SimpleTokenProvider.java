@@ -2,10 +2,9 @@ package io.kvorum.replica.auth;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.common.Digests;
 import io.kvorum.replica.command.Principal;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -76,15 +75,7 @@ public final class SimpleTokenProvider implements TokenProvider {
 
   public static ByteString hashSecret(String secret) {
     return UnsafeByteOperations.unsafeWrap(
-        sha256().digest(secret.getBytes(StandardCharsets.UTF_8)));
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
+        Digests.sha256().digest(secret.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Override

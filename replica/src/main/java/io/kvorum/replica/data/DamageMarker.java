@@ -6,7 +6,6 @@ import io.kvorum.mvcc.rocks.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -96,15 +95,14 @@ public final class DamageMarker {
     if (FileOperations.exists(target)) {
       FileOperations.deleteTree(database);
     } else if (FileOperations.exists(database)) {
-      Files.move(database, target, StandardCopyOption.ATOMIC_MOVE);
-      FileOperations.syncDirectory(marker);
+      FileOperations.renameDurably(database, target);
     }
   }
 
   /// Durably turns the marker into the record of a repair, and returns that.
   Path markRepaired(Instant now) throws IOException {
-    Path record = Files.move(marker, record(now), StandardCopyOption.ATOMIC_MOVE);
-    FileOperations.syncDirectory(memberDirectory);
+    Path record = record(now);
+    FileOperations.renameDurably(marker, record);
     return record;
   }
 

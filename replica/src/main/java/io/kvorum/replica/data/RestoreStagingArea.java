@@ -7,7 +7,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -129,11 +128,9 @@ public final class RestoreStagingArea implements AutoCloseable {
 
   /// Moves the complete, durable member directory into place. The member can start after this.
   public void commit() throws IOException {
-    Files.move(
+    FileOperations.renameDurably(
         stagedDataDirectory().resolve(DataDirectory.MEMBER_DIRECTORY),
-        dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY),
-        StandardCopyOption.ATOMIC_MOVE);
-    FileOperations.syncDirectory(dataDirectory);
+        dataDirectory.resolve(DataDirectory.MEMBER_DIRECTORY));
     isCommitted = true;
   }
 

@@ -4,9 +4,7 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.snapshot.SnapshotDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 
 /// Replaces the state database with received snapshots (decision 10).
@@ -47,7 +45,7 @@ public final class SnapshotFiles {
             .orElseThrow(() -> new IOException("snapshot at " + lastEntry + " is missing"));
     Path database = directory.databaseForSnapshot(lastEntry.index());
     directory.pin().check();
-    Files.move(received, database, StandardCopyOption.ATOMIC_MOVE);
+    FileOperations.rename(received, database);
     directory.syncDatabases();
     directory.files(directory.snapshots()).forceDirectory();
     return database;

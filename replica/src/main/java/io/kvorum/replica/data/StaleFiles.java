@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -102,8 +101,7 @@ public final class StaleFiles {
       moveContents(memberDirectory, pending);
       moveContents(wal, wal.resolve(name));
     }
-    Files.move(pending, memberDirectory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-    FileOperations.syncDirectory(memberDirectory);
+    FileOperations.renameDurably(pending, memberDirectory.resolve(name));
   }
 
   private void moveContents(Path directory, Path target) throws IOException {
@@ -122,7 +120,7 @@ public final class StaleFiles {
         if (FileOperations.exists(destination) && Files.size(destination) > 0) {
           throw new FileAlreadyExistsException(destination.toString());
         }
-        Files.move(entry, destination, StandardCopyOption.ATOMIC_MOVE);
+        FileOperations.rename(entry, destination);
       }
     }
     FileOperations.syncDirectory(target);

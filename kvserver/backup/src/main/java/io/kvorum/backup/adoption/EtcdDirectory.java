@@ -2,7 +2,6 @@ package io.kvorum.backup.adoption;
 
 import static io.kvorum.replica.data.DataDirectory.ETCD_ARCHIVE;
 import static io.kvorum.replica.data.DataDirectory.ETCD_GUARD_FILE;
-import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.backup.BackupFile;
@@ -24,8 +23,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
 
 /// The locations of etcd's files in a data directory, and the renames between them.
 ///
@@ -260,7 +257,7 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
   static void createDirectory(Path directory) throws IOException {
     if (!FileOperations.isDirectory(directory)) {
       PrivateFiles.createDirectories(directory);
-      syncParents(directory);
+      FileOperations.syncParent(directory);
     }
   }
 
@@ -269,8 +266,8 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     if (FileOperations.exists(to)) {
       throw new FileAlreadyExistsException(to.toString());
     }
-    Files.move(from, to, ATOMIC_MOVE);
-    syncParents(to, from);
+    FileOperations.renameDurably(from, to);
+    FileOperations.syncParent(from);
   }
 
   /// Atomically and durably creates or replaces a file.
@@ -282,13 +279,6 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
       content.writeTo(Channels.newOutputStream(channel));
       channel.force(true);
     }
-    Files.move(temp, file, ATOMIC_MOVE);
-    syncParents(file);
-  }
-
-  private static void syncParents(Path... paths) throws IOException {
-    for (Path path : Stream.of(paths).map(Path::toAbsolutePath).toList()) {
-      FileOperations.syncDirectory(Objects.requireNonNull(path.getParent()));
-    }
+    FileOperations.renameDurably(temp, file);
   }
 }

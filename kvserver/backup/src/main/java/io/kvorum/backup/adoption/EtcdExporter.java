@@ -2,6 +2,7 @@ package io.kvorum.backup.adoption;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.backup.EtcdDatabase;
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.peer.RevertRecord;
@@ -10,9 +11,7 @@ import io.kvorum.replica.proto.storage.Membership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
@@ -41,7 +40,7 @@ final class EtcdExporter {
     files.clearSnap();
     EtcdDirectory.createDirectory(snap);
     backup.copyWithoutVersion(snap.resolve("db.part"));
-    Files.move(snap.resolve("db.part"), snap.resolve("db"), StandardCopyOption.ATOMIC_MOVE);
+    FileOperations.rename(snap.resolve("db.part"), snap.resolve("db"));
     EtcdDirectory.write(
         snap.resolve(EtcdDirectory.snapshotName(last)), v2Snapshot(last, roles, membership));
 

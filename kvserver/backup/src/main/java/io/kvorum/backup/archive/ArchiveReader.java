@@ -10,6 +10,7 @@ import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.StoreRestorer;
 import io.kvorum.backup.archive.ArchiveObject.Base;
 import io.kvorum.backup.archive.ArchiveObject.Segment;
+import io.kvorum.common.Digests;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.Threads;
@@ -420,7 +421,7 @@ public final class ArchiveReader {
       throw new ArchiveException(
           "the archive is encrypted; give the file with its private key as --identity");
     }
-    MessageDigest sha256 = ObjectOutput.sha256();
+    MessageDigest sha256 = Digests.sha256();
     Optional<IOException> failure = Optional.empty();
     try (InputStream source = store.open(timeline.pathOf(object));
         InputStream stored =

@@ -14,7 +14,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -87,14 +86,14 @@ public record DirectoryStore(Path root) implements ObjectStore {
     Path part = newPartFile(root);
     try {
       try {
-        Files.move(file, part, StandardCopyOption.ATOMIC_MOVE);
+        FileOperations.rename(file, part);
       } catch (AtomicMoveNotSupportedException e) {
         Files.copy(file, part);
       }
       try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
         channel.force(true);
       }
-      Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
+      FileOperations.rename(part, target);
     } finally {
       Files.deleteIfExists(part);
     }

@@ -2,6 +2,7 @@ package io.kvorum.backup.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.common.Digests;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.HexFormat;
@@ -24,6 +25,6 @@ public record Encryption(String keyId, Cipher cipher) {
     String keys =
         publicKeys.stream().map(String::strip).sorted().distinct().collect(Collectors.joining(","));
     return new Encryption(
-        HexFormat.of().formatHex(ObjectOutput.sha256().digest(keys.getBytes(UTF_8)), 0, 4), cipher);
+        HexFormat.of().formatHex(Digests.sha256().digest(keys.getBytes(UTF_8)), 0, 4), cipher);
   }
 }

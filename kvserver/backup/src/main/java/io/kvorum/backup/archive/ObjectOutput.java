@@ -1,6 +1,7 @@
 package io.kvorum.backup.archive;
 
 import io.kvorum.backup.archive.ArchiveObject.Content;
+import io.kvorum.common.Digests;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
 import java.io.BufferedOutputStream;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Optional;
 
@@ -25,7 +25,7 @@ final class ObjectOutput implements AutoCloseable {
   private final Path file;
   private final boolean isCompressed;
   private final String keyId;
-  private final MessageDigest sha256 = sha256();
+  private final MessageDigest sha256 = Digests.sha256();
   private final FileChannel channel;
   private final OutputStream out;
   private long rawBytes;
@@ -62,14 +62,6 @@ final class ObjectOutput implements AutoCloseable {
         target.write(bytes, offset, length);
       }
     };
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
   }
 
   Path file() {
