@@ -2,6 +2,7 @@ package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.common.Digests;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.CheckpointMetadata;
@@ -33,9 +34,6 @@ import java.util.concurrent.Semaphore;
 /// Backups are taken from a checkpoint, so the store keeps serving and compacting. Files left
 /// behind when the process exits are deleted on the next startup.
 public final class OnlineBackupSource {
-  /// Free space reserved for the Raft log, since a member stops if its log cannot grow.
-  public static final long RESERVED_BYTES = 256L << 20;
-
   private static final int CHUNK_BYTES = 256 << 10;
 
   private final MvccStore store;
@@ -72,7 +70,7 @@ public final class OnlineBackupSource {
   public void writeTo(Path file) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     TargetDisk disk = new TargetDisk(directory);
-    disk.checkUsableSpace(estimateRequiredBytes());
+    disk.checkUsableSpace(DiskBudget.backupBytes(store.sizeBytes()));
     try (FileChannel channel =
         PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       try {
@@ -103,7 +101,7 @@ public final class OnlineBackupSource {
   private record FileTarget(OutputStream out, TargetDisk disk) implements Target {
     @Override
     public void checkAborted() throws IOException {
-      disk.checkUsableSpace(RESERVED_BYTES);
+      disk.checkUsableSpace(DiskBudget.BACKUP_RESERVE_BYTES);
     }
 
     @Override
@@ -116,7 +114,7 @@ public final class OnlineBackupSource {
   public ByteString sendTo(Target target) throws IOException {
     try (Permit permit = new Permit()) {
       target.checkAborted();
-      requireFreeSpace(estimateRequiredBytes());
+      requireFreeSpace(DiskBudget.backupBytes(store.sizeBytes()));
       Path workDirectory = Files.createTempDirectory(tempDirectory, "backup-");
       try (CheckpointReader checkpoint = createCheckpoint(workDirectory)) {
         if (ClusterState.load(checkpoint.metadata()::find).isCopying()) {
@@ -206,17 +204,11 @@ public final class OnlineBackupSource {
             }
             target.checkAborted();
             // The checkpoint pins files that the store has deleted.
-            requireFreeSpace(RESERVED_BYTES);
+            requireFreeSpace(DiskBudget.BACKUP_RESERVE_BYTES);
             ioConsumer.accept(ByteBuffer.wrap(bytes, from, length));
           }
         };
     return new BufferedOutputStream(checkedStream, CHUNK_BYTES);
-  }
-
-  /// The store's size, as counted against the quota, approximates both the file size and the space
-  /// needed for sorting.
-  private long estimateRequiredBytes() {
-    return store.sizeBytes() + RESERVED_BYTES;
   }
 
   /// Checks the disk that holds the store.

@@ -14,6 +14,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.backup.archive.ArchiveProvider;
 import io.kvorum.backup.archive.Archiver;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.replica.data.UndoWindowTrimmer;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.StorageQuota;
@@ -102,7 +103,7 @@ public record MemberConfig(
         get(Settings.UNDO_WINDOW),
         maxBytes < 0 ? quotaBytes : maxBytes,
         quotaBytes,
-        storeBytes -> archive().isPresent() ? Archiver.baseSpaceBytes(storeBytes) : 0);
+        storeBytes -> archive().isPresent() ? DiskBudget.backupBytes(storeBytes) : 0);
   }
 
   /// Returns the limits that follow from `--max-request-bytes`, lowered to what the heap supports.

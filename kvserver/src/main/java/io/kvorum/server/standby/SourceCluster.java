@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
@@ -40,7 +41,6 @@ import java.util.stream.Collectors;
 /// Blocking calls to the standby's source. They throw [RpcException] if they fail.
 record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
   private static final int MAX_CONCURRENT_CALLS = 256;
-  private static final long RESERVED_DISK_BYTES = 256L << 20;
 
   /// A Kvorum source reads its whole store before it sends the first byte.
   private static final Duration SNAPSHOT_IDLE_TIMEOUT = Duration.ofMinutes(10);
@@ -201,7 +201,7 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
 
   private static void append(SnapshotResponse message, OutputStream out, Path directory) {
     try {
-      long requiredBytes = message.getRemainingBytes() + RESERVED_DISK_BYTES;
+      long requiredBytes = message.getRemainingBytes() + DiskBudget.BACKUP_RESERVE_BYTES;
       if (FileOperations.usableBytes(directory) < requiredBytes) {
         throw new IOException(
             "the source's snapshot needs %d more bytes of disk space".formatted(requiredBytes));

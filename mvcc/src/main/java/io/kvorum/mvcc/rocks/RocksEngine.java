@@ -3,6 +3,7 @@ package io.kvorum.mvcc.rocks;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.common.DirectoryPin;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
@@ -34,9 +35,6 @@ import org.rocksdb.WriteOptions;
 /// A RocksDB database, and the sole owner of long-lived native handles. Its WAL is disabled, so
 /// writes become durable at the next atomic flush.
 final class RocksEngine implements StorageEngine {
-  /// Free space that a rewrite leaves for the writes that arrive while it runs.
-  private static final long REWRITE_HEADROOM_BYTES = 64L << 20;
-
   /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
   private static final int FIRST_FAMILY_INDEX = 1;
 
@@ -266,7 +264,7 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void checkSpaceForRewrite() {
-    long requiredBytes = fileBytes() + REWRITE_HEADROOM_BYTES;
+    long requiredBytes = fileBytes() + DiskBudget.REWRITE_RESERVE_BYTES;
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
       requiredBytes += property(columnFamily, "rocksdb.cur-size-all-mem-tables");
     }

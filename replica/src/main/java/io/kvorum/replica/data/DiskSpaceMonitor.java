@@ -1,5 +1,6 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,9 +89,9 @@ public final class DiskSpaceMonitor {
 
   private void update(Samples samples) {
     boolean wasOnlyLogFull = isOnlyLogFull();
-    long dataReserveBytes = DiskSpace.dataReserveBytes(storeBytes.getAsLong());
+    long dataReserveBytes = DiskBudget.dataReserveBytes(storeBytes.getAsLong());
     dataSpace = next("data", dataSpace, samples.data(), dataReserveBytes);
-    logSpace = next("log", logSpace, samples.log(), DiskSpace.LOG_RESERVE_BYTES);
+    logSpace = next("log", logSpace, samples.log(), DiskBudget.LOG_RESERVE_BYTES);
     if (isOnlyLogFull() && !wasOnlyLogFull) {
       flush.run(); // while writes are rejected, nothing else would trigger one
     }

@@ -1,5 +1,6 @@
 package io.kvorum.replica.data;
 
+import io.kvorum.common.DiskBudget;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
@@ -116,7 +117,8 @@ public final class UndoWindowTrimmer {
       return ALL;
     }
     long neededBytes =
-        space.reserveBytes() * 3 / 2 + limits.backupBytes().applyAsLong(store.sizeBytes());
+        DiskBudget.headroomBytes(space.reserveBytes())
+            + limits.backupBytes().applyAsLong(store.sizeBytes());
     return space.isNearlyFull()
         ? 0
         : Math.max(0, space.freeBytes() - neededBytes + store.undoWindow().bytes()) / 2;

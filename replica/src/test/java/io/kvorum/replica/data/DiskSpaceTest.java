@@ -2,6 +2,7 @@ package io.kvorum.replica.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.common.DiskBudget;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -10,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DiskSpaceTest {
   private static DiskSpace next(DiskSpace before, long total, long free, long store) {
     return before.next(
-        new DiskSpace.Sample(free << 20, total << 20), DiskSpace.dataReserveBytes(store << 20));
+        new DiskSpace.Sample(free << 20, total << 20), DiskBudget.dataReserveBytes(store << 20));
   }
 
   @ParameterizedTest

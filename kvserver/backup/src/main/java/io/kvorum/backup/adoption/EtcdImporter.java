@@ -5,6 +5,7 @@ import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.BackupVerifier;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.adoption.WalSummary.MembershipChange;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
@@ -42,9 +43,6 @@ import org.slf4j.LoggerFactory;
 ///    identity file marks them complete.
 public final class EtcdImporter implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(EtcdImporter.class);
-
-  /// Room for the log and for flushes, in addition to twice the size of etcd's database.
-  private static final long RESERVE_BYTES = 128L << 20;
 
   private static final String RETRY_WITH_ETCD =
       "start etcd again on all members, resolve what it reports, stop them with SIGTERM, and retry;"
@@ -159,13 +157,16 @@ public final class EtcdImporter implements AutoCloseable {
 
   private void checkFreeSpace() throws IOException, DataDirectoryException {
     FileOperations.deleteTree(scratch());
-    long requiredBytes = 2 * Files.size(files.snap().resolve("db")) + RESERVE_BYTES;
+    long requiredBytes =
+        2 * Files.size(files.snap().resolve("db")) + DiskBudget.CONVERSION_RESERVE_BYTES;
     long usableBytes = FileOperations.usableBytes(files.member());
-    if (usableBytes < requiredBytes || FileOperations.usableBytes(files.wal()) < RESERVE_BYTES) {
+    if (usableBytes < requiredBytes
+        || FileOperations.usableBytes(files.wal()) < DiskBudget.CONVERSION_RESERVE_BYTES) {
       throw refusal(
           files,
           "it requires %d bytes of free space and has %d, and %s requires %d"
-              .formatted(requiredBytes, usableBytes, files.wal(), RESERVE_BYTES),
+              .formatted(
+                  requiredBytes, usableBytes, files.wal(), DiskBudget.CONVERSION_RESERVE_BYTES),
           "free up space, or defragment etcd");
     }
   }

@@ -5,6 +5,7 @@ import io.kvorum.backup.BackupVerifier;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.EtcdDatabase;
 import io.kvorum.backup.OfflineBackup;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.rocks.StorageException;
@@ -35,9 +36,6 @@ import java.util.Optional;
 /// From then on, neither server starts until etcd's files are complete. The command can be
 /// repeated, even with another backup, until etcd has used them.
 public final class Revert {
-  /// Room for the WAL files that etcd preallocates.
-  private static final long RESERVE_BYTES = 128L << 20;
-
   private final EtcdDirectory files;
 
   /// @param logDirectory the Raft log directory, if it is outside the data directory
@@ -225,7 +223,7 @@ public final class Revert {
           "%s is at revision %d, and newer than the backup; mount the log volume that etcd has used with it, or restore that file with --skip-hash-check"
               .formatted(files.member().resolve("snap/db"), files.revisionInPlace()));
     }
-    long requiredBytes = backup.file().bytes() + RESERVE_BYTES;
+    long requiredBytes = backup.file().bytes() + DiskBudget.CONVERSION_RESERVE_BYTES;
     long usableBytes = FileOperations.usableBytes(files.member());
     if (usableBytes < requiredBytes) {
       throw new DataDirectoryException(

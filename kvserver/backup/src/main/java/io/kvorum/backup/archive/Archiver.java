@@ -151,11 +151,6 @@ public final class Archiver {
     this.snapshot = writer.snapshot();
   }
 
-  /// Returns the free space that a base needs, beyond what the store keeps for itself.
-  public static long baseSpaceBytes(long storeBytes) {
-    return storeBytes + 2 * TimelineWriter.MARGIN_BYTES;
-  }
-
   /// Called a few times per second.
   public void tick(long nowNanos) {
     boolean isWriter = sources.isWriter().getAsBoolean();

@@ -7,10 +7,10 @@ import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.backup.archive.ArchiveObject.Base;
 import io.kvorum.backup.archive.ArchiveObject.Segment;
 import io.kvorum.backup.archive.Timeline.Listed;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.CheckpointMetadata;
-import io.kvorum.replica.data.DiskSpace;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
@@ -31,9 +31,6 @@ import java.util.concurrent.locks.LockSupport;
 record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String directory) {
   private static final int MAX_HOST_CHARS = 48;
   private static final Duration MAX_PART_IDLE_TIME = Duration.ofMinutes(1);
-
-  /// A base leaves this much more free than a segment, so that the segments can continue.
-  static final long MARGIN_BYTES = OnlineBackupSource.RESERVED_BYTES / 2;
 
   /// Lists the bases, and the segments from the newest base on that they have reached.
   Timeline listRecent() throws IOException {
@@ -91,7 +88,9 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
   void put(ArchiveObject object, ObjectOutput file) throws IOException {
     checkEncryption();
     if (config.store().directory().isPresent()) {
-      requireSpace(config.store().directory().get(), reservedBytes());
+      requireSpace(
+          config.store().directory().get(),
+          DiskBudget.backgroundReserveBytes(sources.store().sizeBytes()));
     }
     config.store().put(directory + "/" + object.name(), file.file());
   }
@@ -102,11 +101,6 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     }
   }
 
-  /// The files can share a disk with the store, which must not notice them.
-  private long reservedBytes() {
-    return Math.max(MARGIN_BYTES, DiskSpace.headroomBytes(sources.store().sizeBytes()));
-  }
-
   /// Takes a backup, and adds it as a base.
   Base writeBase() throws IOException {
     checkEncryption();
@@ -114,7 +108,7 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     if (config.store() instanceof DirectoryStore files) {
       files.deletePartFiles(sources.clock().instant().minus(MAX_PART_IDLE_TIME));
     }
-    long reservedBytes = reservedBytes() + MARGIN_BYTES;
+    long reservedBytes = DiskBudget.backgroundBackupReserveBytes(sources.store().sizeBytes());
     requireSpace(scratch, sources.store().sizeBytes() + reservedBytes);
     try (ObjectOutput file =
         new ObjectOutput(
