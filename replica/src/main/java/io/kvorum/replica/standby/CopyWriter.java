@@ -1,13 +1,11 @@
 package io.kvorum.replica.standby;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.KeyOrder;
 import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.StoreRebase;
-import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.replica.auth.AuthCommands;
 import io.kvorum.replica.command.ApplyContext;
@@ -18,7 +16,6 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /// Writes the data of one [StandbyStep] to the store, and its progress to `record`.
@@ -33,7 +30,7 @@ record CopyWriter(
     List<Event> events = revisions.getEventsList();
     boolean isConsistent = true;
     if (revisions.getContinuesStaged()) {
-      isConsistent = replay(() -> Stream.concat(stagedEvents(), events.stream()), revisions);
+      isConsistent = replay(() -> staged().followedBy(events), revisions);
     } else {
       int from = 0;
       while (isConsistent && from < events.size()) {
@@ -74,27 +71,15 @@ record CopyWriter(
     if (chunk.getFirst()) {
       discardStaged();
     }
-    batch().staging().put(record.getStagedChunks(), chunk.toByteString());
-    record.setStagedChunks(record.getStagedChunks() + 1);
+    record.setStagedChunks(staged().append(chunk.getEventsList()));
   }
 
-  private Stream<Event> stagedEvents() {
-    return LongStream.range(0, record.getStagedChunks())
-        .boxed()
-        .flatMap(number -> stagedEvents(number).stream());
-  }
-
-  private List<Event> stagedEvents(long number) {
-    batch().yieldNow();
-    try {
-      return StandbyStep.Chunk.parseFrom(batch().staging().get(number)).getEventsList();
-    } catch (InvalidProtocolBufferException e) {
-      throw StorageException.corruption("staged chunk %d is corrupt", number);
-    }
+  private StagedEvents staged() {
+    return new StagedEvents(batch(), record.getStagedChunks());
   }
 
   private void discardStaged() {
-    batch().staging().clear(record.getStagedChunks());
+    staged().discard();
     record.clearStagedChunks();
   }
 
@@ -116,7 +101,7 @@ record CopyWriter(
           .evict(load.getEvictedKey(), maxKeys)
           .ifPresentOrElse(load::setEvictedKey, () -> load.clearEvictedKey().setEvicted(true));
     } else if (load.getNextChunk() < record.getStagedChunks()) {
-      stagedEvents(load.getNextChunk()).forEach(event -> restore(withLease(event), rebase));
+      staged().chunk(load.getNextChunk()).forEach(event -> restore(withLease(event), rebase));
       load.setNextChunk(load.getNextChunk() + 1);
     } else {
       rebase.finish();

@@ -259,7 +259,7 @@ public final class StandbyCommands {
   }
 
   private static void promote(StandbyRecord.Builder next, ApplyContext context) {
-    context.batch().staging().clear(next.getStagedChunks());
+    new StagedEvents(context.batch(), next.getStagedChunks()).discard();
     next.setPhase(PROMOTED).clearStagedChunks();
   }
 

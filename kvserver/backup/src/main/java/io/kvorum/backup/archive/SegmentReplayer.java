@@ -1,6 +1,5 @@
 package io.kvorum.backup.archive;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.archive.ArchiveObject.Segment;
 import io.kvorum.lease.Lease;
@@ -10,14 +9,10 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
-import io.kvorum.mvcc.rocks.StorageException;
-import io.kvorum.proto.mvcc.Event;
 import io.kvorum.replica.proto.storage.SegmentRecord;
 import io.kvorum.replica.standby.RevisionReplayer;
+import io.kvorum.replica.standby.StagedEvents;
 import java.io.IOException;
-import java.util.function.Supplier;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the segments of a plan to a store that holds its base. Confined to the `apply` thread.
@@ -86,31 +81,20 @@ final class SegmentReplayer {
     if (revision <= plan.base().revision() || revision > plan.revision()) {
       return;
     }
+    StagedEvents staged = new StagedEvents(batch, stagedChunks);
     if (changes.getMore()) {
-      batch.staging().put(stagedChunks++, changes.toByteString());
+      stagedChunks = staged.append(changes.getEventsList());
       commit();
       return;
     }
-    Supplier<Stream<Event>> events =
-        () ->
-            Stream.concat(
-                LongStream.range(0, stagedChunks).boxed().flatMap(this::staged),
-                changes.getEventsList().stream());
-    if (!RevisionReplayer.replay(events, begin(changes))) {
+    if (!RevisionReplayer.replay(
+        () -> staged.followedBy(changes.getEventsList()), begin(changes))) {
       throw damage(segment, "contradicts the keys before revision " + revision);
     }
-    batch.staging().clear(stagedChunks);
+    staged.discard();
     stagedChunks = 0;
     if (batch.isFull()) {
       commit();
-    }
-  }
-
-  private Stream<Event> staged(long number) {
-    try {
-      return SegmentRecord.Revision.parseFrom(batch.staging().get(number)).getEventsList().stream();
-    } catch (InvalidProtocolBufferException e) {
-      throw StorageException.corruption("staged chunk %d is corrupt", number);
     }
   }
 
