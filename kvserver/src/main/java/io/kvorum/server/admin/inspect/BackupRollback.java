@@ -30,6 +30,10 @@ import java.util.function.Consumer;
 /// Writes a [BackupComparison]'s differences to the cluster, as an ordinary client, with one
 /// guarded transaction for each page. If one is too large or is rejected, its keys are written one
 /// by one.
+///
+/// It shares its rules and guards ([RollbackPlanner]) and its [RollbackReport] with [RollbackScan].
+/// That class runs in a member, where it can predict each key's outcome from the history, leases,
+/// and permissions. A client learns the outcome only by trying the write.
 final class BackupRollback {
   /// Leaves room for the guards within the default `--max-request-bytes`.
   private static final int MAX_TXN_BYTES = 1 << 20;
