@@ -75,15 +75,22 @@ public final class MemberListJson {
     try (JsonParser json = JSON.createParser(content)) {
       expect(json.nextToken() == JsonToken.START_ARRAY, "expected a member list");
       while (json.nextToken() == JsonToken.START_OBJECT) {
-        members.add(readMember(json));
+        members.add(readMember(json, Member.newBuilder()));
       }
       expect(json.currentToken() == JsonToken.END_ARRAY, "unterminated member list");
     }
     return List.copyOf(members);
   }
 
-  private static Member readMember(JsonParser json) throws IOException {
-    Member.Builder member = Member.newBuilder();
+  /// Parses a single member whose ID is stored elsewhere.
+  public static Member read(long id, String content) throws IOException {
+    try (JsonParser json = JSON.createParser(content)) {
+      expect(json.nextToken() == JsonToken.START_OBJECT, "expected a member");
+      return readMember(json, Member.newBuilder().setId(id));
+    }
+  }
+
+  private static Member readMember(JsonParser json, Member.Builder member) throws IOException {
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String field = json.currentName();
       json.nextToken();

@@ -4,13 +4,18 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.adoption.proto.EtcdEntry;
+import io.kvorum.adoption.proto.EtcdRequest;
+import io.kvorum.adoption.proto.EtcdRequestEnvelope;
+import io.kvorum.adoption.proto.EtcdRoles;
+import io.kvorum.adoption.proto.WalRecord;
+import io.kvorum.adoption.proto.WalState;
 import io.kvorum.backup.BackupContents;
 import io.kvorum.common.Threads;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.KVGrpc;
-import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.ResponseOp;
@@ -44,9 +49,6 @@ import java.util.function.BooleanSupplier;
 /// Every transaction elects the member with the latest log, and copies that log to a quorum or
 /// more. Nothing is ever applied to the databases.
 public final class SimulatedEtcd {
-  private static final int PUT_FIELD = 4;
-  private static final int HEADER_FIELD = 100;
-
   private final List<Instance> instances = new ArrayList<>();
   private long term;
   private long firstClusterId;
@@ -100,39 +102,20 @@ public final class SimulatedEtcd {
     /// Replaces the entries in a single step, so that a member cannot be killed halfway.
     void store(List<WalSummary.WalEntry> next) {
       entries = next;
-      WireMessage empty = WireMessage.EMPTY;
-      WireMessage roles = empty;
-      for (long voter : wal.snapshot().voters()) {
-        roles = roles.with(1, voter);
-      }
-      for (long learner : wal.snapshot().learners()) {
-        roles = roles.with(2, learner);
-      }
-      EntryId base = wal.snapshot().id();
-      List<WalRecord> records = new ArrayList<>();
-      records.add(new WalRecord(WalRecord.CRC, ByteString.EMPTY));
-      records.add(
-          new WalRecord(
-              WalRecord.METADATA, empty.with(1, wal.memberId()).with(2, clusterId()).encode()));
-      records.add(new WalRecord(WalRecord.SNAPSHOT, empty.with(1, 0).with(2, 0).encode()));
-      records.add(
-          new WalRecord(
-              WalRecord.SNAPSHOT,
-              empty.with(1, base.index()).with(2, base.term()).with(3, roles.encode()).encode()));
-      records.add(
-          new WalRecord(
-              WalRecord.STATE, empty.with(1, last().term()).with(3, base.index()).encode()));
+      WalSummary.Snapshot base = wal.snapshot();
+      WalEncoder file = new WalEncoder(new MemberId(wal.memberId()), clusterId());
+      file.addSnapshot(
+          base.id(),
+          EtcdRoles.newBuilder()
+              .addAllVoters(base.voters())
+              .addAllLearners(base.learners())
+              .build());
+      file.addState(WalState.newBuilder().setTerm(last().term()).setCommitIndex(base.id().index()));
       for (WalSummary.WalEntry entry : entries) {
-        records.add(
-            new WalRecord(
-                WalRecord.ENTRY,
-                empty
-                    .with(2, entry.id().term())
-                    .with(3, entry.id().index())
-                    .with(4, entry.payload())
-                    .encode()));
+        var data = EtcdEntry.newBuilder().setTerm(entry.id().term()).setIndex(entry.id().index());
+        file.add(WalRecord.Type.ENTRY, data.setPayload(entry.payload()).build().toByteString());
       }
-      process.host().disk().overwrite(walFile, WalRecord.encode(records).toByteArray());
+      process.host().disk().overwrite(walFile, file.bytes().toByteArray());
     }
 
     RangeResponse read() throws IOException {
@@ -142,9 +125,7 @@ public final class SimulatedEtcd {
         if (!entry.payload().isEmpty()) {
           keys.addKvsBuilder()
               .setModRevision(++revision)
-              .setKey(
-                  PutRequest.parseFrom(WireMessage.parse(entry.payload()).bytes(PUT_FIELD))
-                      .getKey());
+              .setKey(EtcdRequest.parseFrom(entry.payload()).getPut().getKey());
         }
       }
       return keys.build();
@@ -212,14 +193,15 @@ public final class SimulatedEtcd {
     }
     Instance leader = Collections.max(quorum, Comparator.comparing(Instance::last));
     term = Math.max(term, leader.last().term()) + 1;
-    WireMessage header =
-        WireMessage.EMPTY.with(2, ByteString.copyFromUtf8("root")).with(3, Integer.MAX_VALUE);
+    EtcdRequestEnvelope.Builder envelope = EtcdRequestEnvelope.newBuilder();
+    envelope
+        .getHeaderBuilder()
+        .setUser(ByteString.copyFromUtf8("root"))
+        .setAuthRevision(Integer.MAX_VALUE);
+    EtcdRequest put = EtcdRequest.newBuilder().setPut(operation.getRequestPut()).build();
     ByteString payload =
         operation.hasRequestPut()
-            ? WireMessage.EMPTY
-                .with(PUT_FIELD, operation.getRequestPut().toByteString())
-                .with(HEADER_FIELD, header.encode())
-                .encode()
+            ? put.toByteString().concat(envelope.build().toByteString())
             : ByteString.EMPTY;
     List<WalSummary.WalEntry> entries = new ArrayList<>(leader.entries);
     entries.add(

@@ -9,7 +9,6 @@ import io.kvorum.backup.CorruptBackupException;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
-import io.kvorum.raft.EntryId;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.StoreIdentity;
@@ -48,11 +47,6 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
 
   Path revertRecord() {
     return member().resolve(DataDirectory.REVERT_RECORD);
-  }
-
-  /// Returns the name of the file in [#snap] that has the v2 store at this entry.
-  static String snapshotName(EntryId entry) {
-    return "%016x-%016x.snap".formatted(entry.term(), entry.index());
   }
 
   /// Returns the directory that has etcd's database.

@@ -1,18 +1,13 @@
 package io.kvorum.backup.adoption;
 
-import com.google.protobuf.ByteString;
+import io.kvorum.adoption.proto.EtcdMembershipChange;
 import io.kvorum.backup.EtcdDatabase;
 import io.kvorum.backup.adoption.WalSummary.MembershipChange;
-import io.kvorum.common.FileOperations;
-import io.kvorum.raft.EntryId;
-import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -20,9 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 
 /// Reconstructs the members as a stopped etcd member knew them.
 ///
@@ -30,14 +22,6 @@ import java.util.zip.CRC32C;
 /// write promotions and new peer URLs to the database, or leave removed members there. The latest
 /// snapshot and the WAL therefore overrule it.
 final class EtcdMembership {
-  /// A larger snapshot holds data of the v2 API, and is not worth the memory.
-  private static final long MAX_SNAPSHOT_BYTES = 16L << 20;
-
-  /// Matches the node of the v2 store that has a member's peer URLs, as JSON inside a JSON string.
-  private static final Pattern RAFT_ATTRIBUTES =
-      Pattern.compile(
-          "\"Path\":\"/0/members/([0-9a-f]{1,16})/raftAttributes\",[^{}]*?\"Value\":\"\\{([^{}]+)}\"");
-
   private EtcdMembership() {}
 
   /// Returns the members at the entry that `database` has applied.
@@ -56,15 +40,15 @@ final class EtcdMembership {
       }
     }
 
-    for (Member member : readSnapshot(snap, log.snapshot().id())) {
+    for (Member member : new V2Snapshot(snap, log.snapshot().id()).readMembers()) {
       setPeerUrls(members, member);
     }
     for (MembershipChange change : log.membershipChanges()) {
       if (change.index() > log.snapshot().id().index() && change.index() <= appliedIndex) {
         configured.add(change.memberId());
-        if (change.type() == MembershipChange.REMOVE) {
+        if (change.type() == EtcdMembershipChange.Type.REMOVE) {
           members.remove(change.memberId());
-        } else if (change.type() == MembershipChange.UPDATE) {
+        } else if (change.type() == EtcdMembershipChange.Type.UPDATE) {
           change.members().stream()
               .filter(update -> !isRejected(update, members.values()))
               .forEach(update -> setPeerUrls(members, update));
@@ -95,27 +79,5 @@ final class EtcdMembership {
         source.getId(),
         (id, member) ->
             member.toBuilder().clearPeerUrls().addAllPeerUrls(source.getPeerUrlsList()).build());
-  }
-
-  /// Returns the IDs and peer URLs in the v2 store, if there is a snapshot of it.
-  private static List<Member> readSnapshot(Path snap, EntryId id) throws IOException {
-    Path file = snap.resolve(EtcdDirectory.snapshotName(id));
-    if (!FileOperations.exists(file) || Files.size(file) > MAX_SNAPSHOT_BYTES) {
-      return List.of();
-    }
-    WireMessage envelope = WireMessage.parse(ByteString.copyFrom(Files.readAllBytes(file)));
-    CRC32C crc = new CRC32C();
-    crc.update(envelope.bytes(2).asReadOnlyByteBuffer());
-    if (crc.getValue() != envelope.varint(1)) {
-      throw new IOException(file + " is damaged");
-    }
-    List<Member> members = new ArrayList<>();
-    Matcher node = RAFT_ATTRIBUTES.matcher(envelope.message(2).bytes(1).toStringUtf8());
-    while (node.find()) {
-      String memberId = Long.toUnsignedString(Long.parseUnsignedLong(node.group(1), 16));
-      String fields = node.group(2).replace("\\\"", "\"");
-      members.addAll(MemberListJson.read("[{\"id\":%s,%s}]".formatted(memberId, fields)));
-    }
-    return members;
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.backup.adoption;
 
+import io.kvorum.adoption.proto.WalRecord;
 import io.kvorum.backup.adoption.WalSummary.WalEntry;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -90,8 +91,8 @@ final class EtcdWal implements AutoCloseable {
     for (WalFile file : files.subList(first, files.size())) {
       WalFileReader reader = new WalFileReader(file.path(), file.channel());
       for (Optional<WalRecord> next = reader.next(); next.isPresent(); next = reader.next()) {
-        if (next.get().type() == WalRecord.ENTRY) {
-          WalEntry entry = WalEntry.parse(next.get().data());
+        if (next.get().getType() == WalRecord.Type.ENTRY) {
+          WalEntry entry = WalEntry.parse(next.get().getData());
           if (entry.id().index() == expected && summary.contains(entry.id())) {
             consumer.accept(entry);
             expected++;

@@ -1,7 +1,9 @@
 package io.kvorum.backup.adoption;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.adoption.proto.EtcdRequest;
+import io.kvorum.adoption.proto.EtcdRequestEnvelope;
+import io.kvorum.adoption.proto.EtcdV2Request;
 import io.kvorum.backup.adoption.WalSummary.WalEntry;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
@@ -26,9 +28,6 @@ import java.util.regex.Pattern;
 /// one. etcd's files do not name its patch release, so this fails on any entry whose outcome
 /// differs between releases (spec/api-3.4-differences.md), or between etcd and Kvorum.
 final class TailReplayer implements EtcdWal.EntryConsumer {
-  private static final int REQUEST_ID = 1;
-  private static final int HEADER = 100;
-
   /// Where etcd 3.5 publishes attributes and versions through its v2 store.
   private static final Pattern V2_METADATA =
       Pattern.compile("/0/(version|members/\\p{XDigit}+/attributes)");
@@ -50,7 +49,7 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
       return;
     }
     try {
-      LogCommand command = translate(WireMessage.parse(entry.payload()));
+      LogCommand command = translate(entry.payload());
       if (command.getCommandCase() != LogCommand.CommandCase.COMMAND_NOT_SET) {
         checkRequest(command);
         if (replayer.apply(entry.id(), command) instanceof ApplyResult.Rejected(var rejection)) {
@@ -63,64 +62,70 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
   }
 
   /// Returns no command if the request changes nothing that is adopted.
-  private LogCommand translate(WireMessage request) throws IOException {
-    if (!request.fieldNumbers().contains(HEADER)) {
-      if (!V2_METADATA.matcher(request.bytes(3).toStringUtf8()).matches()) {
+  private LogCommand translate(ByteString payload) throws IOException {
+    EtcdRequestEnvelope envelope = EtcdRequestEnvelope.parseFrom(payload);
+    if (!envelope.hasHeader()) {
+      if (!V2_METADATA
+          .matcher(EtcdV2Request.parseFrom(payload).getPath().toStringUtf8())
+          .matches()) {
         throw new IOException("it is a request of the v2 API");
       }
       return LogCommand.getDefaultInstance();
     }
-    List<Integer> fields =
-        request.fieldNumbers().stream()
-            .filter(field -> field != REQUEST_ID && field != HEADER)
-            .toList();
+    // Parsing an EtcdRequest would silently keep only the last of several operations.
+    List<Integer> fields = List.copyOf(envelope.getUnknownFields().asMap().keySet());
     if (fields.size() != 1) {
       throw new IOException("it has the fields " + fields);
     }
     LogCommand.Builder command = LogCommand.newBuilder();
-    WireMessage header = request.message(HEADER);
-    if (!header.bytes(2).isEmpty()) {
+    EtcdRequestEnvelope.Header header = envelope.getHeader();
+    if (!header.getUser().isEmpty()) {
       command.setUser(
           AuthenticatedUser.newBuilder()
-              .setName(header.bytes(2).toStringUtf8())
-              .setAuthRevision(header.varint(3)));
+              .setName(header.getUser().toStringUtf8())
+              .setAuthRevision(header.getAuthRevision()));
     }
-    setCommand(command, fields.getFirst(), request.bytes(fields.getFirst()));
+    setCommand(command, EtcdRequest.parseFrom(payload), fields.getFirst());
     return command.build();
   }
 
   /// etcd authorizes compactions, grants and alarms before it proposes them, so they run as the
   /// member's own.
-  private void setCommand(LogCommand.Builder command, int field, ByteString body)
+  private void setCommand(LogCommand.Builder command, EtcdRequest request, int field)
       throws IOException {
-    switch (field) {
-      case 4 -> command.getPutBuilder().mergeFrom(body);
-      case 5 -> command.getDeleteRangeBuilder().mergeFrom(body);
-      case 6 -> command.getTxnBuilder().mergeFrom(body);
-      case 7 -> command.setMember(true).getCompactionBuilder().mergeFrom(body);
-      case 8 -> command.setMember(true).setLeaseGrant(parseGrant(body));
-      case 9 -> command.getLeaseRevokeBuilder().mergeFrom(body);
-      case 10 -> command.setMember(true).getAlarmBuilder().mergeFrom(body);
-      case 1000 -> command.getAuthChangeBuilder().getEnableBuilder().mergeFrom(body);
-      case 1011 -> command.getAuthChangeBuilder().getDisableBuilder().mergeFrom(body);
-      case 1100 -> command.getAuthChangeBuilder().getUserAddBuilder().mergeFrom(body);
-      case 1101 -> command.getAuthChangeBuilder().getUserDeleteBuilder().mergeFrom(body);
-      case 1103 -> command.getAuthChangeBuilder().getUserChangePasswordBuilder().mergeFrom(body);
-      case 1104 -> command.getAuthChangeBuilder().getUserGrantRoleBuilder().mergeFrom(body);
-      case 1105 -> command.getAuthChangeBuilder().getUserRevokeRoleBuilder().mergeFrom(body);
-      case 1200 -> command.getAuthChangeBuilder().getRoleAddBuilder().mergeFrom(body);
-      case 1201 -> command.getAuthChangeBuilder().getRoleDeleteBuilder().mergeFrom(body);
-      case 1203 -> command.getAuthChangeBuilder().getRoleGrantPermissionBuilder().mergeFrom(body);
-      case 1204 -> command.getAuthChangeBuilder().getRoleRevokePermissionBuilder().mergeFrom(body);
-      case 3, 1013, 1102, 1106, 1107, 1202 -> {} // reads
-      case 11, 1012 -> {} // lease checkpoints and tokens
-      case 1300, 1301, 1302 -> {} // versions and attributes, which the members publish again
-      default -> throw new IOException("it has the unknown type " + field);
+    switch (request.getOperationCase()) {
+      case PUT -> command.setPut(request.getPut());
+      case DELETE_RANGE -> command.setDeleteRange(request.getDeleteRange());
+      case TXN -> command.setTxn(request.getTxn());
+      case COMPACTION -> command.setMember(true).setCompaction(request.getCompaction());
+      case LEASE_GRANT ->
+          command.setMember(true).setLeaseGrant(withMinTtl(request.getLeaseGrant()));
+      case LEASE_REVOKE -> command.setLeaseRevoke(request.getLeaseRevoke());
+      case ALARM -> command.setMember(true).setAlarm(request.getAlarm());
+      case AUTH_ENABLE -> command.getAuthChangeBuilder().setEnable(request.getAuthEnable());
+      case AUTH_DISABLE -> command.getAuthChangeBuilder().setDisable(request.getAuthDisable());
+      case USER_ADD -> command.getAuthChangeBuilder().setUserAdd(request.getUserAdd());
+      case USER_DELETE -> command.getAuthChangeBuilder().setUserDelete(request.getUserDelete());
+      case USER_CHANGE_PASSWORD ->
+          command.getAuthChangeBuilder().setUserChangePassword(request.getUserChangePassword());
+      case USER_GRANT_ROLE ->
+          command.getAuthChangeBuilder().setUserGrantRole(request.getUserGrantRole());
+      case USER_REVOKE_ROLE ->
+          command.getAuthChangeBuilder().setUserRevokeRole(request.getUserRevokeRole());
+      case ROLE_ADD -> command.getAuthChangeBuilder().setRoleAdd(request.getRoleAdd());
+      case ROLE_DELETE -> command.getAuthChangeBuilder().setRoleDelete(request.getRoleDelete());
+      case ROLE_GRANT_PERMISSION ->
+          command.getAuthChangeBuilder().setRoleGrantPermission(request.getRoleGrantPermission());
+      case ROLE_REVOKE_PERMISSION ->
+          command.getAuthChangeBuilder().setRoleRevokePermission(request.getRoleRevokePermission());
+      case RANGE, AUTH_STATUS, USER_GET, USER_LIST, ROLE_LIST, ROLE_GET -> {} // reads
+      case LEASE_CHECKPOINT, AUTHENTICATE -> {} // remaining TTLs and tokens are not adopted
+      case CLUSTER_VERSION, MEMBER_ATTRIBUTES, DOWNGRADE -> {} // the members publish them again
+      case OPERATION_NOT_SET -> throw new IOException("it has the unknown type " + field);
     }
   }
 
-  private LeaseGrantRequest parseGrant(ByteString body) throws InvalidProtocolBufferException {
-    LeaseGrantRequest grant = LeaseGrantRequest.parseFrom(body);
+  private LeaseGrantRequest withMinTtl(LeaseGrantRequest grant) {
     return grant.toBuilder().setTTL(Math.max(grant.getTTL(), minLeaseTtlSeconds)).build();
   }
 

@@ -2,7 +2,7 @@ package io.kvorum.backup.adoption;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.adoption.proto.WalRecord;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/// Reads and verifies the [records][WalRecord] in one file of etcd's write-ahead log.
+/// Reads and verifies the [records][WalEncoder] in one file of etcd's write-ahead log.
 ///
 /// A process that is killed can leave an incomplete record, which ends at a sector boundary and is
 /// followed only by zeros. Any other damage is an error, even where etcd would truncate the log.
@@ -72,21 +72,20 @@ final class WalFileReader {
   }
 
   private Optional<WalRecord> decode(byte[] bytes) {
-    WireMessage message;
+    WalRecord record;
     try {
-      message = WireMessage.parse(UnsafeByteOperations.unsafeWrap(bytes));
+      record = WalRecord.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
       return Optional.empty();
     }
-    WalRecord record = new WalRecord(message.varint(1), message.bytes(3));
     if (position == 0) {
-      initialChecksum = message.varint(2);
+      initialChecksum = record.getChecksum();
       seed((int) initialChecksum);
     }
     long checksum = crc.getValue();
-    crc.update(record.data().asReadOnlyByteBuffer());
-    if (crc.getValue() != message.varint(2)
-        || (position == 0) != (record.type() == WalRecord.CRC)) {
+    crc.update(record.getData().asReadOnlyByteBuffer());
+    if (crc.getValue() != record.getChecksum()
+        || (position == 0) != (record.getType() == WalRecord.Type.CHECKSUM)) {
       seed((int) checksum);
       return Optional.empty();
     }

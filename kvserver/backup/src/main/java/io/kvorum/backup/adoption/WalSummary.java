@@ -1,6 +1,12 @@
 package io.kvorum.backup.adoption;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.adoption.proto.EtcdEntry;
+import io.kvorum.adoption.proto.EtcdMembershipChange;
+import io.kvorum.adoption.proto.WalIdentity;
+import io.kvorum.adoption.proto.WalRecord;
+import io.kvorum.adoption.proto.WalSnapshot;
+import io.kvorum.adoption.proto.WalState;
 import io.kvorum.raft.EntryId;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.storage.Member;
@@ -19,7 +25,7 @@ import java.util.stream.Stream;
 final class WalSummary {
   private final NavigableMap<Long, Long> termByFirstIndex = new TreeMap<>();
   private final NavigableMap<Long, MembershipChange> changes = new TreeMap<>();
-  private WireMessage metadata = WireMessage.EMPTY;
+  private WalIdentity identity = WalIdentity.getDefaultInstance();
   private EntryId last = EntryId.NONE;
   private Snapshot snapshot = new Snapshot(EntryId.NONE, List.of(), List.of());
   private long currentTerm;
@@ -30,15 +36,9 @@ final class WalSummary {
 
   record Snapshot(EntryId id, List<Long> voters, List<Long> learners) {}
 
-  /// @param type the number of Raft's `ConfChangeType`
   /// @param json the member's attributes
-  record MembershipChange(long index, long type, long memberId, ByteString json) {
-    /// Adds a voter, or promotes a learner.
-    static final long ADD_VOTER = 0;
-
-    static final long REMOVE = 1;
-    static final long UPDATE = 2;
-
+  record MembershipChange(
+      long index, EtcdMembershipChange.Type type, long memberId, ByteString json) {
     /// Returns the member that `json` describes.
     List<Member> members() throws IOException {
       return MemberListJson.read("[" + json.toStringUtf8() + "]");
@@ -48,41 +48,47 @@ final class WalSummary {
   /// An entry of etcd's Raft log.
   record WalEntry(EntryId id, boolean isMembershipChange, ByteString payload) {
     static WalEntry parse(ByteString data) throws IOException {
-      WireMessage entry = WireMessage.parse(data);
-      EntryId id = entryId(entry, 2, 3);
-      if (entry.varint(1) != 0 && entry.varint(1) != 1) {
-        throw new IOException("entry %s has the unknown type %d".formatted(id, entry.varint(1)));
+      EtcdEntry entry = EtcdEntry.parseFrom(data);
+      EntryId id = entryId(entry.getTerm(), entry.getIndex());
+      if (entry.getType() == EtcdEntry.Type.UNRECOGNIZED) {
+        throw new IOException(
+            "entry %s has the unknown type %d".formatted(id, entry.getTypeValue()));
       }
-      return new WalEntry(id, entry.varint(1) == 1, entry.bytes(4));
+      return new WalEntry(
+          id, entry.getType() == EtcdEntry.Type.MEMBERSHIP_CHANGE, entry.getPayload());
     }
   }
 
-  private static EntryId entryId(WireMessage message, int termField, int indexField)
-      throws IOException {
-    if (message.varint(termField) < 0 || message.varint(indexField) < 0) {
+  private static EntryId entryId(long term, long index) throws IOException {
+    if (term < 0 || index < 0) {
       throw new IOException("a term or an index in the WAL is out of range");
     }
-    return new EntryId(message.varint(termField), message.varint(indexField));
+    return new EntryId(term, index);
   }
 
   void add(WalRecord record) throws IOException {
     recordCount++;
-    if (record.type() == WalRecord.ENTRY) {
-      append(WalEntry.parse(record.data()));
-    } else if (record.type() == WalRecord.STATE) {
-      WireMessage state = WireMessage.parse(record.data());
-      currentTerm = state.varint(1);
-      received.filter(next -> next.id().index() <= state.varint(3)).ifPresent(this::install);
-    } else if (record.type() == WalRecord.SNAPSHOT) {
-      addSnapshot(WireMessage.parse(record.data()));
-    } else if (record.type() == WalRecord.METADATA) {
-      WireMessage next = WireMessage.parse(record.data());
-      if (!metadata.equals(WireMessage.EMPTY) && !metadata.equals(next)) {
-        throw new IOException("the WAL has files of different members");
+    switch (record.getType()) {
+      case ENTRY -> append(WalEntry.parse(record.getData()));
+      case STATE -> {
+        WalState state = WalState.parseFrom(record.getData());
+        currentTerm = state.getTerm();
+        received
+            .filter(next -> next.id().index() <= state.getCommitIndex())
+            .ifPresent(this::install);
       }
-      metadata = next;
-    } else if (record.type() != WalRecord.CRC) {
-      throw new IOException("the WAL has a record of the unknown type " + record.type());
+      case SNAPSHOT -> addSnapshot(WalSnapshot.parseFrom(record.getData()));
+      case IDENTITY -> {
+        WalIdentity next = WalIdentity.parseFrom(record.getData());
+        if (!identity.equals(WalIdentity.getDefaultInstance()) && !identity.equals(next)) {
+          throw new IOException("the WAL has files of different members");
+        }
+        identity = next;
+      }
+      case CHECKSUM -> {}
+      case INVALID, UNRECOGNIZED ->
+          throw new IOException(
+              "the WAL has a record of the unknown type " + record.getTypeValue());
     }
   }
 
@@ -101,15 +107,18 @@ final class WalSummary {
     }
     last = entry.id();
     if (entry.isMembershipChange()) {
-      WireMessage change = WireMessage.parse(entry.payload());
+      EtcdMembershipChange change = EtcdMembershipChange.parseFrom(entry.payload());
       changes.put(
-          index, new MembershipChange(index, change.varint(2), change.varint(3), change.bytes(4)));
+          index,
+          new MembershipChange(
+              index, change.getType(), change.getMemberId(), change.getMemberJson()));
     }
   }
 
-  private void addSnapshot(WireMessage record) throws IOException {
-    WireMessage members = record.message(3);
-    Snapshot next = new Snapshot(entryId(record, 2, 1), members.varints(1), members.varints(2));
+  private void addSnapshot(WalSnapshot record) throws IOException {
+    EntryId id = entryId(record.getTerm(), record.getIndex());
+    Snapshot next =
+        new Snapshot(id, record.getRoles().getVotersList(), record.getRoles().getLearnersList());
     if (contains(next.id()) || (!termByFirstIndex.isEmpty() && next.id().index() < firstIndex())) {
       snapshot = next; // of the member's own state
     } else {
@@ -127,11 +136,11 @@ final class WalSummary {
   }
 
   long memberId() {
-    return metadata.varint(1);
+    return identity.getMemberId();
   }
 
   long clusterId() {
-    return metadata.varint(2);
+    return identity.getClusterId();
   }
 
   long recordCount() {
@@ -170,7 +179,7 @@ final class WalSummary {
   boolean wasVoter(long memberId, long index) {
     Stream<Long> added =
         changes.headMap(index, true).values().stream()
-            .filter(change -> change.type() == MembershipChange.ADD_VOTER)
+            .filter(change -> change.type() == EtcdMembershipChange.Type.ADD_VOTER)
             .map(MembershipChange::memberId);
     return Stream.concat(snapshot.voters().stream(), added).anyMatch(id -> id == memberId);
   }
