@@ -200,7 +200,7 @@ class SwitchInPlaceIT {
   }
 
   @Test
-  void switchStuckAfterFencing_canceledAndThenForced_losesNothing() throws Exception {
+  void switchStuckAfterDisablingEtcd_canceledAndThenForced_losesNothing() throws Exception {
     try (KubeadmCluster cluster = new KubeadmCluster(directory, "--strict-reconfig-check=false")) {
       cluster.form(3);
       List<Node> nodes = cluster.nodes();
@@ -210,19 +210,20 @@ class SwitchInPlaceIT {
       cluster.killAll();
       writes.stop();
 
-      // The first member cannot be fenced, so no decision is made.
+      // The first member cannot disable etcd, so no decision is made.
       Path obstacle = Files.createFile(nodes.get(0).data().resolve("member/importing"));
       cluster.startKvorum();
       assertThat(nodes.get(0).process().awaitExit(Duration.ofMinutes(2))).isNotZero();
-      while (nodes.stream().noneMatch(SwitchInPlaceIT::isFenced)) { // it has exited too soon
+      while (nodes.stream().noneMatch(SwitchInPlaceIT::isEtcdDisabled)) { // it has exited too soon
         nodes.get(0).start(KVORUM);
         assertThat(nodes.get(0).process().awaitExit(Duration.ofMinutes(2))).isNotZero();
       }
       cluster.killAll();
       Files.delete(obstacle);
-      Node fenced = nodes.stream().filter(SwitchInPlaceIT::isFenced).findFirst().orElseThrow();
-      assertEtcdFailsToStart(fenced);
-      assertThat(fenced.snapshot("revert")).contains("with its original files");
+      Node disabled =
+          nodes.stream().filter(SwitchInPlaceIT::isEtcdDisabled).findFirst().orElseThrow();
+      assertEtcdFailsToStart(disabled);
+      assertThat(disabled.snapshot("revert")).contains("with its original files");
       cluster.restartEtcd();
       verify(cluster);
 
@@ -346,7 +347,7 @@ class SwitchInPlaceIT {
       cluster.startKvorum();
 
       cluster.nodes().forEach(node -> awaitStatus(node, "contradict each other"));
-      assertThat(cluster.nodes()).noneMatch(SwitchInPlaceIT::isFenced);
+      assertThat(cluster.nodes()).noneMatch(SwitchInPlaceIT::isEtcdDisabled);
     }
   }
 
@@ -373,7 +374,7 @@ class SwitchInPlaceIT {
     }
   }
 
-  private static boolean isFenced(Node node) {
+  private static boolean isEtcdDisabled(Node node) {
     return Files.exists(node.data().resolve("member/importing/snap"));
   }
 

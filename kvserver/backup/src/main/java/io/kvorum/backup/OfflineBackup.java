@@ -166,7 +166,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     try (Stream<Path> entries = Files.list(from)) {
       for (Path entry : entries.toList()) {
         String name = String.valueOf(entry.getFileName());
-        if (EXCLUDED_ENTRIES.contains(name) || name.startsWith(DataDirectory.ETCD_ARCHIVE)) {
+        if (EXCLUDED_ENTRIES.contains(name) || name.startsWith(DataDirectory.ETCD_ORIGINALS)) {
           continue;
         }
         if (Files.isDirectory(entry)) {

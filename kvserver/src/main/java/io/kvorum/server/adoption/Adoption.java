@@ -118,9 +118,9 @@ public final class Adoption {
             setStatus("this member is converting its data");
             report = report.toBuilder().mergeFrom(importer.convert(membership, revisions)).build();
           }
-          case Step.Fence() -> {
-            importer.fence();
-            report = report.toBuilder().setFenced(true).build();
+          case Step.DisableEtcd() -> {
+            importer.disableEtcd();
+            report = report.toBuilder().setEtcdDisabled(true).build();
           }
           case Step.Wait(var reason) -> {
             setStatus(reason);
@@ -139,7 +139,7 @@ public final class Adoption {
 
   private void setStatus(String reason) {
     String next =
-        report.getFenced()
+        report.getEtcdDisabled()
             ? reason + "; etcd can start here again only after 'kvorum snapshot revert'"
             : reason;
     if (!next.equals(status)) {

@@ -22,12 +22,12 @@ import java.util.TreeSet;
 /// Decides the next step of a member that has started on etcd's files. A pure function.
 ///
 /// ```
-/// source    report --> convert --> compare --> (all others are fenced) --> fence, install
-/// others    report --> convert --> compare --> fence --> (source has decided) --> install
+/// source    report --> convert --> compare --> (others have disabled etcd) --> disable, install
+/// others    report --> convert --> compare --> disable etcd --> (source has decided) --> install
 /// ```
 ///
 /// The source is the voter with the most up-to-date log. A report can become outdated, because etcd
-/// can be started again, but not once its member is fenced. The source decides only on such
+/// can be started again, but not once its member has disabled it. The source decides only on such
 /// reports, so there is at most one decision, and its log has every committed entry.
 final class AdoptionPolicy {
   private static final Comparator<AdoptionReport> BY_APPLIED_INDEX =
@@ -57,7 +57,7 @@ final class AdoptionPolicy {
     /// The revisions are those of all voters, at which their keys are compared.
     record Convert(Membership membership, Set<Long> revisions) implements Step {}
 
-    record Fence() implements Step {}
+    record DisableEtcd() implements Step {}
 
     record Install(AdoptionDecision decision) implements Step {}
   }
@@ -201,7 +201,7 @@ final class AdoptionPolicy {
       Map<Long, AdoptionReport> reports) {
     for (Member member : membership.getMembersList()) {
       AdoptionReport report = reports.get(member.getId());
-      if (member.getId() != self.getMemberId() && report != null && !report.getFenced()) {
+      if (member.getId() != self.getMemberId() && report != null && !report.getEtcdDisabled()) {
         return new Step.Wait(describe(member) + " has yet to rename etcd's files");
       }
     }
@@ -220,9 +220,9 @@ final class AdoptionPolicy {
 
   private static Step awaitSource(
       AdoptionReport self, AdoptionReport source, Membership membership) {
-    return self.getFenced()
+    return self.getEtcdDisabled()
         ? new Step.Wait(describe(membership, source) + " is waiting for the others")
-        : new Step.Fence();
+        : new Step.DisableEtcd();
   }
 
   private static Step follow(AdoptionReport self, AdoptionDecision decision) {

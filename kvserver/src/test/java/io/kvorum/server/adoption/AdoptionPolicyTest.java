@@ -58,11 +58,12 @@ class AdoptionPolicyTest {
 
   private AdoptionDecision decision() {
     first.setConvertedRevision(18);
-    return ((Step.Install) decide(first, second.setFenced(true), third.setFenced(true))).decision();
+    return ((Step.Install) decide(first, second.setEtcdDisabled(true), third.setEtcdDisabled(true)))
+        .decision();
   }
 
   @Test
-  void allVotersWaiting_decided_eachConvertsBeforeAnyIsFenced() {
+  void allVotersWaiting_decided_eachConvertsBeforeAnyDisablesEtcd() {
     third.clearKeyHashes();
 
     assertThat(decide(third, first, second)).isEqualTo(new Step.Convert(MEMBERS, Set.of(12L)));
@@ -70,7 +71,7 @@ class AdoptionPolicyTest {
   }
 
   @Test
-  void keysDifferAtTheSameRevision_decided_nobodyIsFenced() {
+  void keysDifferAtTheSameRevision_decided_nobodyDisablesEtcd() {
     first.setConvertedRevision(18).putKeyHashes(12, 0xbad);
 
     assertWaits(
@@ -83,17 +84,17 @@ class AdoptionPolicyTest {
     second.putKeyHashes(9, 0xdef);
     third.setAppliedIndex(15).setRevision(9).putKeyHashes(9, 0xdef).putKeyHashes(12, 0);
 
-    assertThat(decide(second, first, third)).isEqualTo(new Step.Fence());
+    assertThat(decide(second, first, third)).isEqualTo(new Step.DisableEtcd());
   }
 
   @Test
-  void sourceHasConverted_decided_othersAreFencedBeforeItInstalls() {
+  void sourceHasConverted_decided_othersDisableEtcdBeforeItInstalls() {
     first.setConvertedRevision(18);
 
-    assertThat(decide(second, first, third)).isEqualTo(new Step.Fence());
-    assertWaits(decide(first, second.setFenced(true), third), "member 3 at url3 has yet to");
+    assertThat(decide(second, first, third)).isEqualTo(new Step.DisableEtcd());
+    assertWaits(decide(first, second.setEtcdDisabled(true), third), "member 3 at url3 has yet to");
     assertWaits(decide(second, first, third), "is waiting for the others");
-    assertThat(decide(first, second, third.setFenced(true))).isInstanceOf(Step.Install.class);
+    assertThat(decide(first, second, third.setEtcdDisabled(true))).isInstanceOf(Step.Install.class);
   }
 
   @Test
@@ -134,7 +135,7 @@ class AdoptionPolicyTest {
   }
 
   @Test
-  void conversionBehindPeersDatabase_decided_nobodyIsFenced() {
+  void conversionBehindPeersDatabase_decided_nobodyDisablesEtcd() {
     third.setAppliedIndex(29).setRevision(19);
     first.setConvertedRevision(18);
 

@@ -46,7 +46,7 @@ public final class DataDirectory implements AutoCloseable {
   public static final String ETCD_GUARD_FILE = "kvorum.wal";
 
   /// Holds etcd's files after they were adopted, in the member directory or the log directory.
-  public static final String ETCD_ARCHIVE = "etcd-original";
+  public static final String ETCD_ORIGINALS = "etcd-original";
 
   /// Holds etcd's files in the member directory while they are adopted or put back.
   public static final String ETCD_STAGING = "importing";
@@ -494,7 +494,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private static boolean isIgnored(Path entry) {
     return entry.endsWith(LOST_AND_FOUND)
-        || entry.endsWith(ETCD_ARCHIVE)
+        || entry.endsWith(ETCD_ORIGINALS)
         || StaleFiles.isQuarantined(entry);
   }
 }

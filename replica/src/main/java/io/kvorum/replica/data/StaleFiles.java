@@ -113,7 +113,7 @@ public final class StaleFiles {
       String name = String.valueOf(entry.getFileName());
       boolean stays =
           LEFT_IN_PLACE.contains(name)
-              || (needsEtcdFiles && name.equals(DataDirectory.ETCD_ARCHIVE));
+              || (needsEtcdFiles && name.equals(DataDirectory.ETCD_ORIGINALS));
       if (!stays && !isQuarantined(entry) && !containsLog(entry)) {
         Path destination = target.resolve(name);
         // Only an empty lock file can be there, unless the crash happened with another log volume.

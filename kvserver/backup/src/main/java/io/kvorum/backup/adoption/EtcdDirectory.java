@@ -1,7 +1,7 @@
 package io.kvorum.backup.adoption;
 
-import static io.kvorum.replica.data.DataDirectory.ETCD_ARCHIVE;
 import static io.kvorum.replica.data.DataDirectory.ETCD_GUARD_FILE;
+import static io.kvorum.replica.data.DataDirectory.ETCD_ORIGINALS;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.backup.BackupFile;
@@ -26,7 +26,7 @@ import java.util.List;
 /// The locations of etcd's files in a data directory, and the renames between them.
 ///
 /// ```
-/// in place      fenced                   archived
+/// in place      etcd disabled            originals retained
 /// member/snap   member/importing/snap    member/etcd-original/snap
 /// WAL/*         WAL/etcd-original/*      member/etcd-original/wal/*, if on the same file system
 /// ```
@@ -51,15 +51,15 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
 
   /// Returns the directory that has etcd's database.
   Path snap() throws IOException {
-    return (isFenced() ? staging() : member()).resolve(SNAP);
+    return (isEtcdDisabled() ? staging() : member()).resolve(SNAP);
   }
 
-  /// Returns whether [#fence] has started and [#archive] has not finished.
+  /// Returns whether [#disableEtcd] has started and [#retainOriginals] has not finished.
   boolean isImporting() throws IOException {
     return FileOperations.isDirectory(staging());
   }
 
-  boolean isFenced() throws IOException {
+  boolean isEtcdDisabled() throws IOException {
     return FileOperations.isDirectory(staging().resolve(SNAP));
   }
 
@@ -103,7 +103,7 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
   /// @throws IOException if there is none, or more than one
   List<Path> walFiles() throws IOException {
     Path defaultWal = member().resolve("wal");
-    List<Path> moved = walFilesIn(wal.resolve(ETCD_ARCHIVE));
+    List<Path> moved = walFilesIn(wal.resolve(ETCD_ORIGINALS));
     List<Path> files = new ArrayList<>(walFilesInPlace());
     if (files.isEmpty() && moved.isEmpty()) {
       throw new IOException("no WAL found in " + wal + " (check --wal-dir)");
@@ -111,8 +111,8 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     if (!walFilesIn(defaultWal).isEmpty() && !Files.isSameFile(defaultWal, wal)) {
       throw new IOException("both " + defaultWal + " and " + wal + " have a WAL");
     }
-    if ((!moved.isEmpty() && !isImporting()) || (!files.isEmpty() && isFenced())) {
-      throw new IOException(wal.resolve(ETCD_ARCHIVE) + " is left from other data; move it away");
+    if ((!moved.isEmpty() && !isImporting()) || (!files.isEmpty() && isEtcdDisabled())) {
+      throw new IOException(wal.resolve(ETCD_ORIGINALS) + " is left from other data; move it away");
     }
     files.addAll(moved);
     return files;
@@ -120,32 +120,32 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
 
   /// Durably keeps etcd from starting. The oldest WAL file is moved first, so after a crash, etcd
   /// finds either the end of its log, as if it had deleted the rest itself, or cannot start.
-  void fence() throws IOException {
-    if (isFenced()) {
+  void disableEtcd() throws IOException {
+    if (isEtcdDisabled()) {
       return;
     }
     createGuard(wal);
     createGuard(member().resolve("wal")); // etcd's default without --wal-dir
     Files.deleteIfExists(revertRecord());
     createDirectory(staging());
-    createDirectory(wal.resolve(ETCD_ARCHIVE));
+    createDirectory(wal.resolve(ETCD_ORIGINALS));
     for (String preallocated : List.of("0.tmp", "1.tmp")) {
       Files.deleteIfExists(wal.resolve(preallocated));
     }
     for (String name : DataDirectory.entries(wal)) {
-      move(wal.resolve(name), wal.resolve(ETCD_ARCHIVE).resolve(name));
+      move(wal.resolve(name), wal.resolve(ETCD_ORIGINALS).resolve(name));
     }
     move(member().resolve(SNAP), staging().resolve(SNAP));
   }
 
-  /// Undoes [#fence], in the reverse order.
-  void unfence() throws IOException, DataDirectoryException {
+  /// Undoes [#disableEtcd], in the reverse order.
+  void enableEtcd() throws IOException, DataDirectoryException {
     EtcdWal.open(walFiles()).close(); // it is complete, and etcd is not running on it
-    if (isFenced()) {
+    if (isEtcdDisabled()) {
       clearSnap();
       move(staging().resolve(SNAP), member().resolve(SNAP));
     }
-    Path moved = wal.resolve(ETCD_ARCHIVE);
+    Path moved = wal.resolve(ETCD_ORIGINALS);
     if (FileOperations.exists(moved)) {
       for (Path file : FileOperations.list(moved).reversed()) {
         move(file, wal.resolve(String.valueOf(file.getFileName())));
@@ -188,26 +188,26 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
   /// Marks the import as complete, after which etcd's files are never read again.
   ///
   /// @return the directory that now holds them
-  Path archive() throws IOException {
+  Path retainOriginals() throws IOException {
     try {
-      if (FileOperations.exists(wal.resolve(ETCD_ARCHIVE))) {
-        move(wal.resolve(ETCD_ARCHIVE), staging().resolve("wal"));
+      if (FileOperations.exists(wal.resolve(ETCD_ORIGINALS))) {
+        move(wal.resolve(ETCD_ORIGINALS), staging().resolve("wal"));
       }
     } catch (AtomicMoveNotSupportedException ignored) {
       // The WAL stays on its own file system.
     }
-    Path archive = archivePath(archiveCount() + 1);
-    move(staging(), archive);
-    return archive;
+    Path originals = originalsPath(originalsCount() + 1);
+    move(staging(), originals);
+    return originals;
   }
 
-  /// Undoes [#archive], and checks that etcd's files are complete.
-  void unarchive() throws IOException, DataDirectoryException {
+  /// Undoes [#retainOriginals], and checks that etcd's files are complete.
+  void stageOriginals() throws IOException, DataDirectoryException {
     if (!isImporting()) {
-      move(archivePath(archiveCount()), staging());
+      move(originalsPath(originalsCount()), staging());
     }
     if (FileOperations.exists(staging().resolve("wal"))) {
-      move(staging().resolve("wal"), wal.resolve(ETCD_ARCHIVE));
+      move(staging().resolve("wal"), wal.resolve(ETCD_ORIGINALS));
     }
     if (!FileOperations.exists(staging().resolve(SNAP).resolve("db"))) {
       throw new IOException("etcd's database is missing from " + staging());
@@ -215,21 +215,21 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     EtcdWal.open(walFiles()).close();
   }
 
-  /// Returns whether [#unarchive] has anything to work with.
+  /// Returns whether [#stageOriginals] has anything to work with.
   boolean hasOriginals() throws IOException {
-    return isImporting() || archiveCount() > 0;
+    return isImporting() || originalsCount() > 0;
   }
 
-  private int archiveCount() throws IOException {
+  private int originalsCount() throws IOException {
     int count = 0;
-    while (FileOperations.exists(archivePath(count + 1))) {
+    while (FileOperations.exists(originalsPath(count + 1))) {
       count++;
     }
     return count;
   }
 
-  private Path archivePath(int number) {
-    return member().resolve(number > 1 ? ETCD_ARCHIVE + "." + number : ETCD_ARCHIVE);
+  private Path originalsPath(int number) {
+    return member().resolve(number > 1 ? ETCD_ORIGINALS + "." + number : ETCD_ORIGINALS);
   }
 
   private static void createGuard(Path logDirectory) throws IOException {

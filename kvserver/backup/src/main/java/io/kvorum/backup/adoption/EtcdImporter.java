@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 /// files, and after a crash, the next start resumes at the same step:
 ///
 /// 1. [#convert] builds a store in a scratch directory, which the voters compare.
-/// 2. [#fence] moves etcd's files, so that etcd cannot start.
+/// 2. [#disableEtcd] moves etcd's files, so that etcd cannot start.
 /// 3. [#install] records the decision, and creates Kvorum's files. They become valid only when the
 ///    identity file marks them complete.
 public final class EtcdImporter implements AutoCloseable {
@@ -79,7 +79,7 @@ public final class EtcdImporter implements AutoCloseable {
     Optional<LockedDirectory> lock = LockedDirectory.lock(dataDirectory, wal);
     try {
       if (lock.isPresent() && lock.get().identity().isPresent()) {
-        archive(files);
+        retainOriginals(files);
         lock.get().close();
         return Optional.empty();
       }
@@ -143,7 +143,7 @@ public final class EtcdImporter implements AutoCloseable {
   /// @return whether it is complete
   public boolean tryInstallAlone() throws IOException, DataDirectoryException {
     Optional<AdoptionDecision> decision = AdoptionStatuses.readDecision(files.dataDirectory());
-    if (decision.isPresent() && files.isFenced()) {
+    if (decision.isPresent() && files.isEtcdDisabled()) {
       install(decision.get());
       return true;
     }
@@ -177,9 +177,9 @@ public final class EtcdImporter implements AutoCloseable {
 
   /// Describes the directory to the peers.
   public AdoptionReport report() throws IOException, DataDirectoryException {
-    boolean isFenced = files.isFenced();
+    boolean isEtcdDisabled = files.isEtcdDisabled();
     try (EtcdMember member = EtcdMember.open(files.snap(), wal)) {
-      return member.report().toBuilder().setFenced(isFenced).build();
+      return member.report().toBuilder().setEtcdDisabled(isEtcdDisabled).build();
     } catch (IOException e) {
       throw refusal(files, ErrorMessages.of(e), RETRY_WITH_ETCD);
     }
@@ -239,9 +239,9 @@ public final class EtcdImporter implements AutoCloseable {
   }
 
   /// Durably keeps etcd from starting here. `kvorum snapshot revert` can undo it until [#install].
-  public void fence() throws IOException {
+  public void disableEtcd() throws IOException {
     checkDirectory();
-    files.fence();
+    files.disableEtcd();
   }
 
   /// Durably creates the member. Unless it is the source, it is empty, and waits for a snapshot.
@@ -253,7 +253,7 @@ public final class EtcdImporter implements AutoCloseable {
     if (isSource && !convertedMembership.equals(Optional.of(decision.getMembership()))) {
       var unused = convert(decision.getMembership(), Set.of());
     }
-    fence();
+    disableEtcd();
     AdoptionStatuses.writeDecision(files.dataDirectory(), decision);
     // Without client URLs, an empty member knows that it has never caught up.
     List<Member> members =
@@ -278,7 +278,7 @@ public final class EtcdImporter implements AutoCloseable {
                 directory, storeOptions(directory.tempDirectory()), options.log(), origin(last))
             .close();
       }
-      archive(files);
+      retainOriginals(files);
     }
   }
 
@@ -304,7 +304,7 @@ public final class EtcdImporter implements AutoCloseable {
             BootstrapInfo.Kind.NEW_CLUSTER);
     log.atInfo().log("importing data directory restored by etcdutl");
     var unused = BackupVerifier.verify(files.snap().resolve("db"), DigestPolicy.IGNORED);
-    fence();
+    disableEtcd();
     try (DataDirectory directory = openEmpty(bootstrap);
         BackupFile backup = BackupFile.open(files.snap().resolve("db"), DigestPolicy.IGNORED)) {
       BackupRestore.restoreStore(
@@ -316,7 +316,7 @@ public final class EtcdImporter implements AutoCloseable {
           bytes -> {},
           warning -> log.atWarn().log(warning));
       BackupRestore.createLog(directory, bootstrap, BackupRestore.RESTORED_ENTRY_ID, options.log());
-      archive(files);
+      retainOriginals(files);
     }
   }
 
@@ -334,9 +334,9 @@ public final class EtcdImporter implements AutoCloseable {
     return directory;
   }
 
-  private static void archive(EtcdDirectory files) throws IOException {
-    Path archive = files.archive();
-    log.atInfo().addKeyValue("original", archive).log("adopted etcd's data directory");
+  private static void retainOriginals(EtcdDirectory files) throws IOException {
+    Path originals = files.retainOriginals();
+    log.atInfo().addKeyValue("original", originals).log("adopted etcd's data directory");
   }
 
   @Override

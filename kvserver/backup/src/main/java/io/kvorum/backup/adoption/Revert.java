@@ -88,10 +88,10 @@ public final class Revert {
       }
       directory.pin().check();
       if (adopted.isPresent() || files.hasKvorumFiles()) {
-        files.unarchive();
+        files.stageOriginals();
         var unusedName = directory.quarantine();
       }
-      files.unfence();
+      files.enableEtcd();
       return true;
     }
   }

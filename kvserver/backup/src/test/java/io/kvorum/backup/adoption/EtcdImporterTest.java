@@ -378,7 +378,7 @@ class EtcdImporterTest {
     wal.put(2, 11, "a");
     write();
     AdoptionDecision decision = decision();
-    new EtcdDirectory(data, path("wal")).fence();
+    new EtcdDirectory(data, path("wal")).disableEtcd();
     AdoptionStatuses.writeDecision(data, decision);
 
     try (EtcdImporter importer = tryOpen().orElseThrow()) {
@@ -389,25 +389,25 @@ class EtcdImporterTest {
   }
 
   @Test
-  void crashWhileFencing_restarted_readsBothPartsOfTheWal() throws Exception {
+  void crashWhileDisablingEtcd_restarted_readsBothPartsOfTheWal() throws Exception {
     wal.put(2, 11, "a").cut().put(2, 12, "b");
     write();
     Files.createDirectories(path("importing"));
     Path moved = Files.createDirectories(path("wal/etcd-original"));
     Files.move(path("wal").resolve(EtcdWal.FIRST_FILE), moved.resolve(EtcdWal.FIRST_FILE));
 
-    assertThat(report().getFenced()).isFalse();
+    assertThat(report().getEtcdDisabled()).isFalse();
     adopt();
 
     assertThat(keys()).containsExactly("a@3", "b@4", "old@2");
   }
 
   @Test
-  void fencedWithoutDecision_canceled_hasItsOriginalFiles() throws Exception {
+  void etcdDisabledWithoutDecision_canceled_hasItsOriginalFiles() throws Exception {
     wal.cut().put(2, 11, "a");
     write();
     Map<Path, Integer> original = contents(path(""));
-    new EtcdDirectory(data, path("wal")).fence();
+    new EtcdDirectory(data, path("wal")).disableEtcd();
     Files.createFile(Files.createDirectory(path("snap")).resolve("db")); // etcd has tried to start
 
     assertThat(new Revert(data, Optional.empty()).tryCancelSwitch()).isTrue();
