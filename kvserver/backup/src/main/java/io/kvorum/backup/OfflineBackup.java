@@ -12,6 +12,7 @@ import io.kvorum.replica.apply.LogReplayer;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.LockFiles;
 import io.kvorum.replica.data.SnapshotFiles;
 import io.kvorum.replica.data.StoreAndLog;
 import io.kvorum.replica.data.StoreIdentity;
@@ -86,7 +87,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
     try {
       Path lock = memberDirectory.resolve("LOCK");
       try (FileChannel channel = FileChannel.open(lock, StandardOpenOption.READ)) {
-        DataDirectory.lockShared(channel, lock);
+        LockFiles.lockShared(channel, lock);
         copy(memberDirectory, scratch.resolve(DataDirectory.MEMBER_DIRECTORY));
         if (logOptions.isPresent()) {
           copy(wal, scratch.resolve(DataDirectory.MEMBER_DIRECTORY).resolve("wal"));

@@ -1,19 +1,14 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.common.DirectoryChangedException;
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
-import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
-import io.kvorum.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -23,11 +18,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// A member's data directory: its lock, its identity, and the locations of the log and the database
 /// (docs/decisions/0003-data-directory.md).
@@ -36,8 +28,6 @@ import org.slf4j.LoggerFactory;
 /// is new or an earlier bootstrap was interrupted, [#bootstrap()] is present; the caller must then
 /// create the log and the database from it and call [#markBootstrapped()].
 public final class DataDirectory implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
-
   /// The subdirectory that holds all of a member's files.
   public static final String MEMBER_DIRECTORY = "member";
 
@@ -58,8 +48,8 @@ public final class DataDirectory implements AutoCloseable {
   public static final String LOST_AND_FOUND = "lost+found";
 
   static final String LOCK = "LOCK";
+  static final String WAL = "wal";
 
-  private static final String WAL = "wal";
   private static final String DATABASE = "db";
   private static final String LAST_SCRUB = "last-scrub";
   private static final Pattern SNAPSHOT_DATABASE_NAME = Pattern.compile(DATABASE + "-[0-9a-f]{16}");
@@ -72,7 +62,7 @@ public final class DataDirectory implements AutoCloseable {
   private StoreIdentity identity;
   private Optional<BootstrapInfo> bootstrap;
 
-  private DataDirectory(
+  DataDirectory(
       Path memberDirectory,
       Path wal,
       FileChannel lockFile,
@@ -115,14 +105,8 @@ public final class DataDirectory implements AutoCloseable {
     Path memberDirectory = dataDirectory.resolve(MEMBER_DIRECTORY);
     Path wal = walDirectory.orElse(memberDirectory.resolve(WAL));
     try {
-      prepare(dataDirectory, memberDirectory, syncMode);
-      FileChannel lockFile = lock(memberDirectory.resolve(LOCK));
-      try {
-        return openLocked(memberDirectory, wal, lockFile, syncMode, bootstrapper);
-      } catch (Throwable failure) {
-        lockFile.close();
-        throw failure;
-      }
+      return new DataDirectoryOpener(dataDirectory, memberDirectory, wal, syncMode)
+          .open(bootstrapper);
     } catch (IOException e) {
       throw wrapIoException(dataDirectory, e);
     }
@@ -131,60 +115,6 @@ public final class DataDirectory implements AutoCloseable {
   /// Wraps an I/O error that occurred while accessing the data directory.
   public static DataDirectoryException wrapIoException(Path dataDirectory, IOException cause) {
     return new DataDirectoryException("cannot use data directory " + dataDirectory, cause);
-  }
-
-  private static DataDirectory openLocked(
-      Path memberDirectory,
-      Path wal,
-      FileChannel lockFile,
-      SyncMode syncMode,
-      Bootstrapper bootstrapper)
-      throws IOException, DataDirectoryException {
-    DirectoryPin pin = pinLocked(memberDirectory, wal, syncMode);
-    new StaleFiles(memberDirectory, wal).resume();
-    requireDirectories(wal, memberDirectory);
-    Path file = memberDirectory.resolve(StoreIdentity.FILE_NAME);
-    Optional<StoreIdentity> existing = StoreIdentity.read(file);
-    DataDirectory directory;
-    if (existing.isEmpty() || existing.get().state() == StoreIdentity.State.BOOTSTRAPPING) {
-      checkNoOrphanedData(existing, wal, memberDirectory);
-      BootstrapInfo bootstrap = bootstrapper.resolve();
-      // That can take any amount of time, in which the real files may have arrived.
-      pin.check();
-      if (!StoreIdentity.read(file).equals(existing)) {
-        throw new DirectoryChangedException(memberDirectory);
-      }
-      checkNoOrphanedData(existing, wal, memberDirectory);
-      if (existing.isPresent()) {
-        log.atWarn().log("data directory was only partially initialized; reinitializing it");
-        for (String name : entries(wal).stream().sorted().toList()) { // etcd's guard file stays
-          FileOperations.deleteTree(wal.resolve(name));
-        }
-        FileOperations.deleteTree(database(memberDirectory));
-      }
-      StoreIdentity identity =
-          new StoreIdentity(
-              bootstrap.clusterId(),
-              bootstrap.self(),
-              UUID.randomUUID(),
-              StoreIdentity.State.BOOTSTRAPPING);
-      directory =
-          new DataDirectory(
-              memberDirectory, wal, lockFile, pin, syncMode, identity, Optional.of(bootstrap));
-      identity.writeTo(directory.files(memberDirectory));
-    } else {
-      directory =
-          new DataDirectory(
-              memberDirectory, wal, lockFile, pin, syncMode, existing.get(), Optional.empty());
-      requireLogAndDatabase(directory);
-      Files.deleteIfExists(wal.resolve(RestoreStagingArea.NAME)); // it lets a restore clear the log
-    }
-    FileOperations.deleteTree(directory.tempDirectory());
-    PrivateFiles.createDirectories(directory.tempDirectory());
-    directory.createEtcdGuardFile(wal);
-    directory.createEtcdGuardFile(memberDirectory.resolve(WAL)); // etcd's default without --wal-dir
-    restrictPermissions(wal);
-    return directory;
   }
 
   /// Pins a member's directories, as far as they exist.
@@ -218,144 +148,6 @@ public final class DataDirectory implements AutoCloseable {
         }
       }
     }
-  }
-
-  /// Durably creates a log directory and its [#ETCD_GUARD_FILE] if they do not exist.
-  private void createEtcdGuardFile(Path logDirectory) throws IOException {
-    if (!FileOperations.exists(logDirectory.resolve(ETCD_GUARD_FILE))) {
-      LogFiles files = files(logDirectory);
-      files.create(ETCD_GUARD_FILE).close();
-      files.forceDirectory();
-    }
-  }
-
-  /// Makes an existing log directory accessible only to its owner. Its segments could be
-  /// world-readable, and with `--wal-dir` they are not protected by the permissions on `member`.
-  private static void restrictPermissions(Path wal) {
-    try {
-      PrivateFiles.restrict(wal);
-    } catch (IOException e) {
-      log.atWarn().addKeyValue("error", e).log("failed to set log directory permissions to 700");
-    }
-  }
-
-  /// Fails if the log or database path is not a directory. A member never creates such a file, and
-  /// bootstrapping would delete it.
-  private static void requireDirectories(Path wal, Path memberDirectory)
-      throws IOException, DataDirectoryException {
-    for (Path requiredPath : List.of(wal, database(memberDirectory))) {
-      if (FileOperations.exists(requiredPath) && !Files.isDirectory(requiredPath)) {
-        throw new DataDirectoryException(
-            "data directory cannot be used: " + requiredPath + " is not a directory");
-      }
-    }
-  }
-
-  /// Fails if there is a log or database, other than that of an interrupted bootstrap, but no
-  /// identity file, which means that the directory is corrupt or belongs to another application.
-  private static void checkNoOrphanedData(
-      Optional<StoreIdentity> existing, Path wal, Path memberDirectory)
-      throws IOException, DataDirectoryException {
-    if (existing.isPresent()
-        && SegmentedLog.isUnused(
-            DirectoryFiles.openDirectory(wal), entries(wal), existing.get().toLogIdentity())) {
-      return;
-    }
-    for (Path requiredPath : List.of(wal, database(memberDirectory))) {
-      if (hasEntries(requiredPath)) {
-        String message =
-            "data directory has "
-                + requiredPath
-                + " but no identity file for it; a volume is missing, or the directory is corrupt"
-                + " or belongs to another application";
-        throw FileOperations.exists(wal.resolve(ETCD_GUARD_FILE))
-            ? DataDirectoryException.stale(message)
-            : new DataDirectoryException(message);
-      }
-    }
-  }
-
-  private static void requireLogAndDatabase(DataDirectory directory)
-      throws IOException, DataDirectoryException {
-    String incomplete = "data directory is incomplete: %s is missing or empty";
-    if (!hasEntries(directory.wal())) {
-      throw DataDirectoryException.stale(incomplete.formatted(directory.wal()));
-    }
-    if (!hasEntries(directory.database()) && !new DamageMarker(directory.path()).exists()) {
-      throw new DataDirectoryException(
-          StorageException.corruption("%s", incomplete.formatted(directory.database())));
-    }
-  }
-
-  private static void prepare(Path dataDirectory, Path memberDirectory, SyncMode syncMode)
-      throws IOException, DataDirectoryException {
-    if (!FileOperations.exists(dataDirectory)) {
-      PrivateFiles.createDirectories(dataDirectory);
-    }
-    if (!Files.isDirectory(dataDirectory)) {
-      throw new DataDirectoryException("data directory " + dataDirectory + " is not a directory");
-    }
-    if (FileOperations.exists(dataDirectory.resolve("proxy"))) {
-      throw new DataDirectoryException(
-          "data directory " + dataDirectory + " contains v2 proxy data, which is not supported");
-    }
-    if (FileOperations.exists(dataDirectory.resolve(RestoreStagingArea.NAME))
-        && !FileOperations.exists(memberDirectory)) {
-      throw new DataDirectoryException(
-          "data directory "
-              + dataDirectory
-              + " is incomplete because a restore was interrupted; rerun the restore");
-    }
-    try (Stream<Path> entries = Files.list(dataDirectory)) {
-      entries
-          .filter(entry -> !entry.equals(memberDirectory) && !entry.endsWith(LOST_AND_FOUND))
-          .sorted()
-          .forEach(
-              entry ->
-                  log.atWarn()
-                      .addKeyValue("path", entry)
-                      .log("found invalid file under data directory"));
-    }
-    if (!FileOperations.exists(memberDirectory)) {
-      PrivateFiles.createDirectories(memberDirectory);
-      DirectoryFiles.openDirectory(dataDirectory, syncMode).forceDirectory();
-    }
-  }
-
-  /// Opens a file and locks it until the channel is closed or the process exits.
-  static FileChannel lock(Path file) throws IOException, DataDirectoryException {
-    FileChannel channel =
-        PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    try {
-      FileLock lock = channel.tryLock();
-      if (lock != null) {
-        return channel;
-      }
-    } catch (OverlappingFileLockException e) {
-      // This process already holds the lock: the same member was started twice in one JVM.
-    } catch (IOException e) {
-      channel.close();
-      throw e;
-    }
-    channel.close();
-    throw inUseException(file);
-  }
-
-  /// Acquires a shared lock, which does not require write permission, until the channel is closed.
-  public static void lockShared(FileChannel channel, Path file)
-      throws IOException, DataDirectoryException {
-    try {
-      if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
-        throw inUseException(file);
-      }
-    } catch (OverlappingFileLockException e) {
-      throw inUseException(file);
-    }
-  }
-
-  private static DataDirectoryException inUseException(Path file) {
-    return new DataDirectoryException(
-        "data directory is in use by another process: cannot lock " + file.toAbsolutePath());
   }
 
   /// Durably marks bootstrap as complete. From then on, both the log and the database must exist at

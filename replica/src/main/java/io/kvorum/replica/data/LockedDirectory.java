@@ -39,7 +39,7 @@ public final class LockedDirectory implements AutoCloseable {
     if (!FileOperations.isDirectory(memberDirectory)) {
       return Optional.empty();
     }
-    FileChannel lockFile = DataDirectory.lock(memberDirectory.resolve(DataDirectory.LOCK));
+    FileChannel lockFile = LockFiles.lock(memberDirectory.resolve(DataDirectory.LOCK));
     try {
       new StaleFiles(memberDirectory, wal).resume();
       return Optional.of(new LockedDirectory(memberDirectory, wal, lockFile));

@@ -62,7 +62,7 @@ public final class RestoreStagingArea implements AutoCloseable {
     PrivateFiles.createDirectories(staging);
     RestoreStagingArea stagingArea =
         new RestoreStagingArea(
-            dataDirectory, logDirectory, DataDirectory.lock(staging.resolve("LOCK")), isNew);
+            dataDirectory, logDirectory, LockFiles.lock(staging.resolve("LOCK")), isNew);
     try {
       stagingArea.deleteFiles();
       PrivateFiles.writeString(staging.resolve(MARKER), UUID.randomUUID().toString());
@@ -81,7 +81,7 @@ public final class RestoreStagingArea implements AutoCloseable {
         && FileOperations.exists(member.resolve(DataDirectory.LOCK))
         && containsOnly(member, List.of(DataDirectory.LOCK, "wal"))
         && (!FileOperations.exists(wal) || containsOnly(wal, List.of()))) {
-      FileChannel lock = DataDirectory.lock(member.resolve(DataDirectory.LOCK));
+      FileChannel lock = LockFiles.lock(member.resolve(DataDirectory.LOCK));
       try (lock) {
         Files.deleteIfExists(wal);
         Files.delete(member.resolve(DataDirectory.LOCK));

@@ -2,8 +2,8 @@ package io.kvorum.backup.adoption;
 
 import io.kvorum.adoption.proto.WalRecord;
 import io.kvorum.backup.adoption.WalSummary.WalEntry;
-import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.LockFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ final class EtcdWal implements AutoCloseable {
     try {
       for (Path path : paths.stream().sorted(Comparator.comparing(EtcdWal::name)).toList()) {
         wal.files.add(new WalFile(path, FileChannel.open(path, StandardOpenOption.READ)));
-        DataDirectory.lockShared(wal.files.getLast().channel(), path);
+        LockFiles.lockShared(wal.files.getLast().channel(), path);
       }
       wal.scan();
       return wal;
