@@ -118,14 +118,14 @@ class WatchContractIT {
 
   @ContractTest
   void watch_isClosed_endsWithoutFurtherCallbacks(KvorumClient client) {
-    RecordingListener<String> witness = new RecordingListener<>();
+    RecordingListener<String> control = new RecordingListener<>();
     Subscription watch = client.watch("k", listener);
-    client.watch("k", witness);
+    client.watch("k", control);
 
     watch.close();
     client.put("k", "v");
 
-    witness.awaitEvents("k=v");
+    control.awaitEvents("k=v");
     awaitDone(watch);
     assertThat(listener.events).isEmpty();
     assertThat(listener.errors).isEmpty();

@@ -211,7 +211,7 @@ final class ClusterServices {
             replica.applier()::stateHashes,
             replica::voters,
             broadcaster,
-            member.storage().snapshots().witness(),
+            member.storage().snapshots().confirmation(),
             member.threads().pools().background()),
         new DivergenceMonitor.Options(checkIntervals().comparison(), config.isAutoRepairEnabled()),
         new CorruptAlarm(replica::clusterState, replica.proposals()),

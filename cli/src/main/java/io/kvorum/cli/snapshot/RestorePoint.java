@@ -25,7 +25,7 @@ import picocli.CommandLine.TypeConversionException;
 
 /// The options that select what to restore.
 final class RestorePoint {
-  private static final Pattern WITH_ADDENDA = Pattern.compile("(\\d{1,18})\\+(\\d{1,9})");
+  private static final Pattern WITH_METADATA_SEGMENTS = Pattern.compile("(\\d{1,18})\\+(\\d{1,9})");
 
   @Option(
       names = "--to-revision",
@@ -120,7 +120,7 @@ final class RestorePoint {
   }
 
   private Timeline.Point parsePoint(String text) {
-    Matcher point = WITH_ADDENDA.matcher(text);
+    Matcher point = WITH_METADATA_SEGMENTS.matcher(text);
     return point.matches()
         ? new Timeline.Point(Long.parseLong(point.group(1)), Integer.parseInt(point.group(2)))
         : new Timeline.Point(revision().orElseThrow(), 0);

@@ -164,8 +164,8 @@ final class Operator {
     }
   }
 
-  /// Follows the member's advice. It cannot be repaired while a majority lacks witnesses, because
-  /// another member has just installed a snapshot (decision 62).
+  /// Follows the member's advice. It cannot be repaired without a majority of confirming peers,
+  /// because another member has just installed a snapshot (decision 62).
   private void replaceUnrepairable(Node victim, MemberId id) {
     LIVENESS.check(
         scheduler.timeline().counts().containsKey("installed snapshot"),

@@ -45,7 +45,7 @@ class BadConnectionsIT {
   static void start() throws IOException {
     server = ServerProcess.kvorum(directory);
     client = TestClient.of(server);
-    long _ = client.put("witness", "unharmed");
+    long _ = client.put("canary", "unharmed");
   }
 
   @AfterAll
@@ -216,7 +216,7 @@ class BadConnectionsIT {
 
       assertThat(outcome).isEqualTo(badInput.outcome);
     }
-    assertThat(client.get("witness").getKvs(0).getValue().toStringUtf8()).isEqualTo("unharmed");
+    assertThat(client.get("canary").getKvs(0).getValue().toStringUtf8()).isEqualTo("unharmed");
     assertThat(client.hash().getHash()).isEqualTo(before.getHash());
     assertThat(server.isAlive()).isTrue();
   }
@@ -264,7 +264,7 @@ class BadConnectionsIT {
       assertThat(get(connection, 3, "/nothing")).isEqualTo("404");
       assertThat(get(connection, 5, "*")).isEqualTo("400");
     }
-    assertThat(client.get("witness").getCount()).isEqualTo(1);
+    assertThat(client.get("canary").getCount()).isEqualTo(1);
   }
 
   private static String get(RawHttp2 connection, int stream, String path) throws IOException {

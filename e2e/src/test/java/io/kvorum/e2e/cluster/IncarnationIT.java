@@ -121,7 +121,7 @@ class IncarnationIT {
 
   @Test
   @Tag("full")
-  void twoMembersRestored_thirdBootsWithItsOldDirectory_hasNoSay() throws Exception {
+  void oldDirectory_afterRestore_isRejected() throws Exception {
     cluster.stop();
     Path backup = backUp(n1);
     restore(n1, backup);

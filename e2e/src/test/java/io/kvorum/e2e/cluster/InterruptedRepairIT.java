@@ -23,12 +23,12 @@ class InterruptedRepairIT {
     try (Cluster cluster = Cluster.start(directory)) {
       ClusterMember leader = cluster.leader();
       ClusterMember damaged = cluster.followers().getFirst();
-      ClusterMember witness = cluster.followers().getLast();
+      ClusterMember confirmingPeer = cluster.followers().getLast();
       var _ =
           leader.kv().put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build());
       assertThat(damaged.process().terminate()).isZero();
       Files.writeString(damaged.dataDirectory().resolve("member/db/CURRENT"), "garbage");
-      witness.pause();
+      confirmingPeer.pause();
 
       damaged.start();
       var _ =
@@ -36,7 +36,7 @@ class InterruptedRepairIT {
               .until(() -> damaged.countLogLines("waiting for a snapshot"), lines -> lines > 0);
       assertThat(damaged.process().get("/livez")).isEqualTo("ok\n");
       assertThat(damaged.process().terminate()).isZero();
-      witness.resume();
+      confirmingPeer.resume();
       damaged.restart();
 
       assertThat(damaged.countLogLines("store_repair")).isOne();

@@ -41,7 +41,8 @@ record Damage(Optional<ClusterMember> victim, Step strike, Step release, Evidenc
     ALL_RECOVERED,
     /// A majority was damaged, and waited with a diagnosis until the damage was undone.
     STOPPED_SAFELY,
-    /// Too few witnesses were left for a repair, so an operator replaced the victim (raft-S12).
+    /// Too few confirming peers were left for a repair, so an operator replaced the victim
+    /// (raft-S12).
     REPLACED_BY_OPERATOR,
     /// No peer could tell that the victim was rolled back, so it caught up like any follower.
     CAUGHT_UP,

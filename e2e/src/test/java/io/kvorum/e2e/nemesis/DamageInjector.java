@@ -95,8 +95,8 @@ final class DamageInjector {
   /// Only the leader that received the lost acknowledgments can notice this rollback.
   private Damage rollBackWrites(ClusterMember victim) throws IOException, InterruptedException {
     MemberFiles copy = copy(victim);
-    ClusterMember witness = others(victim).getFirst();
-    long term = probe.status(witness).getRaftTerm();
+    ClusterMember observer = others(victim).getFirst();
+    long term = probe.status(observer).getRaftTerm();
     long snapshots = MemberLogs.installedSnapshots(victim);
     Evidence replaced = replacement(victim);
     return Damage.toFiles(
@@ -105,7 +105,7 @@ final class DamageInjector {
         replaced.orElse(
             () ->
                 Remedy.CAUGHT_UP.when(
-                    probe.status(witness).getRaftTerm() > term
+                    probe.status(observer).getRaftTerm() > term
                         || MemberLogs.installedSnapshots(victim) > snapshots)));
   }
 

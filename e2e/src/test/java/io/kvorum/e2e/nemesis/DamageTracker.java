@@ -49,7 +49,7 @@ final class DamageTracker {
   Optional<Damage> prepare(FaultKind kind) throws IOException, InterruptedException {
     eventually("the cluster to be whole").until(probe::defect, Optional::isEmpty);
     eventually("all copies to be confirmed")
-        .until(() -> witnesses(Optional.empty()) == cluster.members().size());
+        .until(() -> confirmingPeers(Optional.empty()) == cluster.members().size());
     ClusterMember leader = probe.leader(cluster.members());
     boolean hitsLeader = random.nextBoolean();
     List<ClusterMember> candidates =
@@ -74,7 +74,7 @@ final class DamageTracker {
     } catch (ConditionTimeoutException timeout) {
       if (!kind.needsRepair()
           || victim.isEmpty()
-          || 2 * witnesses(victim) > cluster.members().size()) {
+          || 2 * confirmingPeers(victim) > cluster.members().size()) {
         throw timeout;
       }
       victim.get().wipe();
@@ -88,7 +88,7 @@ final class DamageTracker {
     }
   }
 
-  private int witnesses(Optional<ClusterMember> excluded) throws IOException {
+  private int confirmingPeers(Optional<ClusterMember> excluded) throws IOException {
     int count = 0;
     for (ClusterMember member : cluster.members()) {
       count += excluded.equals(Optional.of(member)) || MemberFiles.of(member).isCopy() ? 0 : 1;

@@ -126,7 +126,8 @@ final class SnapshotFetcher implements AutoCloseable {
     transport.links().update(PeerService.addresses(members));
   }
 
-  /// A starting peer learns that this member runs, and what it remembers (decision 58).
+  /// Tells a starting peer that this member is running, and what it has recorded about its peers
+  /// (decision 58).
   private Optional<String> serveHttp(String path) {
     if (!path.equals(PeerReports.PATH) && !path.equals(PeerReports.MEMBER_PATH)) {
       return Optional.empty();

@@ -23,7 +23,7 @@ import java.util.concurrent.Future;
 /// @param path one of the paths of [PeerReports]
 /// @param timeout see [PeerHttpResponse#get]
 record ReportCollector(TlsConfig tls, String path, Duration timeout) {
-  /// For a member that can start without a response, which a dead host should not hold up.
+  /// Used if the member can start without a response, so that a dead host does not delay it.
   static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   /// Allows for a busy peer's first TLS handshake.

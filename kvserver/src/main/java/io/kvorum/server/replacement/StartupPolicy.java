@@ -94,7 +94,8 @@ final class StartupPolicy {
   private StartupDecision decideWithData(Usable directory) {
     MemberId self = directory.store().memberId();
     if (isRemoved(self)) {
-      // Without a successor, an operator has removed it, and it exits as soon as it connects.
+      // If no member has taken over its URLs, an operator removed this one. It exits once it
+      // connects.
       return findByUrls().isPresent() ? decideWithoutData() : new Open();
     }
     String storeUuid = directory.store().storeUuid().toString();
@@ -112,7 +113,8 @@ final class StartupPolicy {
                   .formatted(waitingFor, String.join(", ", rejecting)))
           : next;
     }
-    // The handshake has the advanced epoch, and so misses a directory that is one start behind.
+    // Opening the log increments the boot epoch, so the peer handshake cannot detect a directory
+    // that was rolled back by one start.
     if (recordsOf(self.value()).anyMatch(known -> known.getBootEpoch() > directory.bootEpoch())) {
       return isForked() ? FORKED : new MarkRolledBack();
     }

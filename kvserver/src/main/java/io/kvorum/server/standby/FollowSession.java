@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CancellationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +39,15 @@ final class FollowSession {
   private OptionalLong fencedRevision = OptionalLong.empty();
   private long polledRevision = Long.MAX_VALUE;
   private long lastActiveNanos;
+  private boolean shouldReopenWatch;
+
+  /// Why a session ended without a failure.
+  enum SessionEnd {
+    /// The standby has stopped following its source.
+    STOPPED,
+    /// The standby has caught up, so its watch no longer needs fragments.
+    REOPEN_WATCH
+  }
 
   FollowSession(StandbyAgent.Environment environment, SourceCluster source) {
     this.environment = environment;
@@ -54,25 +62,25 @@ final class FollowSession {
     this.everySecond = new DutyCycle(Duration.ofSeconds(1), environment.nanoClock());
   }
 
-  /// Returns only if the standby has stopped following.
-  void run() {
+  SessionEnd run() {
     if (source.head().getClusterId() == steps.record().getSnapshot().getClusterId()) {
       fence.reconcile();
     }
     if (steps.record().getPhase() == Phase.STOPPED) {
-      return;
+      return SessionEnd.STOPPED;
     }
     confirmSource();
     if (!steps.record().hasSnapshot() || !source.retains(store.currentRevision())) {
       copySnapshot();
     }
-    // The watch comes first, because a restore after the comparison would break it.
+    // The watch is opened before the keys are compared, so that any later restore of the source
+    // ends it and is noticed.
     try (SourceWatch opened =
         new SourceWatch(source, store.currentRevision() + 1, environment.watches())) {
       watch = Optional.of(opened);
       environment.verification().verifyNow(source);
       log.atInfo().addKeyValue("revision", store.currentRevision()).log("following the source");
-      follow(opened);
+      return follow(opened);
     }
   }
 
@@ -122,7 +130,7 @@ final class FollowSession {
     environment.copies().run(snapshots::copyAll);
   }
 
-  private void follow(SourceWatch events) {
+  private SessionEnd follow(SourceWatch events) {
     RevisionBatcher batcher =
         new RevisionBatcher(
             store.currentRevision() + 1,
@@ -139,7 +147,7 @@ final class FollowSession {
       StandbyRecord record = steps.record();
       steps.checkCurrent();
       if (record.getPhase() == Phase.STOPPED) {
-        return;
+        return SessionEnd.STOPPED;
       } else if (requests.take(record, now())) {
         onRequest(record.getPhase(), requests);
       } else if (record.getPhase() == Phase.FENCING) {
@@ -150,6 +158,9 @@ final class FollowSession {
         verification.advance(source, this::checkPromotable);
       }
       everySecond.runIfDue(this::poll);
+      if (shouldReopenWatch) {
+        return SessionEnd.REOPEN_WATCH;
+      }
       environment.lag().onFollowing(store.currentRevision());
     }
   }
@@ -187,7 +198,8 @@ final class FollowSession {
     if (hasCaughtUp) {
       lastActiveNanos = now();
       if (policy.onCaughtUp()) {
-        throw new CancellationException(); // for a watch without fragments
+        shouldReopenWatch = true;
+        return;
       }
     } else if (now() - lastActiveNanos > policy.timeout().toNanos()) {
       policy.onStalled();
@@ -256,7 +268,7 @@ final class FollowSession {
     }
   }
 
-  /// Does whatever could take long, or fail, once the source is fenced.
+  /// Does the slow and fallible parts of a promotion in advance, while the source takes writes.
   private void checkPromotable() {
     Optional<String> error = findPromotionError();
     if (error.isPresent()) {
@@ -272,7 +284,7 @@ final class FollowSession {
     environment.capacity().checkSize(store.sizeBytes());
   }
 
-  /// Fences the source or commits, if everything that it observes from now on allows that.
+  /// Checks the source again, and then either fences it or commits the promotion.
   private void onRequest(Phase phase, PromotionRequests requests) {
     if (findPromotionError().isPresent()) {
       return;

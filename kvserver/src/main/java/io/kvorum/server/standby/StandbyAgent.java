@@ -13,6 +13,7 @@ import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.server.bootstrap.Bootstrapper;
 import io.kvorum.server.config.MemberConfig.Discovery;
+import io.kvorum.server.standby.FollowSession.SessionEnd;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ final class StandbyAgent implements Runnable {
   private Duration backoff = MIN_BACKOFF;
   private int sessions;
 
-  /// What outlasts a session.
+  /// The dependencies and state that all sessions share.
   ///
   /// @param clusterId the standby's own
   /// @param autoResync whether a snapshot may replace a complete copy
@@ -95,7 +96,9 @@ final class StandbyAgent implements Runnable {
           return MIN_BACKOFF;
         }
         try (SourceCluster cluster = new SourceCluster(connect(), steps)) {
-          new FollowSession(environment, cluster).run();
+          if (new FollowSession(environment, cluster).run() == SessionEnd.REOPEN_WATCH) {
+            return StepLog.POLL_INTERVAL;
+          }
         }
       } catch (SourceMismatchException e) {
         steps.propose(StandbyStep.newBuilder().setStop(String.valueOf(e.getMessage())));

@@ -63,8 +63,8 @@ final class LifecycleOracles {
     }
   }
 
-  /// After an unwitnessed rollback, an entry that is not known to be committed looks like any other
-  /// that Raft overwrites.
+  /// After a rollback that no voter can detect, an entry that is not known to be committed looks
+  /// like any other that Raft overwrites.
   private long stored(boolean isProtectedOnly) {
     long writes = quarantined;
     for (SimulatedServer server : world.servers) {
@@ -136,14 +136,14 @@ final class LifecycleOracles {
             .noneMatch(voter -> voter.disk.isFaulted || wasWiped(voter.disk, cluster))) {
       return;
     }
-    boolean isWitnessed =
+    boolean isDetectable =
         quorum.stream()
             .flatMap(voter -> voter.seen.stream())
             .anyMatch(seen -> seen.state.cluster() == cluster && !leader.log.startsWith(seen));
     if (site != 0) {
       exempt(clonedClusters, cluster, Event.CLONED_QUORUM);
-    } else if (latest != null && !leader.log.startsWith(latest) && !isWitnessed) {
-      exempt(forkedClusters, cluster, Event.UNWITNESSED_ROLLBACK);
+    } else if (latest != null && !leader.log.startsWith(latest) && !isDetectable) {
+      exempt(forkedClusters, cluster, Event.UNDETECTABLE_ROLLBACK);
     }
   }
 
@@ -221,7 +221,7 @@ final class LifecycleOracles {
   void onSnapshot(SimulatedDisk source, SimulatedDisk target, boolean canBeContradicted) {
     world.count(Event.SNAPSHOT);
     if (source.divergence != 0 && !canBeContradicted && !source.state().hasAlarm()) {
-      world.count(Event.UNWITNESSED_DIVERGENCE);
+      world.count(Event.UNDETECTABLE_DIVERGENCE);
       target.isFaulted = true;
     }
     checkOverwrite(source, target);

@@ -25,7 +25,7 @@ final class LifecycleSimulation {
   /// A rule of decision 62 that a run can turn off, to show that the oracles notice.
   enum Fix {
     INCARNATIONS,
-    WITNESSES,
+    CONFIRMING_PEERS,
     FORK_DETECTION,
     APPLIED_BY_PEERS
   }
@@ -39,10 +39,10 @@ final class LifecycleSimulation {
     ALARM,
 
     MAJORITY_SERVED,
-    UNWITNESSED_ROLLBACK,
+    UNDETECTABLE_ROLLBACK,
     CLONED_QUORUM,
     RETURNED_CLONE,
-    UNWITNESSED_DIVERGENCE,
+    UNDETECTABLE_DIVERGENCE,
     UNANIMOUS_DIVERGENCE,
     UNDECIDED_DISPUTE
   }

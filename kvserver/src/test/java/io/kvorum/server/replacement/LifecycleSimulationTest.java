@@ -51,7 +51,7 @@ class LifecycleSimulationTest {
     "INCARNATIONS, WIPE REATTACH, 3", // the real disks return to a cluster that was formed by
     // mistake
     "INCARNATIONS, RESTORE, 2", // an old directory vetoes the restored ones
-    "WITNESSES, DIVERGE COMPACT, 3", // a diverged leader and its copy outvote the healthy member
+    "CONFIRMING_PEERS, DIVERGE COMPACT, 3", // a diverged leader and its copy win the vote
     "FORK_DETECTION, SNAPSHOT_VOLUME ROLL_BACK COMPACT, 1",
     "APPLIED_BY_PEERS, SNAPSHOT_VOLUME ROLL_BACK PARTITION, 4"
   })

@@ -300,7 +300,7 @@ final class SimulatedReplica {
   private void sendSnapshot(SimulatedReplica follower) {
     if (disk.applied.index() > follower.disk.applied.index()
         && shakesHands(follower)
-        && (world.isReverted(Fix.WITNESSES)
+        && (world.isReverted(Fix.CONFIRMING_PEERS)
             || poll().allowsSnapshot(follower.disk.id(), disk.state().hasAlarm()))) {
       world.trace(follower.server, "installs a snapshot");
       boolean canBeContradicted =
@@ -406,7 +406,7 @@ final class SimulatedReplica {
     members.add(this);
     for (SimulatedReplica member : members) {
       samples.put(member.disk.id(), member.samples());
-      if (member.disk.isCopy && !world.isReverted(Fix.WITNESSES)) {
+      if (member.disk.isCopy && !world.isReverted(Fix.CONFIRMING_PEERS)) {
         copies.add(member.disk.id());
       }
     }

@@ -9,16 +9,17 @@ import java.util.Set;
 
 /// Judges one member's state by the hashes that the members report for the same applied index
 /// (raft-S12). The state that a majority of the voters has computed is the correct one. A voter
-/// that has only copied its state from another is no witness to it.
+/// that installed a peer's snapshot does not count as independent confirmation of that state.
 public final class HashVote {
   private HashVote() {}
 
   /// What the hashes say about a member.
   public enum Verdict {
-    /// A majority of the voters witnesses this member's hash, or all of them have it. The member is
-    /// a witness from now on, and may be the source of a repair.
+    /// A majority of the voters independently computed this member's hash, or all of them have it.
+    /// The member counts as a confirming peer from now on, and may be the source of a repair.
     CONFIRMED,
-    /// A majority of the voters witnesses another hash, so this member must be repaired.
+    /// A majority of the voters independently computed another hash, so this member must be
+    /// repaired.
     OUTVOTED,
     /// The reported hashes agree, but too few voters have reported one.
     UNCONFIRMED,

@@ -71,7 +71,8 @@ final class HealingPhase {
 
   private List<MemberId> findUnhealed() {
     Configuration latest = world.checkers().memberships().latest();
-    // A copy is no witness, so only an operator can repair a member that the others cannot outvote.
+    // A member with an unconfirmed snapshot has no vote on hashes. If the rest cannot outvote a
+    // damaged member, only an operator can repair it.
     boolean canRepair =
         2
                 * latest.voters().stream()

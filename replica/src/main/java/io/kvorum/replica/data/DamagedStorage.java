@@ -119,7 +119,7 @@ public final class DamagedStorage implements AutoCloseable {
       FileOperations.deleteTree(obsolete);
     }
     marker.quarantine(databases.getLast());
-    WitnessStatus.write(directory, snapshot.id().index()); // the source had it confirmed
+    SnapshotConfirmation.write(directory, snapshot.id().index()); // the source had it confirmed
     snapshots.moveIntoPlace(snapshot.id());
     marker.prune();
     return Optional.of(marker.markRepaired(now));

@@ -25,17 +25,17 @@ public final class StoreSnapshots implements SnapshotStore {
   private final MvccStore store;
   private final SnapshotFiles files;
   private final DataDirectory directory;
-  private final WitnessStatus witness;
+  private final SnapshotConfirmation confirmation;
 
   StoreSnapshots(MvccStore store, DataDirectory directory, SnapshotFiles files) throws IOException {
     this.store = store;
     this.files = files;
     this.directory = directory;
-    this.witness = new WitnessStatus(directory);
+    this.confirmation = new SnapshotConfirmation(directory);
   }
 
-  public WitnessStatus witness() {
-    return witness;
+  public SnapshotConfirmation confirmation() {
+    return confirmation;
   }
 
   /// Returns the directory for inbound and outbound snapshots.
@@ -105,7 +105,7 @@ public final class StoreSnapshots implements SnapshotStore {
   /// Replaces the state of the store with a received snapshot.
   public void install(SnapshotMetadata snapshot) {
     try {
-      witness.onSnapshot(snapshot.id().index());
+      confirmation.onSnapshot(snapshot.id().index());
       Path oldDatabase = directory.database();
       Path database = files.moveIntoPlace(snapshot.id());
       var oldDatabaseClosed = store.install(database);

@@ -198,8 +198,7 @@ public final class UndoWindowTrimmer {
     return low > first ? low : -1;
   }
 
-  /// While times are out of order, a search could land on a revision from a slow clock, and give up
-  /// everything before it. One from a fast clock must not keep everything after it either.
+  /// Timestamps can be out of order, so this scans instead of bisecting, and skips future ones.
   private long scanForward(ReadTxn txn, long first, long timeMillis) {
     long futureMillis = clock.millis() + RevisionMetadata.MAX_SKEW_MILLIS;
     long last = Math.min(txn.currentRevision(), first + MAX_SCANNED_REVISIONS);

@@ -22,7 +22,8 @@ public final class CorruptionLatch {
   private static final Logger log = LoggerFactory.getLogger(CorruptionLatch.class);
 
   /// A peer that has just connected may be about to say that it is damaged. Each member waits for a
-  /// different multiple of this, so that two that were waiting for the same peer do not both stop.
+  /// different multiple of this time, so that two members that were waiting for the same peer do
+  /// not both stop.
   static final Duration SETTLING_TIME = Duration.ofSeconds(2);
 
   private final MemberId self;
@@ -31,8 +32,8 @@ public final class CorruptionLatch {
   private final Consumer<Throwable> onFailure;
   private volatile Optional<Exception> corruption = Optional.empty();
 
-  /// @param isConnectedFor whether a peer is a witness, and has been taking part in Raft for at
-  ///   least a given time
+  /// @param isConnectedFor whether a peer can confirm a state, and has been taking part in Raft for
+  ///   at least a given time
   /// @param onFailure stops the member
   public CorruptionLatch(
       MemberId self,

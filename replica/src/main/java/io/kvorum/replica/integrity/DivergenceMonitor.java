@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.HashVote.Verdict;
-import io.kvorum.replica.data.WitnessStatus;
+import io.kvorum.replica.data.SnapshotConfirmation;
 import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.proto.peer.PeerStateHashesRequest;
 import io.kvorum.replica.proto.peer.PeerStateHashesResponse;
@@ -38,7 +38,8 @@ public final class DivergenceMonitor {
   /// How often a member with altered data looks for a majority if periodic checks are disabled.
   private static final Duration FALLBACK_INTERVAL = Duration.ofSeconds(5);
 
-  /// How often a copy looks for confirmation. Until it has that, it cannot help to repair a peer.
+  /// How often a member that installed a snapshot compares hashes. Until its state is confirmed, it
+  /// cannot help to repair a peer.
   private static final Duration COPY_INTERVAL = Duration.ofSeconds(1);
 
   private final Sources sources;
@@ -68,7 +69,7 @@ public final class DivergenceMonitor {
       Supplier<StateHashes> hashes,
       Supplier<Set<MemberId>> voters,
       PeerBroadcaster peers,
-      WitnessStatus witness,
+      SnapshotConfirmation confirmation,
       Executor background) {}
 
   /// The member's settings.
@@ -204,15 +205,15 @@ public final class DivergenceMonitor {
     confirmCopy(nowNanos);
   }
 
-  /// Runs even if periodic checks are disabled, because the peers count on this member as a
-  /// witness.
+  /// Runs even if periodic checks are disabled, because the others need this member as a confirming
+  /// peer.
   private void confirmCopy(long nowNanos) {
     if (confirmation != null && confirmation.isDone()) {
       recordIfConfirmed(confirmation.join().result());
       confirmation = null;
     }
     if (confirmation == null
-        && sources.witness().isCopy()
+        && sources.confirmation().isCopy()
         && nowNanos - lastConfirmationNanos >= COPY_INTERVAL.toNanos()) {
       lastConfirmationNanos = nowNanos;
       confirmation = check();
@@ -221,7 +222,7 @@ public final class DivergenceMonitor {
 
   private void recordIfConfirmed(HashComparison result) {
     if (result.verdict() == Verdict.CONFIRMED) {
-      sources.witness().onConfirmed(result.index(), sources.background());
+      sources.confirmation().onConfirmed(result.index(), sources.background());
       confirmedIndex.accumulateAndGet(result.index(), Math::max);
     }
   }
@@ -298,7 +299,7 @@ public final class DivergenceMonitor {
               .setLength(sample.length())
               .setHash(sample.hash()));
     }
-    return response.setCopy(sources.witness().isCopy()).build();
+    return response.setCopy(sources.confirmation().isCopy()).build();
   }
 
   private static List<Sample> decode(PeerStateHashesResponse response) {

@@ -71,19 +71,19 @@ record HashPoll(
     return switch (compare().verdict()) {
       case CONFIRMED -> true;
       case SPLIT, OUTVOTED -> false;
-      case UNCONFIRMED -> !isAlarmActive || isWitnessedWithout(receiver);
+      case UNCONFIRMED -> !isAlarmActive || isConfirmedWithout(receiver);
     };
   }
 
-  /// Returns whether a majority of the other voters witnesses this state, as it does once an
+  /// Returns whether a majority of the other voters confirms this state, as it does once an
   /// operator has removed the other side.
-  private boolean isWitnessedWithout(MemberId receiver) {
+  private boolean isConfirmedWithout(MemberId receiver) {
     Set<MemberId> others = new TreeSet<>(voters);
     others.remove(receiver);
-    Map<MemberId, List<Sample>> witnesses = new TreeMap<>(peers);
-    witnesses.keySet().removeAll(copies);
+    Map<MemberId, List<Sample>> confirmingPeers = new TreeMap<>(peers);
+    confirmingPeers.keySet().removeAll(copies);
     return !copies.contains(self)
-        && new HashPoll(self, others, copies, own, witnesses).compare().verdict()
+        && new HashPoll(self, others, copies, own, confirmingPeers).compare().verdict()
             == Verdict.CONFIRMED;
   }
 }

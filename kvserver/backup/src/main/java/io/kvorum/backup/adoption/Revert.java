@@ -122,7 +122,7 @@ public final class Revert {
       if (StorageException.kindOf(e) != StorageException.Kind.CORRUPTION) {
         throw new IOException("cannot read the member's database", e);
       }
-      return logged; // a damaged store has nothing to offer
+      return logged; // a damaged store's position is unknown
     } finally {
       FileOperations.deleteTree(scratch);
     }

@@ -104,8 +104,8 @@ public sealed interface ArchiveObject {
 
   /// The revisions `(after, revision]`, of which there can be none.
   ///
-  /// @param timeMillis the latest time of its revisions, or, if it [is an addendum][#isAddendum],
-  ///   when it was written
+  /// @param timeMillis the latest time of its revisions, or, if it is
+  ///   [metadata-only][#isMetadataOnly], when it was written
   record Segment(long revision, long timeMillis, Start start, LogPosition position, Content content)
       implements ArchiveObject {
     static final String DIRECTORY = "changes/";
@@ -146,7 +146,7 @@ public sealed interface ArchiveObject {
     }
 
     /// Returns whether it only adds changes of leases or users to its parent's revision.
-    boolean isAddendum() {
+    boolean isMetadataOnly() {
       return after() == revision && !startsChain();
     }
 

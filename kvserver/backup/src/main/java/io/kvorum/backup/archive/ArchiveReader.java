@@ -87,11 +87,11 @@ public final class ArchiveReader {
   /// @throws ArchiveException if the archive does not cover that time
   public Timeline.Point pointAt(Timeline timeline, Instant time) throws IOException {
     long revision = revisionAt(timeline, time);
-    long addenda =
-        timeline.addendaTo(revision).stream()
+    long metadataSegments =
+        timeline.metadataSegmentsAt(revision).stream()
             .takeWhile(it -> it.timeMillis() <= time.toEpochMilli())
             .count();
-    return new Timeline.Point(revision, (int) addenda);
+    return new Timeline.Point(revision, (int) metadataSegments);
   }
 
   /// Returns the revision before the first that is later than `time`. A base is dated by one
@@ -100,7 +100,8 @@ public final class ArchiveReader {
     long millis = time.toEpochMilli();
     long revision = 0;
     Optional<Segment> straddling = Optional.empty();
-    for (Segment segment : timeline.segments().stream().filter(it -> !it.isAddendum()).toList()) {
+    for (Segment segment :
+        timeline.segments().stream().filter(it -> !it.isMetadataOnly()).toList()) {
       if (segment.timeMillis() > millis || isBackdated(segment, segment.timeMillis(), millis)) {
         straddling = straddling.or(() -> Optional.of(segment));
       } else if (straddling.isEmpty()) {
@@ -160,7 +161,7 @@ public final class ArchiveReader {
       throws ArchiveException {
     for (Segment segment : copy.segments()) {
       if (segment.after() < revision
-          && !segment.isAddendum()
+          && !segment.isMetadataOnly()
           && isBackdated(segment, segment.timeMillis(), time.toEpochMilli())) {
         throw ambiguous(time, segment.after(), revision);
       }
@@ -183,14 +184,19 @@ public final class ArchiveReader {
   /// taken. It is empty if the archive does not say.
   public Optional<Instant> timeOf(Timeline.Plan plan) throws IOException {
     long revision = plan.revision();
-    if (plan.point().addenda() > 0) {
+    if (plan.point().metadataSegments() > 0) {
       return Optional.of(
           Instant.ofEpochMilli(
-              plan.timeline().addendaTo(revision).get(plan.point().addenda() - 1).timeMillis()));
+              plan.timeline()
+                  .metadataSegmentsAt(revision)
+                  .get(plan.point().metadataSegments() - 1)
+                  .timeMillis()));
     }
     long millis = plan.base().revision() == revision ? plan.base().timeMillis() : 0;
     for (Segment segment : plan.timeline().segments()) {
-      if (segment.revision() == revision && !segment.isAddendum() && segment.timeMillis() != 0) {
+      if (segment.revision() == revision
+          && !segment.isMetadataOnly()
+          && segment.timeMillis() != 0) {
         millis = segment.timeMillis();
       }
     }
@@ -333,7 +339,7 @@ public final class ArchiveReader {
           }
           Files.delete(file);
         } catch (DamageException e) {
-          boolean isStart = segment.after() == segment.revision() && !segment.isAddendum();
+          boolean isStart = segment.after() == segment.revision() && !segment.isMetadataOnly();
           long lastGood = isStart ? segment.after() - 1 : segment.after();
           throw isStart && lastGood < plan.base().revision()
               ? new ArchiveException(String.valueOf(e.getMessage()))
@@ -445,7 +451,8 @@ public final class ArchiveReader {
     }
   }
 
-  /// Only the checksum can tell a wrong key from damage, so a failure has to wait for it.
+  /// Returns a failure instead of throwing it, because the caller must verify the checksum to tell
+  /// a wrong key from damage.
   private Optional<IOException> decrypt(InputStream stored, OutputStream out) {
     try {
       decryption.orElseThrow().decrypt(stored).transferTo(out);

@@ -67,7 +67,7 @@ public record ArchiveRestore(
     }
   }
 
-  /// Like that of a backup (decision 45), it is never 0.
+  /// Like a backup's fingerprint (decision 45), the result is never 0.
   private static long fingerprint(Timeline.Plan used, long revision) {
     String last = used.segments().isEmpty() ? "" : used.segments().getLast().id();
     CRC32C crc = new CRC32C();

@@ -37,7 +37,7 @@ final class ArchiveWriter {
   private final RetrySchedule bases = new RetrySchedule("write to", Duration.ofMinutes(5));
   private final RetrySchedule prunes = new RetrySchedule("prune", Duration.ofMinutes(5));
 
-  /// Completes with what this object has to do about the outcome.
+  /// The running background task. Its result is a callback that updates this writer's state.
   private Optional<CompletableFuture<Runnable>> background = Optional.empty();
 
   private Optional<Session> session = Optional.empty();
@@ -54,10 +54,10 @@ final class ArchiveWriter {
     final TimelineWriter timeline;
     SegmentWriter segments;
 
-    /// The newest that has been listed or written.
+    /// The newest base that has been listed or written.
     Optional<Base> base = Optional.empty();
 
-    /// The highest that has been listed or written.
+    /// The highest log index that has been listed or written.
     long index;
 
     /// When the latest listing was made, provided that it had a chain from a base to its end.
@@ -80,7 +80,7 @@ final class ArchiveWriter {
   }
 
   private interface BackgroundWork {
-    /// Returns what to do afterward. It must not use any state itself.
+    /// Runs on another thread, so only the callback that it returns may use the writer's state.
     Runnable run() throws IOException;
   }
 
@@ -116,7 +116,7 @@ final class ArchiveWriter {
   }
 
   /// Finds bad credentials, and loads the libraries' classes, before this member has to take over.
-  void standBy() {
+  void idle() {
     endSession();
     if (!hasProbed || !listings.error().isEmpty()) {
       runIfDue(
@@ -293,8 +293,8 @@ final class ArchiveWriter {
     log.atWarn().addKeyValue("reason", cause).log("the archive has a gap");
   }
 
-  /// The first base waits for the first segment, so that the chain covers its revision. One that is
-  /// dated in the future is due, because the clock has been set back.
+  /// The first base waits for the first segment, so that the chain covers its revision. A base that
+  /// is dated far in the future is replaced too, because the clock has been set back.
   private boolean needsBase(Session current) {
     if (config.interval().isPositive() && current.segments.last().isEmpty()) {
       return false;
@@ -370,7 +370,7 @@ final class ArchiveWriter {
     }
   }
 
-  /// Returns what other threads may know.
+  /// Returns an immutable copy of the state, for other threads.
   Archiver.Snapshot snapshot() {
     List<RetrySchedule> schedules = List.of(listings, uploads, bases, prunes);
     return new Archiver.Snapshot(

@@ -27,7 +27,8 @@ import java.util.function.Supplier;
 /// (decision 69). It runs an [ArchiveWriter] in the background, so a failure only makes the archive
 /// fall behind.
 ///
-/// [#tick] runs on the `clock` thread and performs no I/O. The other methods are thread-safe.
+/// [#tick] runs on the `clock` thread and performs no I/O. It starts one step of the writer at a
+/// time, and each step publishes a [Snapshot]. The other methods are thread-safe.
 public final class Archiver {
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
   private static final int MIN_CHECKS_PER_BASE = 4;
@@ -140,7 +141,7 @@ public final class Archiver {
       OptionalLong verifiedNanos,
       OptionalLong currentNanos) {}
 
-  /// An event after which the archive needed a new start.
+  /// A break in the archived history, such as a lost object, which requires a new base.
   record Gap(long number, String cause, long nanos) {}
 
   public Archiver(Config config, Sources sources) {
@@ -178,7 +179,7 @@ public final class Archiver {
     } else if (isWriter) {
       writer.write();
     } else {
-      writer.standBy();
+      writer.idle();
     }
     snapshot = writer.snapshot();
   }
@@ -188,10 +189,11 @@ public final class Archiver {
   ///
   /// @return completes when that has succeeded or failed
   public CompletableFuture<Void> stop() {
-    if (!config.interval().isPositive()) {
+    if (config.interval().isPositive()) {
+      isStopping = true;
+    } else {
       flushed.complete(null);
     }
-    isStopping = config.interval().isPositive();
     return flushed;
   }
 

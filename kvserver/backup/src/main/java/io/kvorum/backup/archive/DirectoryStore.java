@@ -53,7 +53,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
             items.put(name, new Item(name, Files.size(entry)));
           }
         } catch (NoSuchFileException ignored) {
-          // It has just expired.
+          // The file was pruned during the scan.
         }
         if (items.size() > limit) {
           items.remove(items.lastKey());
@@ -115,7 +115,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
         }
       }
     } catch (NoSuchFileException ignored) {
-      // One has just been finished, and the others can wait.
+      // A part file was renamed during the scan. The next call deletes any that remain.
     }
   }
 

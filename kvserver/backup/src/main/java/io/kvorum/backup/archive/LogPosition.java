@@ -30,8 +30,7 @@ public record LogPosition(long term, long termStart, int termChecksum, long inde
     return !isBefore(history) && index <= history.lastIndex() && equals(of(history, index));
   }
 
-  /// Returns whether this entry is too old for `history` to tell. It may lack its first term's
-  /// start.
+  /// Returns whether this entry's term began before `history` does, so the two cannot be compared.
   boolean isBefore(TermHistory history) {
     return termStart < history.starts().getFirst().entry().index();
   }

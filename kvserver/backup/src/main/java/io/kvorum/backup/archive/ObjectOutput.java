@@ -53,7 +53,7 @@ final class ObjectOutput implements AutoCloseable {
     }
   }
 
-  /// The buffer in front of it writes only arrays.
+  /// The returned stream counts only array writes, so it must be wrapped in a buffer.
   private OutputStream counting(OutputStream target) {
     return new FilterOutputStream(target) {
       @Override

@@ -22,7 +22,7 @@ final class RetentionPolicy {
 
   /// Returns the oldest base to keep, if any is old enough to supersede the others.
   ///
-  /// @param bases all that are whole, in order
+  /// @param bases all bases that are not truncated, in order
   Optional<Base> findOldestKept(List<Base> bases, long nowNanos) {
     firstListedNanos.keySet().retainAll(Set.copyOf(bases));
     bases.forEach(base -> firstListedNanos.putIfAbsent(base, nowNanos));

@@ -30,11 +30,11 @@ public final class Timeline {
       Pattern.compile(
           "((?:[^/]+/)?[0-9a-f]{16}(?:\\.\\d{1,9}-[0-9a-f]{8})?)/((?:bases|changes)/[^/]+)");
 
-  /// A segment sorts after its parent. One without changes can have the same index.
+  /// A segment sorts after its parent. A metadata-only segment can have its parent's index.
   private static final Comparator<ArchiveObject> ORDER =
       Comparator.comparingLong(ArchiveObject::revision)
           .thenComparingLong(it -> it.position().index())
-          .thenComparing(it -> it instanceof Segment segment && segment.isAddendum())
+          .thenComparing(it -> it instanceof Segment segment && segment.isMetadataOnly())
           .thenComparingLong(ArchiveObject::timeMillis);
 
   private final String directory;
@@ -55,11 +55,12 @@ public final class Timeline {
 
   /// A state that can be restored. Leases and users change without a revision.
   ///
-  /// @param addenda how many of the [addenda][Segment#isAddendum] to `revision` it includes
-  public record Point(long revision, int addenda) {
+  /// @param metadataSegments how many of the [metadata-only][Segment#isMetadataOnly] segments at
+  ///   `revision` it includes
+  public record Point(long revision, int metadataSegments) {
     @Override
     public String toString() {
-      return addenda == 0 ? Long.toString(revision) : revision + "+" + addenda;
+      return metadataSegments == 0 ? Long.toString(revision) : revision + "+" + metadataSegments;
     }
   }
 
@@ -281,16 +282,16 @@ public final class Timeline {
     return spans.isEmpty() ? 0 : spans.getLast().last().revision();
   }
 
-  /// Returns the point that has all addenda to a revision.
+  /// Returns the point that includes all metadata-only segments at a revision.
   public Point endOf(long revision) {
-    return new Point(revision, addendaTo(revision).size());
+    return new Point(revision, metadataSegmentsAt(revision).size());
   }
 
   /// Without segments, only further bases can record changes that have no revision.
-  List<? extends ArchiveObject> addendaTo(long revision) {
+  List<? extends ArchiveObject> metadataSegmentsAt(long revision) {
     return segments.isEmpty()
         ? basesAt(revision).stream().skip(1).toList()
-        : segments.stream().filter(it -> it.revision() == revision && it.isAddendum()).toList();
+        : segments.stream().filter(it -> it.revision() == revision && it.isMetadataOnly()).toList();
   }
 
   private List<Base> basesAt(long revision) {
@@ -315,13 +316,13 @@ public final class Timeline {
     if (revision < 1) {
       throw unreachable(revision);
     }
-    if (point.addenda() > end.addenda()) {
+    if (point.metadataSegments() > end.metadataSegments()) {
       throw new ArchiveException("%s has %s, but not %s".formatted(directory, end, point));
     }
     if (segments.isEmpty() && from == revision && !basesAt(revision).isEmpty()) {
-      return new Plan(this, basesAt(revision).get(point.addenda()), List.of(), point);
+      return new Plan(this, basesAt(revision).get(point.metadataSegments()), List.of(), point);
     }
-    // A base at the revision itself can contain addenda that the point excludes.
+    // A base at the revision itself can contain metadata changes that the point excludes.
     List<Base> candidates = new ArrayList<>();
     if (!point.equals(end)) {
       newestBase(Math.min(from, revision - 1)).ifPresent(candidates::add);
@@ -331,8 +332,9 @@ public final class Timeline {
           .forEach(candidates::add);
     }
     newestBase(from).ifPresent(candidates::add);
-    if (point.addenda() > 0 && !point.equals(end)) {
-      long excludedIndex = addendaTo(revision).get(point.addenda()).position().index();
+    if (point.metadataSegments() > 0 && !point.equals(end)) {
+      long excludedIndex =
+          metadataSegmentsAt(revision).get(point.metadataSegments()).position().index();
       candidates.removeIf(base -> base.position().index() >= excludedIndex);
       if (candidates.isEmpty()) {
         throw new ArchiveException("%s starts after %s".formatted(directory, point));
@@ -340,13 +342,14 @@ public final class Timeline {
     }
     for (Base base : candidates) {
       Optional<List<Segment>> chain = findChain(base, point);
-      if (chain.isPresent() || (base.revision() == revision && point.addenda() == 0)) {
+      if (chain.isPresent() || (base.revision() == revision && point.metadataSegments() == 0)) {
         return new Plan(this, base, chain.orElse(List.of()), point);
       }
     }
     // A base also has the history since its last compaction, which only reading it can show.
     return bases.stream()
-        .filter(base -> base.revision() > revision && from == revision && point.addenda() == 0)
+        .filter(
+            base -> base.revision() > revision && from == revision && point.metadataSegments() == 0)
         .findFirst()
         .map(base -> new Plan(this, base, List.of(), point))
         .orElseThrow(() -> unreachable(revision));
@@ -359,11 +362,13 @@ public final class Timeline {
   private Optional<List<Segment>> findChain(Base base, Point point) {
     long revision = point.revision();
     Stream<Segment> ends =
-        point.addenda() > 0 && addendaTo(revision).get(point.addenda() - 1) instanceof Segment last
+        point.metadataSegments() > 0
+                && metadataSegmentsAt(revision).get(point.metadataSegments() - 1)
+                    instanceof Segment last
             ? Stream.of(last)
             : Stream.concat(
                 segments.reversed().stream()
-                    .filter(it -> it.revision() == revision && !it.isAddendum()),
+                    .filter(it -> it.revision() == revision && !it.isMetadataOnly()),
                 segments.stream().filter(it -> it.after() < revision && revision < it.revision()));
     return ends.flatMap(end -> chainTo(end, base).stream()).findFirst();
   }

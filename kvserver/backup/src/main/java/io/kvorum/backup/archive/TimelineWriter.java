@@ -27,12 +27,12 @@ import java.util.concurrent.locks.LockSupport;
 /// A member's access to the timeline that it writes: it adds objects, and deletes those that have
 /// expired. Thread-safe.
 ///
-/// @param directory the timeline's
+/// @param directory the timeline's directory in the object store
 record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String directory) {
   private static final int MAX_HOST_CHARS = 48;
   private static final Duration MAX_PART_IDLE_TIME = Duration.ofMinutes(1);
 
-  /// Lists the bases, and the segments from the newest base on that they have reached.
+  /// Lists all bases, and the segments since the newest base that is followed by any.
   Timeline listRecent() throws IOException {
     List<Listed> listing = listBases();
     int baseCount = listing.size();

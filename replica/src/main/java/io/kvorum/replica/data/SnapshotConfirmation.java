@@ -12,15 +12,15 @@ import org.slf4j.LoggerFactory;
 ///
 /// A database is named after its snapshot's index, so only the confirmation needs a file. If that
 /// is lost, the member is a copy until it is confirmed again. Thread-safe.
-public final class WitnessStatus {
-  private static final Logger log = LoggerFactory.getLogger(WitnessStatus.class);
+public final class SnapshotConfirmation {
+  private static final Logger log = LoggerFactory.getLogger(SnapshotConfirmation.class);
   private static final String FILE = "confirmed-index";
 
   private final DataDirectory directory;
   private volatile long snapshotIndex;
   private volatile long confirmedIndex;
 
-  WitnessStatus(DataDirectory directory) throws IOException {
+  SnapshotConfirmation(DataDirectory directory) throws IOException {
     this.directory = directory;
     this.snapshotIndex = directory.snapshotIndex();
     this.confirmedIndex = read(directory.knownPeersDirectory().resolve(FILE));
