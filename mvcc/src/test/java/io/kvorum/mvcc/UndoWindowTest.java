@@ -138,7 +138,7 @@ class UndoWindowTest {
     store.put("a", "rotated");
     store.compact(3);
     store.defragment();
-    assertThat(filesContain(secret)).isTrue();
+    await().ignoreExceptions().until(() -> filesContain(secret)); // a listed file can vanish
 
     store.apply(batch -> batch.purge(3));
     store.defragment();
