@@ -48,7 +48,6 @@ nav:
   - Get started:
       - Introduction: index.md
       - get-started/quickstart.md
-      - get-started/operations-tour.md
   - Develop:
       - develop/etcd-clients.md
       - develop/java-client.md
