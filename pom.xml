@@ -40,8 +40,12 @@
     <module>client-core</module>
     <module>replica</module>
     <module>kvserver/backup</module>
-    <module>kvserver/console</module>
     <module>kvserver</module>
+    <module>features/adoption</module>
+    <module>features/archive</module>
+    <module>features/admin/console</module>
+    <module>features/admin</module>
+    <module>features/standby</module>
     <module>cli</module>
     <module>embedded/natives</module>
     <module>embedded</module>
@@ -58,7 +62,7 @@
     <module>benchmarks</module>
   </modules>
 
-  <!-- All dependency versions. docs/decisions/0005-libraries.md explains what each library is for. -->
+  <!-- All dependency versions. docs/decisions/0001-modules-and-libraries.md explains the runtime libraries. -->
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A placeholder, until the project has a public repository. See RELEASING.md. -->
@@ -249,6 +253,26 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-adoption</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-archive</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-standby</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -956,7 +980,7 @@
                     <ignored>io.opentelemetry:opentelemetry-exporter-sender-grpc-managed-channel</ignored>
                     <!-- The transport of the name resolver's tests and example, loaded by grpc-api. -->
                     <ignored>io.grpc:grpc-netty</ignored>
-                    <!-- Generates the benchmarks' certificates, through e2e. -->
+                    <!-- Generates certificates for the fixtures of other modules. -->
                     <ignored>io.netty:netty-pkitesting</ignored>
                     <!-- Loaded at run time by the credential chain for S3. -->
                     <ignored>software.amazon.awssdk:sts</ignored>

@@ -84,7 +84,7 @@ build() {
   shift 3
   say "building (once; later starts skip this) ..."
   unfinished="$root/target/build.unfinished"
-  for output in "$root"/*/target "$root"/*/*/target; do
+  for output in "$root"/*/target "$root"/*/*/target "$root"/*/*/*/target; do
     [ ! -e "$unfinished" ] || rm -rf "$output/classes" "$output/test-classes" "$output"/*.jar "$output/dist"
   done
   rm -rf "$root/$module/target/dist"

@@ -140,6 +140,9 @@
                   <artifact>io.kvorum:kvorum-proto</artifact>
                   <excludes>
                     <exclude>io/kvorum/proto/admin/**</exclude>
+                    <exclude>io/kvorum/proto/health/**</exclude>
+                    <exclude>io/kvorum/proto/membership/**</exclude>
+                    <exclude>io/kvorum/proto/standby/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -9,7 +9,7 @@ from mkdocs.structure.files import File
 
 ROOT = Path(__file__).parent.parent
 ROOT_PAGES = ["ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "RELEASING.md"]
-LOGO = ROOT / "kvserver/console/src/main/resources/io/kvorum/console/logo.svg"
+LOGO = ROOT / "features/admin/console/src/main/resources/io/kvorum/console/logo.svg"
 RELATIVE_LINK = re.compile(r"\[([^\[\]]*)\]\((?!\w+:)([^)#\s]+)(#[^)\s]*)?\)")
 LIST_AFTER_PARAGRAPH = re.compile(r"^((?![*\s]|\d+\. ).+|\*\*.+)\n(?=\* |1\. )", re.MULTILINE)
 

@@ -297,6 +297,41 @@
         </dependency>
         <dependency>
           <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-admin</artifactId>
+          <optional>true</optional>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-adoption</artifactId>
+          <optional>true</optional>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-archive</artifactId>
+          <optional>true</optional>
+          <!-- An embedded server archives only to directories, without encryption or compression. -->
+          <exclusions>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.exceptionfactory.jagged</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>com.github.luben</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-standby</artifactId>
+          <optional>true</optional>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
           <artifactId>kvorum-common</artifactId>
           <optional>true</optional>
         </dependency>

@@ -49,11 +49,6 @@
       <artifactId>kvorum-client-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-console</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
@@ -147,7 +142,7 @@
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-trace</artifactId>
     </dependency>
-    <!-- Exports traces only, and over gRPC, which avoids depending on OkHttp and Kotlin (decision 31). -->
+    <!-- Exports traces only, and over gRPC, which avoids depending on OkHttp and Kotlin (decision 12). -->
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>
@@ -212,10 +207,6 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.google.re2j</groupId>
-      <artifactId>re2j</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
       <scope>test</scope>
@@ -271,6 +262,17 @@
           <!-- These tests mostly wait, and no other module builds concurrently. -->
           <forkCount>3</forkCount>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

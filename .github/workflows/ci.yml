@@ -69,6 +69,6 @@ jobs:
           path: |
             ./**/target/surefire-reports
             ./**/target/failsafe-reports
-            kvserver/console/target/playwright-reports
+            features/admin/console/target/playwright-reports
             e2e/consumers/target/build/projects/build.log
             target/ci/*.tsv

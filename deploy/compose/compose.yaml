@@ -16,7 +16,7 @@ x-member: &member
     - --listen-metrics-urls=http://0.0.0.0:2381
     - --initial-cluster=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
     - --auto-replace # a member that has lost its volume replaces itself
-    - --formation-record=/var/lib/kvorum-formation/record # if all have lost theirs, they do not form an empty cluster
+    - --bootstrap-marker=/var/lib/kvorum-bootstrap/record # if all have lost theirs, they do not form an empty cluster
     # For continuous backups, add '/mnt/backups:/var/backups/kvorum' to each member's volumes. It must be writable by UID 2379.
     # For a bucket, use s3://BUCKET/PREFIX instead, and pass the AWS_… variables with `env_file`. See docs/operate/backup.md.
     # - --archive=/var/backups/kvorum
@@ -26,17 +26,17 @@ services:
     <<: *member
     command: [--name=n1, '--advertise-client-urls=http://n1:2379', '--initial-advertise-peer-urls=http://n1:2380']
     ports: ['127.0.0.1:2379:2379']
-    volumes: ['n1:/var/lib/kvorum', 'formation:/var/lib/kvorum-formation']
+    volumes: ['n1:/var/lib/kvorum', 'bootstrap:/var/lib/kvorum-bootstrap']
   n2:
     <<: *member
     command: [--name=n2, '--advertise-client-urls=http://n2:2379', '--initial-advertise-peer-urls=http://n2:2380']
     ports: ['127.0.0.1:22379:2379']
-    volumes: ['n2:/var/lib/kvorum', 'formation:/var/lib/kvorum-formation']
+    volumes: ['n2:/var/lib/kvorum', 'bootstrap:/var/lib/kvorum-bootstrap']
   n3:
     <<: *member
     command: [--name=n3, '--advertise-client-urls=http://n3:2379', '--initial-advertise-peer-urls=http://n3:2380']
     ports: ['127.0.0.1:32379:2379']
-    volumes: ['n3:/var/lib/kvorum', 'formation:/var/lib/kvorum-formation']
+    volumes: ['n3:/var/lib/kvorum', 'bootstrap:/var/lib/kvorum-bootstrap']
 
   prometheus:
     image: prom/prometheus:v3.5.0
@@ -57,4 +57,4 @@ services:
       - ../monitoring/grafana.yml:/etc/grafana/provisioning/dashboards/kvorum.yml:ro
       - ../monitoring/dashboard.json:/etc/grafana/dashboards/kvorum.json:ro
 
-volumes: {n1: , n2: , n3: , formation: , prometheus: }
+volumes: {n1: , n2: , n3: , bootstrap: , prometheus: }

@@ -11,7 +11,7 @@ x-member: &member
     - --listen-metrics-urls=http://0.0.0.0:2381 # without TLS, because the health check and Prometheus have no certificate
     - --initial-cluster=n1=https://n1:2380,n2=https://n2:2380,n3=https://n3:2380
     - --auto-replace
-    - --formation-record=/var/lib/kvorum-formation/record
+    - --bootstrap-marker=/var/lib/kvorum-bootstrap/record
     - --cert-file=/certificates/member.crt
     - --key-file=/certificates/member.key
     - --trusted-ca-file=/certificates/ca.crt

@@ -7,8 +7,8 @@ ARG BASE=debian:13-slim
 FROM ${BASE}
 
 COPY . /usr/lib/kvorum
-# A volume inherits the owner of its mount point. The second directory is for one that holds the --formation-record.
-RUN ln -s ../lib/kvorum/bin/kvorum /usr/bin/kvorum && install -d -o 2379 -g 2379 -m 700 /var/lib/kvorum /var/lib/kvorum-formation
+# A volume inherits the owner of its mount point. The second directory is for one that holds the --bootstrap-marker.
+RUN ln -s ../lib/kvorum/bin/kvorum /usr/bin/kvorum && install -d -o 2379 -g 2379 -m 700 /var/lib/kvorum /var/lib/kvorum-bootstrap
 
 # Without --data-dir, data is stored under the working directory. Nothing is written elsewhere, so the container's root file system
 # can be read-only.

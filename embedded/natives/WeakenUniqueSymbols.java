@@ -14,7 +14,7 @@ import java.nio.file.Path;
 ///
 /// glibc shares a unique symbol between all libraries in a process, even those that were loaded
 /// privately. RocksDB's include JNI method IDs and the block cache's callbacks, so our copy and the
-/// application's would call into each other (decision 52). The offsets are those of `Elf64_Ehdr`,
+/// application's would call into each other (decision 23). The offsets are those of `Elf64_Ehdr`,
 /// `Elf64_Shdr`, and `Elf64_Sym` in `man 5 elf`.
 public final class WeakenUniqueSymbols {
   private static final int ELF_MAGIC = 0x464c457f;

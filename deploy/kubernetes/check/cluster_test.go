@@ -21,7 +21,7 @@ const maxPods = 4
 
 // cluster stands in for Kubernetes, and runs the chart's unmodified scripts with the launcher in $KVORUM. A pod is a process with its
 // own loopback address, which a hosts file maps to its name. As with the headless service, names resolve whether or not a pod is
-// ready. The service for clients always routes to pod 0. The formation is never recorded, as if Helm had skipped the hooks.
+// ready. The service for clients always routes to pod 0. The bootstrap is never recorded, as if Helm had skipped the hooks.
 type cluster struct {
 	t         *testing.T
 	directory string

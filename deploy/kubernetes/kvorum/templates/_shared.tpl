@@ -17,7 +17,7 @@
 {{- end }}
 
 {{- /* The names of the ConfigMaps in records.yaml. */}}
-{{- define "kvorum.formationRecord" -}}
+{{- define "kvorum.bootstrapMarker" -}}
 {{ include "kvorum.name" . }}-formed
 {{- end }}
 

@@ -1,4 +1,4 @@
-{{- $records := list (include "kvorum.formationRecord" .) }}
+{{- $records := list (include "kvorum.bootstrapMarker" .) }}
 {{- if .Values.recovery.id }}
 {{- $records = append $records (include "kvorum.recoveryRecord" .) }}
 {{- end }}

@@ -84,7 +84,7 @@ spec:
               {{- if .Values.recovery.id }}
               value: "true"
               {{- else }}
-              valueFrom: {configMapKeyRef: {name: {{ include "kvorum.formationRecord" . }}, key: done, optional: true}}
+              valueFrom: {configMapKeyRef: {name: {{ include "kvorum.bootstrapMarker" . }}, key: done, optional: true}}
               {{- end }}
             {{- with $env }}{{ toYaml . | nindent 12 }}{{ end }}
           {{- with .Values.archive.credentialsSecret }}

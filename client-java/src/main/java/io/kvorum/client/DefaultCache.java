@@ -7,7 +7,7 @@ import io.grpc.SynchronizationContext;
 import io.kvorum.client.CacheSubscription.Change;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.Event;
 import java.lang.System.Logger.Level;
@@ -59,7 +59,7 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
     this.serial = new SynchronizationContext((thread, bug) -> fail(Failures.translate(bug)));
   }
 
-  Cache<K, V> start(KeyRange range, Duration timeout) {
+  Cache<K, V> start(RequestRange range, Duration timeout) {
     runtime.register(this);
     Reflector reflector = new Reflector(runtime, range, timeout, this, serial);
     termination.onEnd(

@@ -6,17 +6,17 @@ import com.google.protobuf.ByteString;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.ClientWatcher;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
 import io.kvorum.client.core.KeepAlive;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.Event;
@@ -153,7 +153,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
   /// @param knownRevision a new value is written only if the key has not changed since, so that a
   ///   request that arrives late cannot undo a later update
   private Txn writeAndRead(long knownRevision) {
-    KeyRange range = KeyRange.key(key);
+    RequestRange range = RequestRange.key(key);
     Txn write =
         pending != null
             ? Txn.when(Guard.modRevision(range, CompareResult.LESS, knownRevision + 1))
@@ -169,7 +169,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
   }
 
   private Guard isDetached() {
-    return Guard.lease(KeyRange.key(key), CompareResult.EQUAL, NO_LEASE);
+    return Guard.lease(RequestRange.key(key), CompareResult.EQUAL, NO_LEASE);
   }
 
   private void attempt(int failures) {
@@ -214,7 +214,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
     if (owned == null) {
       return CompletableFuture.completedFuture(true);
     }
-    KeyRange range = KeyRange.key(key);
+    RequestRange range = RequestRange.key(key);
     Guard isSameKey = Guard.createRevision(range, CompareResult.EQUAL, owned.getCreateRevision());
     return writer
         .kv()
@@ -240,7 +240,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
 
   private final class Attempt implements WatchObserver {
     private int failures;
-    private @Nullable Watcher watcher;
+    private @Nullable ClientWatcher watcher;
     private long seenRevision; // of the newest version, which the watch or the write has reported
     private boolean hasStartedWriting;
     private boolean abandoned;
@@ -250,7 +250,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
     }
 
     void watchKey() {
-      watcher = runtime.rpc().watch().watch(WatchSpec.of(KeyRange.key(key)), this, serial);
+      watcher = runtime.rpc().watch().watch(WatchSpec.of(RequestRange.key(key)), this, serial);
       then(watcher.created(), this::grantLease);
     }
 

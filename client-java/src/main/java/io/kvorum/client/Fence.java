@@ -2,8 +2,8 @@ package io.kvorum.client;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Op;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.ResponseOp;
@@ -21,7 +21,7 @@ record Fence(List<Guard> guards) {
 
   /// Returns a fence that also requires `permit`.
   Fence and(Permit permit) {
-    KeyRange key = KeyRange.key(ByteString.copyFrom(permit.key().toByteArray()));
+    RequestRange key = RequestRange.key(ByteString.copyFrom(permit.key().toByteArray()));
     List<Guard> all = new ArrayList<>(guards);
     all.add(Guard.createRevision(key, CompareResult.EQUAL, permit.fencingToken()));
     return new Fence(all);

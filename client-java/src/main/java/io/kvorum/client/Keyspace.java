@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import java.util.OptionalLong;
 
 /// Converts between an application's keys and values and the store's bytes. Its methods run codecs,
@@ -42,27 +42,27 @@ record Keyspace<K, V>(ByteString namespace, Codec<K> keys, Codec<V> values) {
     return namespace.concat(encode(keys, prefix, "key"));
   }
 
-  KeyRange keyRange(K key) {
-    return KeyRange.key(encodeKey(key));
+  RequestRange keyRange(K key) {
+    return RequestRange.key(encodeKey(key));
   }
 
   /// Returns the range of the keys that start with `prefix`.
-  KeyRange prefixRange(K prefix) {
-    return KeyRange.prefix(encodePrefix(prefix));
+  RequestRange prefixRange(K prefix) {
+    return RequestRange.prefix(encodePrefix(prefix));
   }
 
   /// Returns the range of the keys in `[from, to)`, avoiding the bounds that have a special meaning
   /// in the etcd API: the empty key and a single zero byte.
-  KeyRange range(K from, K to) {
+  RequestRange range(K from, K to) {
     ByteString start = encodePrefix(from);
     ByteString end = encodePrefix(to);
     if (start.isEmpty()) {
-      start = KeyRange.successor(start);
+      start = RequestRange.successor(start);
     }
     if (ByteString.unsignedLexicographicalComparator().compare(start, end) < 0) {
-      return KeyRange.between(start, end);
+      return RequestRange.between(start, end);
     }
-    return KeyRange.between(KeyRange.successor(start), KeyRange.successor(start));
+    return RequestRange.between(RequestRange.successor(start), RequestRange.successor(start));
   }
 
   ByteString encodeValue(V value) {

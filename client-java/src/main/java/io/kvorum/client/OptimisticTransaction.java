@@ -6,9 +6,9 @@ import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -110,7 +110,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
 
   private static Guard unchanged(ByteString key, RangeResponse read) {
     long modRevision = read.getKvsCount() == 0 ? 0 : read.getKvs(0).getModRevision();
-    return Guard.modRevision(KeyRange.key(key), CompareResult.EQUAL, modRevision);
+    return Guard.modRevision(RequestRange.key(key), CompareResult.EQUAL, modRevision);
   }
 
   /// Implements [KeyValueStore#update].
@@ -147,7 +147,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
 
   private RangeResponse read(ByteString key) {
     try {
-      RangeResponse response = reader.read(Get.of(KeyRange.key(key)).revision(revision));
+      RangeResponse response = reader.read(Get.of(RequestRange.key(key)).revision(revision));
       if (revision == 0) {
         revision = response.getHeader().getRevision();
       }
@@ -176,7 +176,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
   @Override
   public void delete(K key) {
     ByteString storedKey = encodeKey(key);
-    writes.put(storedKey, Delete.of(KeyRange.key(storedKey)));
+    writes.put(storedKey, Delete.of(RequestRange.key(storedKey)));
   }
 
   private ByteString encodeKey(K key) {

@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.ClientWatcher;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.KvClient;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -33,18 +33,18 @@ final class Reflector {
 
   private final ClientRuntime runtime;
   private final KvClient kv;
-  private final KeyRange range;
+  private final RequestRange range;
   private final DefaultCache<?, ?> cache;
   private final Executor serial;
 
   private int pageKeys = MAX_PAGE_KEYS;
   private int failures; // since the watch was last created
-  private @Nullable Watcher watcher;
+  private @Nullable ClientWatcher watcher;
   private boolean stopped;
 
   Reflector(
       ClientRuntime runtime,
-      KeyRange range,
+      RequestRange range,
       Duration timeout,
       DefaultCache<?, ?> cache,
       Executor serial) {

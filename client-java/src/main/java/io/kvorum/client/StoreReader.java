@@ -1,8 +1,8 @@
 package io.kvorum.client;
 
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.KvClient;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -39,7 +39,7 @@ record StoreReader<K, V>(
     return scanRange(keyspace.range(from, to));
   }
 
-  private Scan<K, V> scanRange(KeyRange range) {
+  private Scan<K, V> scanRange(RequestRange range) {
     return new PagedScan<>(this, options.apply(Get.of(range)), Long.MAX_VALUE);
   }
 

@@ -2,10 +2,10 @@ package io.kvorum.client;
 
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.KvClient;
 import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
@@ -32,7 +32,7 @@ record StoreWriter<K, V>(ClientRuntime runtime, KvClient kv, Keyspace<K, V> keys
 
   StoreCall<?, Boolean> putIfAbsent(K key, V value) {
     Put put = encode(key, value);
-    KeyRange range = KeyRange.key(put.request().getKey());
+    RequestRange range = RequestRange.key(put.request().getKey());
     return commit(Txn.when(Guard.createRevision(range, CompareResult.EQUAL, 0)).then(put));
   }
 
@@ -44,7 +44,7 @@ record StoreWriter<K, V>(ClientRuntime runtime, KvClient kv, Keyspace<K, V> keys
     return delete(keyspace.prefixRange(prefix), DeleteRangeResponse::getDeleted);
   }
 
-  private <T> StoreCall<?, T> delete(KeyRange range, Function<DeleteRangeResponse, T> decode) {
+  private <T> StoreCall<?, T> delete(RequestRange range, Function<DeleteRangeResponse, T> decode) {
     Delete delete = Delete.of(range);
     if (fence.isEmpty()) {
       return StoreCall.write(runtime, () -> kv.delete(delete), decode);

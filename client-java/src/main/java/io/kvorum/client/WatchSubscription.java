@@ -4,12 +4,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.ClientWatcher;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.proto.mvcc.Event;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -59,7 +59,7 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
         task -> {
           var unused = started.thenRunAsync(task, runtime.callbacks());
         };
-    Watcher watcher = runtime.rpc().watch().watch(spec, this, onceStarted);
+    ClientWatcher watcher = runtime.rpc().watch().watch(spec, this, onceStarted);
     termination.onEnd(failure -> watcher.close());
     try {
       seenRevision = runtime.await(watcher.created(), timeout, Outcome.NOT_APPLIED);
@@ -77,7 +77,7 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
   /// A watch starts at its member's revision, which can lag behind a write that another member has
   /// acknowledged. A linearizable read cannot. It reads a key that the watch has permission for.
   private long clusterRevision() {
-    Get get = Get.of(KeyRange.key(spec.request().getKey())).countOnly();
+    Get get = Get.of(RequestRange.key(spec.request().getKey())).countOnly();
     return runtime
         .await(runtime.rpc().kv().withTimeout(timeout).get(get), Outcome.NOT_APPLIED)
         .getHeader()

@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Remembers the device and inode behind some paths, so that a decision about one directory is not
-/// carried out on another that has since been mounted or moved there (decision 62). Immutable.
+/// carried out on another that has since been mounted or moved there (decision 20). Immutable.
 ///
 /// An inode number is stable and unique only while the file, or one below it, is open.
 public final class DirectoryPin {

@@ -1,6 +1,5 @@
 package io.kvorum.common;
 
-
 /// The free disk space that each kind of work must leave. A member stops if its log cannot grow, so
 /// any other work that fills a disk has to fail first.
 public final class DiskBudget {

@@ -10,8 +10,8 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/// Creates files and directories with owner-only permissions, regardless of the umask (decision
-/// 41). The mode is set at creation, so there is no window in which another user could open them.
+/// Creates files and directories with owner-only permissions, regardless of the umask (decision 7).
+/// The mode is set at creation, so there is no window in which another user could open them.
 ///
 /// On a file system without POSIX permissions, such as NTFS, they inherit their parent's access
 /// control list instead.

@@ -8,7 +8,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/// Creates all of the server's threads (decision 52). They are daemon threads, named after their
+/// Creates all of the server's threads (decision 23). They are daemon threads, named after their
 /// role, such as `apply`.
 ///
 /// A member that is started on a thread in a [member's group][#newGroup] keeps all its threads in
@@ -47,7 +47,7 @@ public final class Threads {
   }
 
   /// Makes `constructor` create all threads that descend from the calling one, so that a simulator
-  /// can schedule them (decision 63).
+  /// can schedule them (decision 24).
   public static void substitute(Constructor constructor) {
     SUBSTITUTE.set(constructor);
   }

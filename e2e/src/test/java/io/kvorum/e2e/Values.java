@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Generates values on both sides of the size at which they move to blob files (decision 48).
+/// Generates values on both sides of the size at which they move to blob files (decision 8).
 ///
 /// A short label determines every byte of its value, so tests can record and compare labels.
 public final class Values {

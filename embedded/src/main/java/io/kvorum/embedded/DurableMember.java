@@ -91,7 +91,7 @@ public interface DurableMember extends AutoCloseable {
     /// self, as with `--auto-replace`.
     ///
     /// Members that have [joined][#join] are not on the list. If they are down while all initial
-    /// members are empty, only the `formation-record` [setting][#set] prevents a second cluster.
+    /// members are empty, only the `bootstrap-marker` [setting][#set] prevents a second cluster.
     Builder initialMembers(Map<String, URI> peerUrls);
 
     /// Makes a new member join the cluster that serves clients at `endpoints`, whose members can be

@@ -35,7 +35,7 @@ public interface Kvorum extends AutoCloseable {
   ///
   /// @throws KvorumException if this Java version or platform is not supported
   static Builder builder() {
-    return ServerClassLoader.newBuilder("ClusterBuilder", Builder.class);
+    return ServerClassLoader.newBuilder("TemporaryClusterBuilder", Builder.class);
   }
 
   /// Returns the client URL of each of the [#members()], such as `http://127.0.0.1:40117`. The URLs

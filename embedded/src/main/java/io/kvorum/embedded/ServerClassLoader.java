@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Loads the server and its libraries from the nested jar. They share only the JDK and this package
-/// with the application (decision 52).
+/// with the application (decision 23).
 ///
 /// This package is compiled for Java 11, so that it can report that the JVM is too old.
 final class ServerClassLoader extends ClassLoader {

@@ -3,7 +3,7 @@
 /// [io.kvorum.embedded.DurableMember] is for production, and [io.kvorum.embedded.Kvorum] is a
 /// temporary cluster with faults. This package is the entire API, and it uses only JDK types. Its
 /// implementation, the server, and the server's libraries live in a private class loader (decision
-/// 52).
+/// 23).
 @NullMarked
 package io.kvorum.embedded;
 

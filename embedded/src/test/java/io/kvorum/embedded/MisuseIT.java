@@ -140,7 +140,7 @@ class MisuseIT {
   }
 
   @Test
-  void unclearFormation_started_isRejected() {
+  void unclearBootstrap_started_isRejected() {
     URI url = URI.create("http://127.0.0.1:2380");
     Map<String, URI> members = Map.of("kvorum", url);
 

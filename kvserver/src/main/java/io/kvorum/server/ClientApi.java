@@ -1,16 +1,16 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.MemberHost.CLOCK;
-import static io.kvorum.server.MemberThreads.SLOW_TICK_MILLIS;
-import static io.kvorum.server.MemberThreads.TICK_MILLIS;
-import static io.kvorum.server.config.Settings.BCRYPT_COST;
-import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
-import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
+import static io.kvorum.server.KvorumServer.CLOCK;
+import static io.kvorum.server.member.MemberThreads.SLOW_TICK_MILLIS;
+import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
+import static io.kvorum.server.member.config.Settings.BCRYPT_COST;
+import static io.kvorum.server.member.config.Settings.CLIENT_CERT_AUTH;
+import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.member.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.member.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.member.config.Settings.READ_MEMORY_BYTES;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
@@ -21,45 +21,44 @@ import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.read.LinearizableReads;
-import io.kvorum.server.admin.AdminService;
-import io.kvorum.server.admin.clients.ClientInspector;
-import io.kvorum.server.admin.doctor.Doctor;
-import io.kvorum.server.admin.doctor.HistorySourceMonitor;
-import io.kvorum.server.admin.inspect.StoreInspector;
-import io.kvorum.server.admission.ReadBudget;
-import io.kvorum.server.audit.AuditLog;
-import io.kvorum.server.auth.AuthService;
-import io.kvorum.server.cluster.ClusterService;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.kv.KvService;
-import io.kvorum.server.lease.LeaseService;
-import io.kvorum.server.lock.CoordinationServices;
-import io.kvorum.server.maintenance.MaintenanceService;
-import io.kvorum.server.metrics.ServerMetrics;
-import io.kvorum.server.net.ListenerSpec;
-import io.kvorum.server.rpc.AccessControl;
-import io.kvorum.server.rpc.ClientServices;
-import io.kvorum.server.rpc.KeySizeLimiter;
-import io.kvorum.server.rpc.ReadIndexBarrier;
-import io.kvorum.server.rpc.ReadinessInterceptor;
-import io.kvorum.server.rpc.ResponseHeaders;
-import io.kvorum.server.rpc.ServiceContext;
-import io.kvorum.server.rpc.WriteExecutor;
-import io.kvorum.server.standby.StandbyService;
-import io.kvorum.server.watch.WatchService;
+import io.kvorum.server.feature.MemberExtension;
+import io.kvorum.server.health.metrics.ServerMetrics;
+import io.kvorum.server.member.MemberThreads;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.pipeline.AccessControl;
+import io.kvorum.server.pipeline.ClientServices;
+import io.kvorum.server.pipeline.KeySizeLimiter;
+import io.kvorum.server.pipeline.ReadIndexBarrier;
+import io.kvorum.server.pipeline.ReadinessInterceptor;
+import io.kvorum.server.pipeline.ResponseHeaders;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.pipeline.WriteExecutor;
+import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.audit.AuditLog;
+import io.kvorum.server.service.auth.AuthService;
+import io.kvorum.server.service.cluster.ClusterService;
+import io.kvorum.server.service.kv.KvService;
+import io.kvorum.server.service.lease.LeaseService;
+import io.kvorum.server.service.lock.CoordinationServices;
+import io.kvorum.server.service.maintenance.MaintenanceService;
+import io.kvorum.server.service.watch.WatchService;
+import io.kvorum.server.transport.net.ListenerSpec;
 import java.io.IOException;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/// Assembles a [Member]'s gRPC services, and the pipeline through which their requests pass.
+/// Assembles a [LocalMember]'s gRPC services, and the pipeline through which their requests pass.
 final class ClientApi {
-  private final MemberComponents member;
-  private final ClusterServices cluster;
-  private final MemberHost host;
+  final ServiceContext context;
+  final WatchService watch;
+  final AuthService auth;
+  private final LocalMember member;
+  private final KvorumServer server;
+  private final ReadinessInterceptor readiness;
+  private final LinearizableReads.Barrier readIndex;
   private final MemberConfig config;
   private final ServerMetrics metrics;
   private final MvccStore store;
@@ -67,72 +66,56 @@ final class ClientApi {
   private final Replica replica;
   private final StorageQuota quota;
 
-  ClientApi(MemberComponents member, ClusterServices cluster) {
+  /// @throws IOException if the keys for auth tokens cannot be read
+  ClientApi(LocalMember member, ReadinessInterceptor readiness) throws IOException {
     this.member = member;
-    this.cluster = cluster;
-    this.host = member.host();
-    this.config = host.config;
-    this.metrics = host.metrics;
-    this.store = member.storage().store();
-    this.threads = member.threads();
-    this.replica = member.replica();
-    this.quota = member.quota();
+    this.server = member.server;
+    this.config = server.config;
+    this.metrics = server.metrics;
+    this.store = member.storage.store();
+    this.threads = member.threads;
+    this.replica = member.replica;
+    this.quota = member.quota;
+    this.readiness = readiness;
+    this.readIndex = readiness.guard(replica.reads()::whenReady);
+    TokenProvider tokens = AuthService.tokenProvider(config.tokens(), replica.applier().tokens());
+    this.context = buildRequestPipeline(tokens);
+    this.watch = WatchService.create(context, member.watches, config, threads.scheduler());
+    this.auth = new AuthService(context, tokens, config.get(BCRYPT_COST));
   }
 
-  /// Creates the services, and starts their periodic work. Must be called only once.
-  ListenerSpec.GrpcServices build(ReadinessInterceptor readiness, Optional<AuditLog> auditLog)
-      throws IOException {
+  /// Returns etcd's services and those of the features, and starts their periodic work. Must be
+  /// called only once.
+  ListenerSpec.GrpcServices bind(List<MemberExtension> extensions, Optional<AuditLog> auditLog) {
     RequestSizes sizes = config.requestSizes();
-    int maxTxnOps = config.get(MAX_TXN_OPS);
-    TokenProvider tokens = AuthService.tokenProvider(config.tokens(), replica.applier().tokens());
-    LinearizableReads.Barrier readIndex = readiness.guard(replica.reads()::whenReady);
-    ServiceContext context = buildRequestPipeline(tokens, readIndex);
-
-    var kv = new KvService(context, sizes, maxTxnOps, metrics.readRecorder());
-    var watch = WatchService.create(context, member.watches(), config, threads.scheduler());
+    var kv = new KvService(context, sizes, config.get(MAX_TXN_OPS), metrics.readRecorder());
     var leases =
         new LeaseService(
             context,
-            metrics.instrumentLeases(cluster.lessor),
+            metrics.requests().instrument(member.lessor),
             kv::sendWithLeaseKeys,
             grantPolicy(),
             config.requestTimeout());
     var members =
         new ClusterService(
-            context, cluster.validator, host.actions, () -> Instant.now().getEpochSecond());
+            context, member.validator, server.actions, () -> Instant.now().getEpochSecond());
     var maintenance =
         new MaintenanceService(
             context,
             config.get(ETCD_VERSION),
             replica.transfers(),
             threads.hashes(),
-            member.backups(),
+            member.backups,
             metrics.backupRecorder(),
             defragmentation());
-    var auth = new AuthService(context, tokens, config.get(BCRYPT_COST));
-    var standby = new StandbyService(context, cluster.standby);
-    var historySource =
-        new HistorySourceMonitor(store, quota.quotaBytes(), threads.pools().background());
-    var admin =
-        new AdminService(
-            new StoreInspector(
-                context, InstantSource.system(), cluster.monitor::hasClockDrift, sizes, maxTxnOps),
-            new ClientInspector(
-                context,
-                cluster.broadcaster,
-                host.load,
-                host.clients.budget()::connections,
-                watch,
-                new Random()),
-            new Doctor(context, auth, cluster.health, historySource, InstantSource.system()),
-            members,
-            standby);
 
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
-    services.addAll(CoordinationServices.create(context, kv, leases, member.watches()));
-    services.addAll(List.of(members, maintenance, auth, admin));
-    services.replaceAll(service -> () -> host.hooks.decorate(service.bindService()));
-    services.replaceAll(service -> () -> ServerInterceptors.intercept(service, standby, host.load));
+    services.addAll(CoordinationServices.create(context, kv, leases, member.watches));
+    services.addAll(List.of(members, members.membership(), maintenance, auth));
+    services.addAll(KvorumServer.collect(extensions, MemberExtension::services));
+    var interceptors = KvorumServer.collect(extensions, MemberExtension::interceptors);
+    services.replaceAll(service -> () -> server.hooks.decorate(service.bindService()));
+    services.replaceAll(service -> () -> ServerInterceptors.intercept(service, interceptors));
     var calls = new ClientServices(context, sizes, readIndex, metrics.calls(), auditLog);
 
     threads.scheduleAtFixedRate(TICK_MILLIS, now -> context.readBudget().tick());
@@ -140,19 +123,19 @@ final class ClientApi {
     threads.scheduleAtFixedRate(TICK_MILLIS, leases::tick);
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, now -> maintenance.tick());
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, quota::tick);
-    threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, now -> historySource.tick());
     threads.scheduleAtFixedRate(
         config.get(ELECTION_TIMEOUT).toMillis(), now -> calls.onElectionTimeout());
-    return calls.bind(services, host.tracing, readiness, host.tracers);
+    return calls.bind(services, server.tracing, readiness, server.tracers);
   }
 
-  private ServiceContext buildRequestPipeline(
-      TokenProvider tokens, LinearizableReads.Barrier readIndex) {
+  private ServiceContext buildRequestPipeline(TokenProvider tokens) {
     MemberId self = replica.self();
     var headers =
         new ResponseHeaders(
-            member.storage().identity().clusterId(), self, () -> replica.raft().status().term());
-    var reads = new ReadIndexBarrier(metrics.instrumentReads(readIndex), replica, host.loops);
+            member.storage.identity().clusterId(), self, () -> replica.raft().status().term());
+    var reads =
+        new ReadIndexBarrier(
+            metrics.requests().instrumentReads(readIndex), replica, server.clients.loops());
     var access = new AccessControl(store, tokens, config.get(CLIENT_CERT_AUTH), reads);
     WriteExecutor.Submitter submitter =
         WriteExecutor.pipeline(
@@ -165,16 +148,24 @@ final class ClientApi {
             replica::clusterState,
             config.requestTimeout(),
             CLOCK);
-    submitter = new KeySizeLimiter(metrics.instrumentWrites(submitter), config.get(MAX_KEY_BYTES));
-    if (host.tracing.isPresent()) {
-      submitter = host.tracing.get().instrument(submitter);
+    submitter =
+        new KeySizeLimiter(metrics.requests().instrument(submitter), config.get(MAX_KEY_BYTES));
+    if (server.tracing.isPresent()) {
+      submitter = server.tracing.get().instrument(submitter);
     }
     var writes =
         new WriteExecutor(
-            submitter, quota, headers, host.loops, self, access, cluster.diskGuard::rejectsGrowth);
+            submitter,
+            quota,
+            headers,
+            server.clients.loops(),
+            self,
+            access,
+            member.diskGuard::rejectsGrowth);
     var readBudget =
         new ReadBudget(ReadBudget.Limits.ofBytes(config.get(READ_MEMORY_BYTES)), CLOCK);
     return new ServiceContext(
+        server.rpcs,
         store,
         quota,
         replica,
@@ -185,7 +176,7 @@ final class ClientApi {
         writes,
         reads,
         readBudget,
-        host.loops,
+        server.clients.loops(),
         threads.pools(),
         CLOCK);
   }
@@ -206,11 +197,11 @@ final class ClientApi {
       return task;
     }
     return () -> {
-      host.clients.setServing(false);
+      server.clients.port().setServing(false);
       try {
         task.run();
       } finally {
-        host.clients.setServing(host.lifecycle.state().isServing());
+        server.clients.port().setServing(server.lifecycle.state().isServing());
       }
     };
   }

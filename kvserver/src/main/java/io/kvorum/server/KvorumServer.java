@@ -1,25 +1,51 @@
 package io.kvorum.server;
 
+import static io.kvorum.server.member.config.Settings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.member.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.member.config.Settings.SNAPSHOT_COUNT;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.kvorum.backup.archive.ArchiveProvider;
+import io.grpc.ServerStreamTracer;
 import io.kvorum.common.PortReservations;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.config.ConfigException;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.Setting;
-import io.kvorum.server.config.SettingValues;
-import io.kvorum.server.config.Settings;
+import io.kvorum.server.feature.Feature;
+import io.kvorum.server.feature.ServerExtension;
+import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.health.metrics.ServerMetrics;
+import io.kvorum.server.member.ClientEndpoint;
+import io.kvorum.server.member.MemberResources;
+import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.bootstrap.BootstrapGuard;
+import io.kvorum.server.member.config.ConfigException;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.lifecycle.Lifecycle;
+import io.kvorum.server.pipeline.ClientServices;
+import io.kvorum.server.pipeline.TracingInterceptor;
+import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.recovery.Supervisor;
+import io.kvorum.server.recovery.repair.StoreRepair;
+import io.kvorum.server.recovery.replacement.AutoReplace;
+import io.kvorum.server.transport.peer.PeerEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// A running Kvorum member, embedded in the current JVM.
@@ -37,12 +63,95 @@ import org.slf4j.LoggerFactory;
 ///
 /// Instances are thread-safe.
 public final class KvorumServer implements AutoCloseable {
-  private final MemberConfig config;
-  private final Supervisor supervisor;
+  private static final Logger log = LoggerFactory.getLogger(KvorumServer.class);
 
-  KvorumServer(MemberConfig config, Supervisor supervisor) {
-    this.config = config;
-    this.supervisor = supervisor;
+  static final LongSupplier CLOCK = System::nanoTime;
+
+  // These outlive a member, which is started again after a repair or a replacement.
+  final MemberConfig config;
+  final ServerHooks hooks;
+  final List<ServerExtension> extensions;
+  final RpcTable rpcs;
+  final List<DiagnosticCheck> diagnosticChecks;
+  final Lifecycle lifecycle = new Lifecycle();
+  final AutomaticActions actions = new AutomaticActions(CLOCK);
+  final ServerMetrics metrics;
+  final List<ServerStreamTracer.Factory> tracers;
+  final Optional<TracingInterceptor> tracing;
+  final PeerEndpoint peers;
+  final ClientEndpoint clients;
+  final BootstrapGuard bootstrapGuard;
+  final Optional<AutoReplace> autoReplace;
+  private final MemberResources resources;
+  private final Supervisor<LocalMember> supervisor;
+
+  /// Opens the listeners, and registers everything that must be closed with `resources`.
+  KvorumServer(Builder builder, MemberResources resources) throws IOException {
+    PortReservations ports = resources.add(new PortReservations());
+    this.resources = resources;
+    this.config = MemberConfig.of(builder.settings, url -> Builder.assignPort(url, ports));
+    this.hooks = builder.hooks;
+    this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
+    this.rpcs = new RpcTable(collect(builder.features, Feature::rpcs));
+    this.diagnosticChecks = collect(builder.features, Feature::diagnosticChecks);
+    logStart();
+
+    this.metrics = new ServerMetrics(config, lifecycle::state, actions, CLOCK);
+    var traffic = new ArrayList<>(collect(extensions, ServerExtension::tracers));
+    traffic.addFirst(metrics.trafficTracerFactory());
+    this.tracers = ClientServices.tracers(traffic);
+    this.tracing =
+        config.get(ENABLE_DISTRIBUTED_TRACING)
+            ? Optional.of(resources.add(TracingInterceptor.create(config)))
+            : Optional.empty();
+    this.peers = resources.add(new PeerEndpoint(config, hooks::onPeerChannel, metrics::register));
+    this.clients =
+        resources.add(
+            new ClientEndpoint(
+                config,
+                lifecycle,
+                metrics,
+                tracers,
+                executor -> collect(extensions, it -> it.sites(executor)),
+                hooks::onClientChannel));
+
+    this.bootstrapGuard =
+        new BootstrapGuard(config, collect(extensions, ServerExtension::bootstrapProbes));
+    this.autoReplace = AutoReplace.of(config, bootstrapGuard, peers, lifecycle, actions, CLOCK);
+    this.supervisor =
+        new Supervisor<>(
+            config,
+            lifecycle,
+            (owner, onOpened) -> LocalMember.start(this, owner, onOpened),
+            new StoreRepair(
+                config, this::logOptions, peers, lifecycle, actions, CLOCK, InstantSource.system()),
+            autoReplace,
+            builder.failureListener,
+            builder.removalListener);
+  }
+
+  /// Concatenates what each feature contributes.
+  static <F, T> List<T> collect(List<F> features, Function<F, List<T>> part) {
+    return features.stream().map(part).flatMap(List::stream).toList();
+  }
+
+  private void logStart() {
+    log.atInfo()
+        .addKeyValue("name", config.identity().name())
+        .addKeyValue("data-dir", config.identity().dataDirectory())
+        .addKeyValue("etcd-version", config.get(ETCD_VERSION))
+        .addKeyValue("snapshot-count", config.get(SNAPSHOT_COUNT))
+        .addKeyValue("snapshot-catchup-entries", config.get(SNAPSHOT_CATCHUP_ENTRIES))
+        .log("starting an etcd server");
+  }
+
+  LogOptions logOptions() {
+    return hooks.tune(LogOptions.defaults(CLOCK)).withSync(config.syncMode());
+  }
+
+  /// Returns the running member or, during a recovery, the closed one that preceded it.
+  LocalMember member() {
+    return supervisor.member();
   }
 
   /// Returns a builder with the same defaults as `kvorum server`: a single-member cluster that
@@ -58,17 +167,12 @@ public final class KvorumServer implements AutoCloseable {
 
   /// Returns the client listen URLs, sorted. Port 0 is replaced by the bound port.
   public List<URI> endpoints() {
-    return uris(config.listeners().clientUrls());
+    return config.listeners().clientUrls().stream().map(url -> URI.create(url.value())).toList();
   }
 
   /// Returns the first of the [#endpoints()].
   public URI endpoint() {
     return endpoints().getFirst();
-  }
-
-  /// Returns the peer listen URLs, sorted. Port 0 is replaced by the bound port.
-  public List<URI> peerEndpoints() {
-    return uris(config.listeners().peerUrls());
   }
 
   /// Returns the server-side request timeout: 5 seconds plus twice the election timeout. This is
@@ -79,7 +183,7 @@ public final class KvorumServer implements AutoCloseable {
 
   /// Returns direct access to the member. Intended for `kvorum-embedded`.
   public ServerAdmin admin() {
-    return new ServerAdmin(supervisor);
+    return new ServerAdmin(this);
   }
 
   /// Shuts the server down gracefully. It transfers leadership if it is the leader, stops accepting
@@ -94,11 +198,30 @@ public final class KvorumServer implements AutoCloseable {
   ///   released
   @Override
   public void close() {
-    supervisor.close();
+    stop(LocalMember::close);
   }
 
-  private static List<URI> uris(List<ListenUrl> urls) {
-    return urls.stream().map(url -> URI.create(url.value())).toList();
+  /// See [ServerAdmin#crash].
+  void crash() {
+    stop(
+        member -> {
+          // This comes first, so that no client sees the errors that the next steps cause.
+          clients.port().abort();
+          peers.stopListening();
+          member.crash();
+        });
+  }
+
+  private void stop(Consumer<LocalMember> action) {
+    String name = config.identity().name();
+    supervisor.stop(
+        member -> {
+          log.atInfo().addKeyValue("name", name).log("closing etcd server");
+          try (resources) {
+            action.accept(member);
+          }
+          log.atInfo().addKeyValue("name", name).log("closed etcd server");
+        });
   }
 
   /// Configures and starts a server.
@@ -111,16 +234,21 @@ public final class KvorumServer implements AutoCloseable {
   public static final class Builder {
     final SettingValues settings;
     private Consumer<Throwable> failureListener =
-        cause ->
-            LoggerFactory.getLogger(KvorumServer.class)
-                .error("the server has failed and must be closed", cause);
+        cause -> log.error("the server has failed and must be closed", cause);
     private Runnable removalListener = () -> {};
     private ServerHooks hooks = ServerHooks.NONE;
-    private ArchiveProvider archives = ArchiveProvider.BUILT_IN;
-    private Optional<WarmUpGate> warmUp = Optional.empty();
+    private List<Feature> features = List.of();
 
     private Builder(SettingValues settings) {
       this.settings = settings;
+    }
+
+    /// Sets the server's features, before any of their settings is [set][#set]. Default: none.
+    @CanIgnoreReturnValue
+    public Builder features(List<Feature> features) {
+      this.features = List.copyOf(features);
+      features.forEach(feature -> settings.define(feature.settings()));
+      return this;
     }
 
     /// Sets any flag of `kvorum server` (spec/operations.md §1), as in `set("election-timeout",
@@ -133,7 +261,9 @@ public final class KvorumServer implements AutoCloseable {
     ///   the process, as those for logging do
     @CanIgnoreReturnValue
     public Builder set(String name, String value) {
-      if (Settings.find(name)
+      if (settings
+          .table()
+          .find(name)
           .filter(it -> it.policy() instanceof Setting.Policy.ProgramOnly)
           .isPresent()) {
         throw new ConfigException("--" + name + " applies only to the kvorum program");
@@ -194,27 +324,6 @@ public final class KvorumServer implements AutoCloseable {
       return this;
     }
 
-    /// Adds kinds of `--archive`. Intended for the `kvorum` program. Default: only unencrypted
-    /// directories.
-    @CanIgnoreReturnValue
-    public Builder archives(ArchiveProvider provider) {
-      archives = requireNonNull(provider);
-      return this;
-    }
-
-    /// Sets a task that warms up the JVM. A restarted member runs it before it accepts clients,
-    /// provided that a quorum of other members serves them. Intended for the `kvorum` program.
-    /// Default: none.
-    ///
-    /// @param task gets a directory to create and delete. It must end promptly when interrupted,
-    ///   which happens as soon as the cluster needs this member
-    /// @param timeout after which the task is interrupted; zero disables it
-    @CanIgnoreReturnValue
-    public Builder warmUp(Consumer<Path> task, Duration timeout) {
-      warmUp = timeout.isPositive() ? Optional.of(new WarmUpGate(task, timeout)) : Optional.empty();
-      return this;
-    }
-
     /// Starts the server and blocks until it is serving clients. This requires a leader, so in a
     /// multi-member cluster it waits until a quorum is running: start the members concurrently.
     /// Interrupt the calling thread to abort.
@@ -225,18 +334,19 @@ public final class KvorumServer implements AutoCloseable {
     /// @throws StartupException if a port or the data directory is unusable, the cluster rejects
     ///   the member, or the calling thread is interrupted
     public KvorumServer start() throws StartupException {
-      PortReservations ports = new PortReservations();
+      var resources = new MemberResources(failure -> {}, () -> {});
       try {
-        MemberConfig config = MemberConfig.of(settings, url -> assignPort(url, ports), archives);
-        return new KvorumServer(
-            config,
-            Supervisor.start(config, ports, hooks, warmUp, failureListener, removalListener));
-      } catch (UncheckedIOException e) {
-        ports.close();
-        throw new StartupException(e);
+        var server = new KvorumServer(this, resources);
+        server.supervisor.start();
+        return server;
+      } catch (IOException | UncheckedIOException e) {
+        try (resources) {
+          throw new StartupException(e);
+        }
       } catch (Throwable e) {
-        ports.close();
-        throw e;
+        try (resources) {
+          throw e;
+        }
       }
     }
 

@@ -1,10 +1,10 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
-import static io.kvorum.server.config.Settings.PRE_VOTE;
-import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
+import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.member.config.Settings.HEARTBEAT_INTERVAL;
+import static io.kvorum.server.member.config.Settings.PRE_VOTE;
+import static io.kvorum.server.member.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.member.config.Settings.SNAPSHOT_COUNT;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
@@ -44,6 +44,7 @@ import io.kvorum.replica.membership.LeadershipTransferManager;
 import io.kvorum.replica.membership.MemberChangeProposer;
 import io.kvorum.replica.membership.MemberRemovalHandler;
 import io.kvorum.replica.membership.ReplacementValidator;
+import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalLimits;
 import io.kvorum.replica.proposal.ProposalTracker;
@@ -53,10 +54,14 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadLimits;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.MemberConfig.TokenKind;
-import io.kvorum.server.metrics.ServerMetrics;
-import io.kvorum.server.peer.PeerService;
+import io.kvorum.server.feature.MemberContext;
+import io.kvorum.server.health.metrics.ServerMetrics;
+import io.kvorum.server.member.MemberResources;
+import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.MemberConfig.TokenKind;
+import io.kvorum.server.member.lifecycle.LifecycleEvent;
+import io.kvorum.server.transport.peer.PeerService;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -82,8 +87,8 @@ import org.slf4j.LoggerFactory;
 /// LinearizableReads -------+-- peer transport <--> other members
 /// ```
 ///
-/// [Member] builds the services on top of it.
-final class Replica implements ServingState {
+/// [LocalMember] builds the services on top of it.
+final class Replica implements ServingState, MemberContext.ReplicatedLog {
   private static final Logger log = LoggerFactory.getLogger(Replica.class);
 
   /// Shorter delays are routine on a busy machine, even if the heartbeat interval is shorter still.
@@ -106,6 +111,7 @@ final class Replica implements ServingState {
   private final MemberRemovalHandler removalHandler;
   private final Consumer<Set<MemberId>> knownPeersListener;
   private final PeerService peers;
+  private final PeerBroadcaster broadcaster;
   private final ReplacementValidator replacementValidator;
   private final MemberChangeProposer memberChangeProposer;
   private final ChangeRouter changes;
@@ -127,18 +133,18 @@ final class Replica implements ServingState {
   /// @param watches delivers applied changes to watchers
   /// @throws StartupException if the log and the store are inconsistent
   Replica(
-      MemberHost host,
+      KvorumServer server,
       MemberStorage storage,
       WatchHub watches,
       LongSupplier nanoClock,
       MemberResources resources)
       throws StartupException {
     long bootEpoch = storage.identity().bootEpoch();
-    this.config = host.config;
+    this.config = server.config;
     this.storage = storage;
-    this.metrics = host.metrics;
+    this.metrics = server.metrics;
     this.resources = resources;
-    this.raft = createRaftNode(host.hooks.tune(raftOptions()), nanoClock);
+    this.raft = createRaftNode(server.hooks.tune(raftOptions()), nanoClock);
     this.watches = watches;
     this.proposalTracker =
         new ProposalTracker(
@@ -155,7 +161,7 @@ final class Replica implements ServingState {
                 proposalTracker,
                 new ApplyEventDispatcher(),
                 metrics.applyMetrics(),
-                host.hooks.tune(applyLimits()),
+                server.hooks.tune(applyLimits()),
                 nanoClock));
     this.appliedIndex = applier.appliedIndex();
     this.reads =
@@ -179,17 +185,18 @@ final class Replica implements ServingState {
             storage.store()::pendingWrite,
             config.get(HEARTBEAT_INTERVAL).multipliedBy(electionTimeoutTicks()));
     this.removalHandler = new MemberRemovalHandler(nanoClock, resources::notifyRemoved);
-    this.knownPeersListener = metrics.membershipListener(self());
+    this.knownPeersListener = metrics.member().membershipListener(self());
 
     this.peers =
         resources.add(
             new PeerService(
                 storage.identity(),
-                host.peers,
+                server.peers,
                 raft,
                 new ShutdownHandler(),
-                metrics.peerMetrics(self()),
+                metrics.member().peerMetrics(self()),
                 nanoClock));
+    this.broadcaster = new PeerBroadcaster(self(), peers.rpc(), this::clusterState);
     this.replacementValidator =
         new ReplacementValidator(
             raft::status, applier::clusterState, peers.connections(), config.get(ELECTION_TIMEOUT));
@@ -270,11 +277,13 @@ final class Replica implements ServingState {
     return disk;
   }
 
-  ProposalTracker proposals() {
+  @Override
+  public ProposalTracker proposals() {
     return proposalTracker;
   }
 
-  LinearizableReads reads() {
+  @Override
+  public LinearizableReads reads() {
     return reads;
   }
 
@@ -282,8 +291,8 @@ final class Replica implements ServingState {
     return applier;
   }
 
-  /// The alarms, members and version of the cluster, as of the last applied batch.
-  ClusterState clusterState() {
+  @Override
+  public ClusterState clusterState() {
     return applier.clusterState();
   }
 
@@ -297,11 +306,13 @@ final class Replica implements ServingState {
     return raft.status().leader().isPresent();
   }
 
-  TermHistory history() {
+  @Override
+  public TermHistory history() {
     return applier.history();
   }
 
-  boolean isLeader() {
+  @Override
+  public boolean isLeader() {
     return raft.status().role() == RoleKind.LEADER;
   }
 
@@ -313,6 +324,35 @@ final class Replica implements ServingState {
   @Override
   public boolean isDiskHung() {
     return disk.checkLiveness().isPresent();
+  }
+
+  @Override
+  public PeerBroadcaster broadcaster() {
+    return broadcaster;
+  }
+
+  /// Until a new member has applied its own attributes, its store says nothing about the cluster's
+  /// auth state: it is empty, or holds only the beginning of the log.
+  boolean hasEverCaughtUp() {
+    return clusterState().membership().getMembersList().stream()
+        .anyMatch(member -> member.getId() == self().value() && member.getClientUrlsCount() > 0);
+  }
+
+  LifecycleEvent.RaftProgress progress(long nowNanos) {
+    Set<MemberId> voters = voters();
+    long connected =
+        voters.stream()
+            .filter(id -> id.equals(self()) || peers.connections().uptime(id).isPresent())
+            .count();
+    return new LifecycleEvent.RaftProgress(
+        nowNanos,
+        config.get(ELECTION_TIMEOUT),
+        hasLeader(),
+        (int) connected,
+        voters.size(),
+        storage.store().appliedIndex(),
+        peers.rejections(voters),
+        peers.highestAppliedIndex());
   }
 
   PeerService peers() {

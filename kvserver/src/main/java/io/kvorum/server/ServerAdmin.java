@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /// In-process access to a member for `kvorum-embedded`, which bypasses the client port and
-/// authentication (decision 52). A standalone server never uses it.
+/// authentication (decision 23). A standalone server never uses it.
 ///
 /// Every future completes within about the [request timeout][KvorumServer#requestTimeout], on one
 /// of the member's threads, so dependent actions must not block. While the server repairs or
@@ -21,7 +21,7 @@ public final class ServerAdmin {
   /// A constant, because the read barrier keeps state for each executor that it sees.
   private static final Executor DIRECT = Runnable::run;
 
-  private final Supervisor supervisor;
+  private final KvorumServer server;
 
   /// A request failed because the member has no quorum, is overloaded, or has stopped.
   public static final class UnavailableException extends Exception {
@@ -32,12 +32,12 @@ public final class ServerAdmin {
     }
   }
 
-  ServerAdmin(Supervisor supervisor) {
-    this.supervisor = supervisor;
+  ServerAdmin(KvorumServer server) {
+    this.server = server;
   }
 
   private Replica replica() {
-    return supervisor.member().replica();
+    return server.member().replica;
   }
 
   /// Returns this member's ID, role, term, and leader.
@@ -104,6 +104,6 @@ public final class ServerAdmin {
   /// store. In all other respects, this method behaves like [KvorumServer#close], and only the
   /// first call to either has an effect.
   public void crash() {
-    supervisor.crash();
+    server.crash();
   }
 }

@@ -6,10 +6,9 @@ import io.kvorum.mvcc.watch.WatchLimits;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.replica.apply.ApplyLimits;
-import io.kvorum.server.standby.StandbyLimits;
 import io.netty.channel.Channel;
 
-/// The points at which `kvorum-embedded` (decision 52) and the simulator (decision 63) extend a
+/// The points at which `kvorum-embedded` (decision 23) and the simulator (decision 24) extend a
 /// server. A standalone server has no hooks.
 ///
 /// The channel hooks run on the connection's event loop before any data flows, and must not block.
@@ -47,10 +46,6 @@ public interface ServerHooks {
   }
 
   default ApplyLimits tune(ApplyLimits limits) {
-    return limits;
-  }
-
-  default StandbyLimits tune(StandbyLimits limits) {
     return limits;
   }
 

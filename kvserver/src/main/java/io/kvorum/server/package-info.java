@@ -1,10 +1,13 @@
-/// Kvorum as a library. Start at [io.kvorum.server.KvorumServer].
+/// Kvorum as a library. Start at [KvorumServer]. All subpackages are internal, even where their
+/// types are public, and may change in any release.
 ///
-/// The public types of this package are the entire API. All subpackages are internal, even where
-/// their types are public, and may change in any release.
+/// Four classes assemble a server:
 ///
-/// To read the implementation, start at `Member`, which assembles the components in order.
-/// `MemberHost` owns the listeners, and `Supervisor` starts and recovers the member behind them.
+/// - [KvorumServer] creates what outlives a member: the listeners, the metrics, and the
+///   `Supervisor`.
+/// - [LocalMember] opens the data directory, creates the background services, and runs the startup.
+/// - [Replica] connects Raft, the applier, and the peers.
+/// - [ClientApi] creates the gRPC services and their pipeline.
 @NullMarked
 package io.kvorum.server;
 

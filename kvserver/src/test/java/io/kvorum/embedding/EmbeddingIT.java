@@ -15,7 +15,7 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.StartupException;
+import io.kvorum.server.member.StartupException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.member.config.ConfigException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +40,10 @@ class KvorumServerIT {
 
       assertThat(server.endpoint().getPort()).isPositive();
       assertThat(self.getClientURLsList()).map(URI::create).isEqualTo(server.endpoints());
-      assertThat(self.getPeerURLsList()).map(URI::create).isEqualTo(server.peerEndpoints());
+      assertThat(self.getPeerURLsList())
+          .map(URI::create)
+          .singleElement()
+          .matches(url -> url.getPort() > 0);
     }
   }
 

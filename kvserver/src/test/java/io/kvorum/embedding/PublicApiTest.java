@@ -9,14 +9,15 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import io.kvorum.backup.archive.ArchiveProvider;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.ServerHooks;
-import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.feature.Feature;
+import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.config.SettingValues;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/// Checks the guarantees made to applications that embed the server (decision 46).
+/// Checks the guarantees made to applications that embed the server (decision 2).
 class PublicApiTest {
   private static final String API = "io.kvorum.server";
   private static final JavaClasses CLASSES =
@@ -24,7 +25,7 @@ class PublicApiTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages(API);
 
-  /// Only `kvorum-embedded` uses these types, and it hides them from applications (decision 52).
+  /// Only `kvorum-embedded` uses these types, and it hides them from applications (decision 23).
   private static final Predicate<JavaClass> EXTENSION_API =
       belongToAnyOf(ServerAdmin.class, ServerHooks.class);
 
@@ -43,7 +44,8 @@ class PublicApiTest {
                 type.isPrimitive()
                     || type.getName().startsWith("java.")
                     || isApi(type)
-                    || belongToAnyOf(SettingValues.class, ArchiveProvider.class).test(type));
+                    || belongToAnyOf(SettingValues.class, Feature.class, StartupException.class)
+                        .test(type));
   }
 
   @Test

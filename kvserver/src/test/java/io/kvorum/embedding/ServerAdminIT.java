@@ -9,7 +9,7 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.ServerAdmin;
-import io.kvorum.server.StartupException;
+import io.kvorum.server.member.StartupException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.kvorum.server;
 
 /// The protocol a test uses to call the client API.
-enum ApiProtocol {
+public enum ApiProtocol {
   GRPC,
   /// Through the gateway; see [JsonChannel].
   JSON

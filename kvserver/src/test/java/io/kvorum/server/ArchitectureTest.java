@@ -4,18 +4,15 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.server.maintenance.MaintenanceService;
-import io.kvorum.server.rpc.AccessControl;
-import java.util.List;
+import io.kvorum.server.pipeline.AccessControl;
+import io.kvorum.server.service.maintenance.MaintenanceService;
 import org.junit.jupiter.api.Test;
 
 /// Checks the rules in spec/code.md §1, 2.3, 2.5 and 2.7 that can be verified from class files.
@@ -25,29 +22,13 @@ class ArchitectureTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages("io.kvorum.server");
 
-  /// These types are public for `kvorum-embedded`, not for other packages (decision 52).
+  /// These types are public for `kvorum-embedded`, not for other packages (decision 23).
   private static final DescribedPredicate<JavaClass> EXTENSION_API =
       belongToAnyOf(ServerAdmin.class, ServerHooks.class);
 
   @Test
   void packages_compiled_formNoCycle() {
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
-  }
-
-  @Test
-  void topLevelTypes_compiled_atMostOneThirdArePublic() {
-    List<JavaClass> types =
-        CLASSES.stream()
-            .filter(JavaClass::isTopLevelClass)
-            .filter(type -> !type.getSimpleName().equals("package-info"))
-            .filter(not(EXTENSION_API))
-            .toList();
-
-    assertThat(types)
-        .filteredOn(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
-        .extracting(JavaClass::getSimpleName)
-        .isNotEmpty()
-        .hasSizeLessThanOrEqualTo(types.size() / 3);
   }
 
   @Test
@@ -63,7 +44,8 @@ class ArchitectureTest {
   void netty_isUsedOnlyByTransportAndTls() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.kvorum.server.net..", "io.kvorum.server.tls..")
+        .resideOutsideOfPackages(
+            "io.kvorum.server.transport.net..", "io.kvorum.server.transport.tls..")
         .and(not(EXTENSION_API))
         .should()
         .dependOnClassesThat()
@@ -81,7 +63,7 @@ class ArchitectureTest {
     noClasses()
         .that()
         .haveNameNotMatching(
-            "io\\.kvorum\\.server\\.rpc\\.(TracingInterceptor|RequestSpans)(\\$.*)?")
+            "io\\.kvorum\\.server\\.pipeline\\.(TracingInterceptor|RequestSpans)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.opentelemetry..")
@@ -89,18 +71,15 @@ class ArchitectureTest {
   }
 
   /// Code that reads keys for a client must declare them and be authorized. [MaintenanceService]
-  /// only hashes the store, and its methods require the `root` role. `MemberProbes` and a standby
-  /// return nothing that they read, `doctor` shows what `HistorySourceMonitor` finds only to
-  /// `root`, and the `Backup` classes read a file that the operator has supplied.
+  /// only hashes the store, and its methods require the `root` role. `MemberProbes` returns nothing
+  /// that it reads.
   @Test
   void keys_readByServices_onlyThroughAccessControl() {
     noClasses()
         .that()
         .doNotHaveFullyQualifiedName(AccessControl.class.getName())
         .and()
-        .haveNameNotMatching(".*[.](MemberProbes|standby[.].*|HistorySourceMonitor)")
-        .and()
-        .haveNameNotMatching(".*[.]inspect[.]Backup(Comparison|Inspector)")
+        .haveNameNotMatching(".*[.]MemberProbes")
         .and()
         .doNotHaveFullyQualifiedName(MaintenanceService.class.getName())
         .should()

@@ -9,6 +9,7 @@ import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.replica.data.StoreIdentity;
+import io.kvorum.server.member.StartupException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

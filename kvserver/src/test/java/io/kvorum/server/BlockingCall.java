@@ -13,13 +13,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /// A call of any type, driven one message at a time. Closing it cancels the call.
-final class BlockingCall<ReqT, RespT> extends ClientCall.Listener<RespT> implements AutoCloseable {
+public final class BlockingCall<ReqT, RespT> extends ClientCall.Listener<RespT>
+    implements AutoCloseable {
   private final ClientCall<ReqT, RespT> call;
   private final boolean sendsOneMessage;
   private final BlockingQueue<Optional<RespT>> responses = new LinkedBlockingQueue<>();
   private volatile Status closeStatus = Status.OK;
 
-  BlockingCall(Channel channel, MethodDescriptor<ReqT, RespT> method, Metadata headers) {
+  public BlockingCall(Channel channel, MethodDescriptor<ReqT, RespT> method, Metadata headers) {
     Metadata copy = new Metadata(); // the call mutates it
     copy.merge(headers);
     sendsOneMessage = method.getType().clientSendsOneMessage();
@@ -28,7 +29,7 @@ final class BlockingCall<ReqT, RespT> extends ClientCall.Listener<RespT> impleme
     call.request(Integer.MAX_VALUE); // no flow control
   }
 
-  void send(ReqT request) {
+  public void send(ReqT request) {
     call.sendMessage(request);
     if (sendsOneMessage) {
       call.halfClose();
@@ -36,12 +37,12 @@ final class BlockingCall<ReqT, RespT> extends ClientCall.Listener<RespT> impleme
   }
 
   /// Waits for the next response. Returns empty if the server closed the call instead.
-  Optional<RespT> next() throws InterruptedException {
+  public Optional<RespT> next() throws InterruptedException {
     return Objects.requireNonNull(responses.poll(60, TimeUnit.SECONDS), "no response");
   }
 
   /// Returns the status with which the server closed the call.
-  Status closeStatus() {
+  public Status closeStatus() {
     return closeStatus;
   }
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests what the divergence check and the scrub find (decision 59). Repair is disabled, so a
+/// Tests what the divergence check and the scrub find (decision 19). Repair is disabled, so a
 /// finding shows as an alarm or a failure.
 @Tag("slow")
 class DivergenceIT {

@@ -3,8 +3,8 @@ package io.kvorum.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.TestCa;
+import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.transport.tls.TestCa;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import java.nio.file.Path;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The Java client retries the handshake that makes a member switch TLS engines (decision 44).
+/// The Java client retries the handshake that makes a member switch TLS engines (decision 14).
 class Ed25519ClientIT {
   @Test
   void javaClient_onlyItsKeyIsEd25519_firstCallSucceeds(@TempDir Path directory) throws Exception {

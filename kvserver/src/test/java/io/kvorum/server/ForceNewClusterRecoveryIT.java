@@ -31,9 +31,10 @@ import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
-import io.kvorum.server.bootstrap.Bootstrapper;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.member.bootstrap.BootstrapGuard;
+import io.kvorum.server.member.bootstrap.Bootstrapper;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.lifecycle.Lifecycle;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -49,7 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests forcing a new cluster from one of three members whose log ends with entries that it does
-/// not know to be committed (decision 12).
+/// not know to be committed (decision 20).
 class ForceNewClusterRecoveryIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("acknowledged elsewhere");
   private static final MemberId LEADER = new MemberId(0x5ead);
@@ -104,7 +105,8 @@ class ForceNewClusterRecoveryIT {
             config,
             StoreOptions.defaults(),
             LogOptions.defaults(System::nanoTime),
-            new Lifecycle());
+            new Lifecycle(),
+            new BootstrapGuard(config, List.of()));
     try {
       storageAction.run(files);
     } finally {
@@ -145,14 +147,12 @@ class ForceNewClusterRecoveryIT {
 
   /// Starts the member, checks that it applied the put from [#writeUncommittedTail], and returns
   /// the cluster's member IDs.
-  private List<Long> membersServedBy(MemberConfig config) throws Exception {
+  private List<Long> membersServedBy(KvorumServer.Builder builder) throws Exception {
     List<Integer> exitCodes = new ArrayList<>();
     ManagedChannel channel =
         Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
-    try (MemberHost host = new MemberHost(config, ServerHooks.NONE, Optional.empty());
-        Member _ =
-            Member.start(
-                host, new MemberResources(_ -> exitCodes.add(1), () -> exitCodes.add(0)))) {
+    try (KvorumServer _ =
+        builder.onFailure(_ -> exitCodes.add(1)).onRemoval(() -> exitCodes.add(0)).start()) {
       assertThat(
               KVGrpc.newBlockingStub(channel)
                   .range(RangeRequest.newBuilder().setKey(KEY).build())
@@ -196,9 +196,11 @@ class ForceNewClusterRecoveryIT {
     List<Long> self = new ArrayList<>();
     open(config(), files -> self.add(files.self().value()));
 
-    assertThat(membersServedBy(forceNewClusterConfig())).isEqualTo(self);
-    assertThat(membersServedBy(forceNewClusterConfig())).as("forced again").isEqualTo(self);
-    assertThat(membersServedBy(config())).as("started normally").isEqualTo(self);
+    assertThat(membersServedBy(builder().set("force-new-cluster", "true"))).isEqualTo(self);
+    assertThat(membersServedBy(builder().set("force-new-cluster", "true")))
+        .as("forced again")
+        .isEqualTo(self);
+    assertThat(membersServedBy(builder())).as("started normally").isEqualTo(self);
   }
 
   @Test
@@ -207,7 +209,7 @@ class ForceNewClusterRecoveryIT {
     List<Long> self = new ArrayList<>();
     open(forceNewClusterConfig(), files -> self.add(files.self().value()));
 
-    assertThat(membersServedBy(config())).isEqualTo(self);
+    assertThat(membersServedBy(builder())).isEqualTo(self);
   }
 
   @Test
@@ -217,7 +219,7 @@ class ForceNewClusterRecoveryIT {
 
     try (ServerSocket old = new ServerSocket(oldPeerPort, 50, InetAddress.getLoopbackAddress())) {
       old.setSoTimeout(1);
-      assertThat(membersServedBy(config())).hasSize(1);
+      assertThat(membersServedBy(builder())).hasSize(1);
       assertThatThrownBy(old::accept).isInstanceOf(SocketTimeoutException.class);
     }
   }
@@ -234,7 +236,7 @@ class ForceNewClusterRecoveryIT {
         new HardState(new TermAndVote(2, Optional.of(LEADER)), 4),
         entry(4, EntryKind.CONFIGURATION, removal));
 
-    assertThat(membersServedBy(forceNewClusterConfig())).isEqualTo(self);
+    assertThat(membersServedBy(builder().set("force-new-cluster", "true"))).isEqualTo(self);
   }
 
   @Test

@@ -198,7 +198,7 @@ class GatewayIT {
     }
   }
 
-  /// The member never holds all events of such a revision in memory (decision 20).
+  /// The member never holds all events of such a revision in memory (decision 9).
   @Test
   void watcher_onLargeRevision_getsAllEventsInOneLine() throws Exception {
     TxnRequest.Builder txn = TxnRequest.newBuilder();

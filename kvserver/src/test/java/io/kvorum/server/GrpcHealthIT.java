@@ -25,6 +25,7 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.server.member.StartupException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

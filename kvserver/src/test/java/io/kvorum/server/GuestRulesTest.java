@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks that the server, including the modules that it builds on, is a good guest in another
-/// application's JVM and on any operating system (decision 52).
+/// application's JVM and on any operating system (decision 23).
 @Tag("slow")
 class GuestRulesTest {
   private static final JavaClasses CLASSES =
@@ -50,7 +50,7 @@ class GuestRulesTest {
         "io.netty.util.concurrent.DefaultThreadFactory.*");
   }
 
-  /// The simulator could not replace these (decision 63).
+  /// The simulator could not replace these (decision 24).
   @Test
   void filesClocksAndRandomness_areOnlyThoseThatCanBeSimulated() {
     assertNeverUsed(

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.client.core.ClusterClient;
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.proto.admin.Finding;
 import io.kvorum.proto.etcd.Member;
+import io.kvorum.proto.health.Finding;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

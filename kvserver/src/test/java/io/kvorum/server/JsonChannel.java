@@ -12,7 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
-import io.kvorum.server.api.RpcTable;
+import io.kvorum.server.pipeline.api.RpcTable;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -29,14 +29,16 @@ import org.jspecify.annotations.Nullable;
 
 /// A channel that sends gRPC calls as JSON through a member's gateway: a POST for unary calls and a
 /// WebSocket for streaming calls. Transparent to stubs.
-final class JsonChannel extends Channel implements AutoCloseable {
+public final class JsonChannel extends Channel implements AutoCloseable {
+  private final RpcTable rpcs;
   private final HttpClient client;
   private final String address;
   private final String schemeSuffix;
 
   /// @param address host and port
   /// @param schemeSuffix `s` if the port is encrypted, otherwise empty
-  JsonChannel(HttpClient client, String address, String schemeSuffix) {
+  public JsonChannel(RpcTable rpcs, HttpClient client, String address, String schemeSuffix) {
+    this.rpcs = rpcs;
     this.client = client;
     this.address = address;
     this.schemeSuffix = schemeSuffix;
@@ -73,10 +75,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
       this.method = method;
       this.executor = executor;
       this.target =
-          schemeSuffix
-              + "://"
-              + address
-              + RpcTable.row(method.getFullMethodName()).paths().getFirst();
+          schemeSuffix + "://" + address + rpcs.row(method.getFullMethodName()).paths().getFirst();
     }
 
     @Override

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.kvorum.server.member.MemberResources;
+import io.kvorum.server.member.StartupException;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -12,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -49,23 +50,23 @@ class MemberLifecycleIT {
     assertThat(member.exitCodes()).isEmpty();
   }
 
-  private AutoCloseable start() throws StartupException {
+  private AutoCloseable start() throws StartupException, IOException {
     return start(
         new MemberResources(_ -> member.exitCodes().add(1), () -> member.exitCodes().add(0)));
   }
 
-  private AutoCloseable start(MemberResources resources) throws StartupException {
-    MemberHost host =
-        new MemberHost(member.config(List.of(member)), ServerHooks.NONE, Optional.empty());
+  private AutoCloseable start(MemberResources resources) throws StartupException, IOException {
+    var listeners = new MemberResources(_ -> {}, () -> {});
+    var server = new KvorumServer(member.builder(List.of(member)), listeners);
     try {
-      Member started = Member.start(host, resources);
+      LocalMember started = LocalMember.start(server, resources, _ -> {});
       return () -> {
-        try (host) {
+        try (listeners) {
           started.close();
         }
       };
     } catch (StartupException | RuntimeException e) {
-      host.close();
+      listeners.close();
       throw e;
     }
   }
@@ -133,7 +134,7 @@ class MemberLifecycleIT {
     }
 
     @Override
-    <T extends AutoCloseable> T add(T component) {
+    public <T extends AutoCloseable> T add(T component) {
       components++;
       boolean isFaulty = components == faultyComponent;
       super.add(

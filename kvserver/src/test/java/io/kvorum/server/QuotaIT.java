@@ -6,9 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import io.kvorum.proto.admin.AdminGrpc;
-import io.kvorum.proto.admin.DoctorRequest;
-import io.kvorum.proto.admin.Finding;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.CompactionRequest;
@@ -27,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests what clients and operators see when a member exceeds its quota (decisions 22 and 56).
+/// Tests what clients and operators see when a member exceeds its quota (decision 11).
 class QuotaIT {
   private static final long QUOTA_BYTES = 4 << 20;
   private static final int VALUE_BYTES = 40_000;
@@ -91,36 +88,6 @@ class QuotaIT {
               .status(StatusRequest.getDefaultInstance());
       assertThat(status.getDbSize()).isLessThan(QUOTA_BYTES);
       assertThat(served.get("/health")).contains("ALARM NOSPACE");
-    }
-  }
-
-  @Test
-  void compactNearQuota_overwritesOfThreeTimesTheQuota_allSucceedAndAreReported() throws Exception {
-    try (RunningMember served =
-        new RunningMember(
-            directory,
-            builder ->
-                builder
-                    .set("quota-backend-bytes", String.valueOf(QUOTA_BYTES))
-                    .set("compact-near-quota", "true"))) {
-      KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
-
-      for (int i = 0; i < 3 * QUOTA_BYTES / VALUE_BYTES; i++) {
-        var _ = kv.put(PUT);
-      }
-
-      StatusResponse status =
-          MaintenanceGrpc.newBlockingStub(served.channel())
-              .status(StatusRequest.getDefaultInstance());
-      assertThat(status.getDbSize()).as("retained history").isGreaterThan(QUOTA_BYTES * 68 / 100);
-      assertThat(served.get("/metrics"))
-          .containsPattern("kvorum_automatic_actions_total\\{action=\"quota_compaction\"} [1-9]");
-      assertThat(
-              AdminGrpc.newBlockingStub(served.channel())
-                  .doctor(DoctorRequest.getDefaultInstance())
-                  .getFindingsList())
-          .extracting(Finding::getMessage)
-          .anyMatch(message -> message.startsWith("alone compacted the history up to revision"));
     }
   }
 

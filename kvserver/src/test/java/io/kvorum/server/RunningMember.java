@@ -17,6 +17,7 @@ import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.raft.RoleKind;
+import io.kvorum.server.pipeline.api.RpcTable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -53,12 +54,13 @@ public final class RunningMember implements AutoCloseable {
   private Thread starter;
 
   /// Starts a single-member cluster with an empty data directory.
-  RunningMember(Path directory) throws Exception {
+  public RunningMember(Path directory) throws Exception {
     this(directory, builder -> builder);
   }
 
   /// Starts a single-member cluster with an empty data directory and additional settings.
-  RunningMember(Path directory, UnaryOperator<KvorumServer.Builder> settings) throws Exception {
+  public RunningMember(Path directory, UnaryOperator<KvorumServer.Builder> settings)
+      throws Exception {
     this(List.of(EmbeddedMember.in(directory, "alone")), 0, settings);
     server();
   }
@@ -196,18 +198,18 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /// Returns the client address, `127.0.0.1:port`.
-  String endpoint() {
+  public String endpoint() {
     return "127.0.0.1:" + embedded.clientPort();
   }
 
-  Channel channel(ApiProtocol protocol) {
+  public Channel channel(ApiProtocol protocol) {
     return switch (protocol) {
       case GRPC -> channel;
-      case JSON -> new JsonChannel(http, endpoint(), "");
+      case JSON -> new JsonChannel(RpcTable.SERVER, http, endpoint(), "");
     };
   }
 
-  Socket connect() throws IOException {
+  public Socket connect() throws IOException {
     return new Socket(InetAddress.getLoopbackAddress(), embedded.clientPort());
   }
 
@@ -246,7 +248,7 @@ public final class RunningMember implements AutoCloseable {
   /// Posts JSON.
   ///
   /// @param headers alternating names and values
-  HttpResponse<String> post(String path, String json, String... headers)
+  public HttpResponse<String> post(String path, String json, String... headers)
       throws IOException, InterruptedException {
     HttpRequest.Builder request = request(path).POST(HttpRequest.BodyPublishers.ofString(json));
     return send(headers.length == 0 ? request : request.headers(headers));

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.coordination.LeaderObserver;
@@ -224,7 +224,7 @@ class SessionIT {
 
     CompletableFuture<LockHandle> queueLength = enqueue(one);
     assertThat(queueLength).isNotDone();
-    var _ = client.kv().delete(Delete.of(KeyRange.key("shared/somebody"))).join();
+    var _ = client.kv().delete(Delete.of(RequestRange.key("shared/somebody"))).join();
 
     assertThat(result(queueLength).isHeld()).isTrue();
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Puts a member's real volume in place after the member has started on another (decision 62).
+/// Puts a member's real volume in place after the member has started on another (decision 20).
 @Tag("slow")
 class VolumeSwapIT {
   @TempDir private Path directory;

@@ -21,11 +21,11 @@ final class ActiveLease {
 
   final LeaseTimerQueue.Slot expiryTimer = new LeaseTimerQueue.Slot(this);
   final LeaseTimerQueue.Slot checkpointTimer = new LeaseTimerQueue.Slot(this);
-  Lease lease;
+  GrantedLease lease;
   CheckpointState checkpointState;
   long deadlineNanos;
 
-  ActiveLease(Lease lease, long deadlineNanos) {
+  ActiveLease(GrantedLease lease, long deadlineNanos) {
     this.lease = lease;
     this.checkpointState =
         lease.hasCheckpoint() ? CheckpointState.CHECKPOINTED : CheckpointState.NONE;

@@ -50,7 +50,7 @@ public final class LeaseDeadlines {
     LeaseDeadlines deadlines = new LeaseDeadlines(limits);
     long base = saturatedAdd(nowNanos, limits.promotionGracePeriod().toNanos());
     List<ActiveLease> sorted = new ArrayList<>(leaseRegistry.size());
-    for (Lease lease : leaseRegistry.all()) {
+    for (GrantedLease lease : leaseRegistry.all()) {
       sorted.add(
           new ActiveLease(lease, saturatedAdd(base, lease.remainingMillis() * NANOS_PER_MILLI)));
     }
@@ -75,7 +75,7 @@ public final class LeaseDeadlines {
   }
 
   /// Starts tracking a newly granted lease.
-  public void onGranted(Lease lease, long nowNanos) {
+  public void onGranted(GrantedLease lease, long nowNanos) {
     ActiveLease activeLease = new ActiveLease(lease, saturatedAdd(nowNanos, ttlNanos(lease)));
     add(activeLease);
     checkpoints.schedule(
@@ -117,8 +117,8 @@ public final class LeaseDeadlines {
 
   /// Returns up to `max` expired leases, earliest first. A lease that is not revoked within the
   /// retry interval is returned again.
-  public List<Lease> pollExpired(long nowNanos, int max) {
-    List<Lease> expired = new ArrayList<>();
+  public List<GrantedLease> pollExpired(long nowNanos, int max) {
+    List<GrantedLease> expired = new ArrayList<>();
     for (ActiveLease lease : expiries.pollDue(nowNanos, max)) {
       expiries.schedule(
           lease.expiryTimer, saturatedAdd(nowNanos, limits.expiryRetryInterval().toNanos()));
@@ -145,7 +145,7 @@ public final class LeaseDeadlines {
   }
 
   /// Updates a lease whose checkpoint has changed.
-  public void onCheckpointChanged(Lease updatedLease) {
+  public void onCheckpointChanged(GrantedLease updatedLease) {
     ActiveLease lease = activeLeases.get(updatedLease.id());
     if (lease != null) {
       lease.lease = updatedLease;
@@ -202,7 +202,7 @@ public final class LeaseDeadlines {
     return Math.max(ttlNanos(lease.lease) / 2, checkpointInterval(lease));
   }
 
-  private static long ttlNanos(Lease lease) {
+  private static long ttlNanos(GrantedLease lease) {
     return lease.ttlSeconds() * NANOS_PER_SECOND;
   }
 

@@ -42,7 +42,7 @@ public record LeaseLimits(
   }
 
   /// Returns the checkpoint interval for a lease.
-  long checkpointIntervalNanos(Lease lease) {
+  long checkpointIntervalNanos(GrantedLease lease) {
     long intervalNanos = lease.ttlSeconds() * (1_000_000_000L / 10);
     return Math.clamp(
         intervalNanos, minCheckpointInterval.toNanos(), maxCheckpointInterval.toNanos());

@@ -11,10 +11,10 @@ import java.util.TreeMap;
 ///
 /// Confined to the `apply` thread.
 public final class LeaseRegistry {
-  private final NavigableMap<LeaseId, Lease> leases = new TreeMap<>();
+  private final NavigableMap<LeaseId, GrantedLease> leases = new TreeMap<>();
 
   /// Returns the lease with the given ID, if it exists.
-  public Optional<Lease> find(LeaseId id) {
+  public Optional<GrantedLease> find(LeaseId id) {
     return Optional.ofNullable(leases.get(id));
   }
 
@@ -24,33 +24,33 @@ public final class LeaseRegistry {
   }
 
   /// Adds a lease. Its ID must not be in use.
-  public void grant(Lease lease) {
-    Lease previous = leases.putIfAbsent(lease.id(), lease);
+  public void grant(GrantedLease lease) {
+    GrantedLease previous = leases.putIfAbsent(lease.id(), lease);
     if (previous != null) {
       throw new IllegalStateException("lease " + lease.id() + " already exists");
     }
   }
 
   /// Removes a lease and returns it, or empty if it does not exist.
-  public Optional<Lease> revoke(LeaseId id) {
+  public Optional<GrantedLease> revoke(LeaseId id) {
     return Optional.ofNullable(leases.remove(id));
   }
 
   /// Sets the remaining TTL of a lease. Returns the updated lease, or empty if no lease with that
   /// generation exists or the value is unchanged.
-  public Optional<Lease> setRemainingTtl(
+  public Optional<GrantedLease> setRemainingTtl(
       LeaseId id, LeaseGeneration generation, long remainingMillis) {
     return findWithGeneration(id, generation)
         .flatMap(lease -> replace(lease.withRemainingMillis(remainingMillis)));
   }
 
   /// Resets a lease to its full TTL. See [#setRemainingTtl] for the return value.
-  public Optional<Lease> clearRemainingTtl(LeaseId id, LeaseGeneration generation) {
+  public Optional<GrantedLease> clearRemainingTtl(LeaseId id, LeaseGeneration generation) {
     return findWithGeneration(id, generation).flatMap(lease -> replace(lease.withFullTtl()));
   }
 
   /// Returns a view of all leases, ordered by ID. It is valid until the next modification.
-  public Collection<Lease> all() {
+  public Collection<GrantedLease> all() {
     return Collections.unmodifiableCollection(leases.values());
   }
 
@@ -59,12 +59,12 @@ public final class LeaseRegistry {
     return leases.size();
   }
 
-  private Optional<Lease> findWithGeneration(LeaseId id, LeaseGeneration generation) {
+  private Optional<GrantedLease> findWithGeneration(LeaseId id, LeaseGeneration generation) {
     return find(id).filter(lease -> lease.generation().equals(generation));
   }
 
-  private Optional<Lease> replace(Lease lease) {
-    Lease previous = leases.put(lease.id(), lease);
+  private Optional<GrantedLease> replace(GrantedLease lease) {
+    GrantedLease previous = leases.put(lease.id(), lease);
     return lease.equals(previous) ? Optional.empty() : Optional.of(lease);
   }
 }

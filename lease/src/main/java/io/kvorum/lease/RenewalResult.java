@@ -3,15 +3,15 @@ package io.kvorum.lease;
 /// The result of a lease renewal, which determines how to respond to the keep-alive.
 public sealed interface RenewalResult {
   /// The lease was reset to its full TTL. Respond immediately.
-  record Renewed(Lease lease) implements RenewalResult {}
+  record Renewed(GrantedLease lease) implements RenewalResult {}
 
   /// The lease was reset to its full TTL, but the log still holds a shorter remaining TTL. Propose
   /// clearing it and respond once that is applied; otherwise a new leader could expire the lease
   /// before the TTL in the response has elapsed.
-  record ClearRequired(Lease lease) implements RenewalResult {}
+  record ClearRequired(GrantedLease lease) implements RenewalResult {}
 
   /// Like [ClearRequired], but a proposal to clear the checkpoint is already in flight.
-  record ClearPending(Lease lease) implements RenewalResult {}
+  record ClearPending(GrantedLease lease) implements RenewalResult {}
 
   /// The lease has expired and will be revoked. It can no longer be renewed.
   record Expired() implements RenewalResult {}

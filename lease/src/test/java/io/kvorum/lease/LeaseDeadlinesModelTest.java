@@ -60,7 +60,8 @@ class LeaseDeadlinesModelTest {
         return;
       }
       long ttlSeconds = random.nextLong(1, 21);
-      Lease lease = Lease.create(id, ttlSeconds, new LeaseGeneration(nextGeneration++));
+      GrantedLease lease =
+          GrantedLease.create(id, ttlSeconds, new LeaseGeneration(nextGeneration++));
       leaseRegistry.grant(lease);
       deadlines.onGranted(lease, nowNanos);
       model.put(id, nowNanos + ttlSeconds * NANOS_PER_SECOND);
@@ -94,7 +95,8 @@ class LeaseDeadlinesModelTest {
               expected.add(id);
             }
           });
-      List<LeaseId> expired = deadlines.pollExpired(nowNanos, IDS).stream().map(Lease::id).toList();
+      List<LeaseId> expired =
+          deadlines.pollExpired(nowNanos, IDS).stream().map(GrantedLease::id).toList();
       assertThat(expired).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(expected);
       expected.forEach(this::revoke);
     }
@@ -104,7 +106,7 @@ class LeaseDeadlinesModelTest {
         return;
       }
       deadlines = LeaseDeadlines.onPromotion(leaseRegistry, LIMITS, nowNanos);
-      for (Lease lease : leaseRegistry.all()) {
+      for (GrantedLease lease : leaseRegistry.all()) {
         model.put(lease.id(), nowNanos + (lease.ttlSeconds() + 1) * NANOS_PER_SECOND);
       }
     }

@@ -26,7 +26,7 @@ class LeaseDeadlinesTest {
 
   @Test
   void renewedLease_oldDeadlinePasses_expiresAtTheNewOne() {
-    Lease lease = grant(LEASE_7, 10, atSecond(0));
+    GrantedLease lease = grant(LEASE_7, 10, atSecond(0));
 
     assertThat(deadlines.renew(LEASE_7, atSecond(9))).isEqualTo(new RenewalResult.Renewed(lease));
 
@@ -36,9 +36,9 @@ class LeaseDeadlinesTest {
 
   @Test
   void grantedLease_expiresAtDeadlineAndNotBefore() {
-    Lease lease = grant(LEASE_7, 10, atSecond(3));
+    GrantedLease lease = grant(LEASE_7, 10, atSecond(3));
 
-    List<Lease> justBefore = deadlines.pollExpired(atSecond(13) - 1, 500);
+    List<GrantedLease> justBefore = deadlines.pollExpired(atSecond(13) - 1, 500);
 
     assertThat(justBefore).isEmpty();
     assertThat(deadlines.pollExpired(atSecond(13), 500)).containsExactly(lease);
@@ -55,7 +55,7 @@ class LeaseDeadlinesTest {
 
   @Test
   void expiredLease_notRevokedWithinRetryInterval_isReturnedAgain() {
-    Lease lease = grant(LEASE_7, 10, atSecond(0));
+    GrantedLease lease = grant(LEASE_7, 10, atSecond(0));
     deadlines.pollExpired(atSecond(10), 500);
 
     assertThat(deadlines.pollExpired(atSecond(16), 500)).isEmpty();
@@ -78,11 +78,11 @@ class LeaseDeadlinesTest {
     grant(LEASE_7, 10, atSecond(0));
     grant(LEASE_9, 5, atSecond(0));
 
-    List<Lease> first = deadlines.pollExpired(atSecond(30), 1);
+    List<GrantedLease> first = deadlines.pollExpired(atSecond(30), 1);
 
-    assertThat(first).extracting(Lease::id).containsExactly(LEASE_9);
+    assertThat(first).extracting(GrantedLease::id).containsExactly(LEASE_9);
     assertThat(deadlines.pollExpired(atSecond(30), 1))
-        .extracting(Lease::id)
+        .extracting(GrantedLease::id)
         .containsExactly(LEASE_7);
   }
 
@@ -97,7 +97,7 @@ class LeaseDeadlinesTest {
 
   @Test
   void maxTtl_granted_doesNotOverflow() {
-    grant(LEASE_7, Lease.MAX_TTL_SECONDS, Long.MAX_VALUE / 2);
+    grant(LEASE_7, GrantedLease.MAX_TTL_SECONDS, Long.MAX_VALUE / 2);
 
     assertThat(deadlines.pollExpired(Long.MAX_VALUE - 1, 500)).isEmpty();
     assertThat(deadlines.renew(LEASE_9, 1)).isEqualTo(new RenewalResult.NotFound());
@@ -115,7 +115,7 @@ class LeaseDeadlinesTest {
 
   @Test
   void leaseNeverRenewed_everyTenthOfItsTtl_remainingTtlIsProposed() {
-    Lease lease = grant(LEASE_7, 100, atSecond(0));
+    GrantedLease lease = grant(LEASE_7, 100, atSecond(0));
 
     assertThat(deadlines.pollCheckpoints(atSecond(9), 500)).isEmpty();
     assertThat(deadlines.pollCheckpoints(atSecond(10), 500))
@@ -138,7 +138,7 @@ class LeaseDeadlinesTest {
 
   @Test
   void remainingTtlProposed_renewal_mustClearItFirst() {
-    Lease lease = grant(LEASE_7, 100, atSecond(0));
+    GrantedLease lease = grant(LEASE_7, 100, atSecond(0));
     deadlines.pollCheckpoints(atSecond(10), 500);
 
     assertThat(deadlines.renew(LEASE_7, atSecond(11)))
@@ -151,7 +151,7 @@ class LeaseDeadlinesTest {
 
   @Test
   void indeterminateClear_appliedAfterNextRemainingTtl_isIgnored() {
-    Lease lease = grant(LEASE_7, 100, atSecond(0));
+    GrantedLease lease = grant(LEASE_7, 100, atSecond(0));
     deadlines.pollCheckpoints(atSecond(10), 500);
     deadlines.renew(LEASE_7, atSecond(11));
     deadlines.onClearFailed(LEASE_7);
@@ -206,15 +206,15 @@ class LeaseDeadlinesTest {
   void remainingTtlOfAnotherGeneration_isIgnored() {
     grant(LEASE_7, 100, atSecond(0));
 
-    Optional<Lease> changed =
+    Optional<GrantedLease> changed =
         leaseRegistry.setRemainingTtl(LEASE_7, new LeaseGeneration(106), 40_000);
 
     assertThat(changed).isEmpty();
     assertThat(leaseRegistry.find(LEASE_7).orElseThrow().hasCheckpoint()).isFalse();
   }
 
-  private Lease grant(LeaseId id, long ttlSeconds, long nowNanos) {
-    Lease lease = Lease.create(id, ttlSeconds, new LeaseGeneration(100 + id.value()));
+  private GrantedLease grant(LeaseId id, long ttlSeconds, long nowNanos) {
+    GrantedLease lease = GrantedLease.create(id, ttlSeconds, new LeaseGeneration(100 + id.value()));
     leaseRegistry.grant(lease);
     deadlines.onGranted(lease, nowNanos);
     return lease;

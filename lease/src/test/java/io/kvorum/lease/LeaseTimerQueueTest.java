@@ -55,7 +55,7 @@ class LeaseTimerQueueTest {
   }
 
   private static LeaseTimerQueue.Slot slot(long id) {
-    Lease lease = Lease.create(new LeaseId(id), 60, new LeaseGeneration(17));
+    GrantedLease lease = GrantedLease.create(new LeaseId(id), 60, new LeaseGeneration(17));
     return new ActiveLease(lease, 0).expiryTimer;
   }
 }

@@ -35,7 +35,7 @@ public final class BulkLoader {
 
   /// Restores a key-value that was live at the compacted revision, preserving its revisions and
   /// version. A later call for the same key overwrites it.
-  public void restore(KeyValue kv) {
+  public void restore(StoredKeyValue kv) {
     checkRestorable(kv.modRevision());
     commitIfFull();
     keyWriter.restore(kv);
@@ -62,11 +62,11 @@ public final class BulkLoader {
   ///
   /// @param revision the revision of the put, which must immediately follow that of the previous
   ///   change
-  public KeyValue put(Revision revision, ByteString key, ByteString value, long lease) {
+  public StoredKeyValue put(Revision revision, ByteString key, ByteString value, long lease) {
     commitIfFull();
     counters.currentRevision = revision.main();
     KeyWriter.Update update = keyWriter.put(key.toByteArray(), value, lease, revision);
-    return KeyValue.of(update.key(), update.newRecord(), value);
+    return StoredKeyValue.of(update.key(), update.newRecord(), value);
   }
 
   /// Replays a delete and returns whether the key was live.

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// @param keyValue the new key-value for a PUT; for a DELETE, only the key and mod revision are set
 /// @param previous the live key-value before this revision, even if the revision modifies the key
 ///   twice
-public record Change(Kind kind, KeyValue keyValue, Optional<KeyValue> previous) {
+public record Change(Kind kind, StoredKeyValue keyValue, Optional<StoredKeyValue> previous) {
   /// The event type.
   public enum Kind {
     PUT,
@@ -27,12 +27,12 @@ public record Change(Kind kind, KeyValue keyValue, Optional<KeyValue> previous) 
 
   /// Returns the change that wrote `record`, whose value is `value`.
   public static Change of(
-      byte[] key, StoredRecord record, ByteString value, Optional<KeyValue> previous) {
+      byte[] key, StoredRecord record, ByteString value, Optional<StoredKeyValue> previous) {
     return record.isLive()
-        ? new Change(Kind.PUT, KeyValue.of(key, record, value), previous)
+        ? new Change(Kind.PUT, StoredKeyValue.of(key, record, value), previous)
         : new Change(
             Kind.DELETE,
-            KeyValue.tombstone(UnsafeByteOperations.unsafeWrap(key), record.modRevision()),
+            StoredKeyValue.tombstone(UnsafeByteOperations.unsafeWrap(key), record.modRevision()),
             previous);
   }
 }

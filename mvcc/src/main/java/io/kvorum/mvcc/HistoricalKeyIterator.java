@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// column families in key order and resolves each key's version at that revision (spec/mvcc.md §5).
 ///
 /// A key present in both is live: its tombstone was spilled for a revision that is not part of this
-/// view (decision 19).
+/// view (decision 9).
 final class HistoricalKeyIterator implements LiveKeyIterator {
   private static final byte[] EMPTY_KEY = {};
 

@@ -20,11 +20,11 @@ sealed interface KeySpace permits CurrentKeySpace, HistoricalKeySpace {
 
   /// Returns the key-value for a record of this key space. Loads the value only if the projection
   /// includes it.
-  default KeyValue project(byte[] key, StoredRecord record, Projection projection) {
+  default StoredKeyValue project(byte[] key, StoredRecord record, Projection projection) {
     return switch (projection) {
-      case FULL -> KeyValue.load(view(), key, record);
-      case METADATA -> KeyValue.of(key, record, ByteString.EMPTY);
-      case KEYS_ONLY, COUNT_ONLY -> KeyValue.of(key, record, ByteString.EMPTY).keyOnly();
+      case FULL -> StoredKeyValue.load(view(), key, record);
+      case METADATA -> StoredKeyValue.of(key, record, ByteString.EMPTY);
+      case KEYS_ONLY, COUNT_ONLY -> StoredKeyValue.of(key, record, ByteString.EMPTY).keyOnly();
     };
   }
 }

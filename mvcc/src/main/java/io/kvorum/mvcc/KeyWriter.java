@@ -168,7 +168,7 @@ final class KeyWriter {
 
   /// Restores a key-value as it existed in the source store at the compacted revision (spec/mvcc.md
   /// §11.6).
-  void restore(KeyValue kv) {
+  void restore(StoredKeyValue kv) {
     byte[] key = kv.key().toByteArray();
     long modRevision = kv.modRevision();
     int subRevision = modRevision == counters.compactedRevision ? restoredEvents++ : 0;

@@ -221,7 +221,7 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Returns the size counted against the quota, which approximates etcd's size for the same data.
-  /// It is identical on all members at the same applied index (decision 22) and cheap enough to
+  /// It is identical on all members at the same applied index (decision 11) and cheap enough to
   /// check on every write. The minimum is 1, because clients treat 0 as unknown.
   public long sizeBytes() {
     return Math.max(1, publishedState.state().logicalBytes());

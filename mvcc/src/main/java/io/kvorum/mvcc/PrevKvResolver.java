@@ -38,7 +38,10 @@ final class PrevKvResolver {
   }
 
   /// Converts a result of [#resolve] to a key-value, loading a large value from `view`.
-  static Optional<KeyValue> load(StateView view, byte[] key, @Nullable StoredRecord previous) {
-    return previous == null ? Optional.empty() : Optional.of(KeyValue.load(view, key, previous));
+  static Optional<StoredKeyValue> load(
+      StateView view, byte[] key, @Nullable StoredRecord previous) {
+    return previous == null
+        ? Optional.empty()
+        : Optional.of(StoredKeyValue.load(view, key, previous));
   }
 }

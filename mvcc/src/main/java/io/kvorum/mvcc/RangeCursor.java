@@ -63,11 +63,11 @@ public final class RangeCursor {
 
   /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
   /// empty only if the cursor is exhausted.
-  public List<KeyValue> next(int maxRows, long maxBytes) {
+  public List<StoredKeyValue> next(int maxRows, long maxBytes) {
     return next(maxRows, maxBytes, query.projection() == Projection.FULL, this::project);
   }
 
-  private List<KeyValue> project(KeySpace keys, List<Row> rows) {
+  private List<StoredKeyValue> project(KeySpace keys, List<Row> rows) {
     if (query.projection() != Projection.FULL) {
       return rows.stream()
           .map(row -> keys.project(row.key(), row.record(), query.projection()))
@@ -75,9 +75,9 @@ public final class RangeCursor {
     }
     List<ByteString> values =
         ValueTable.getAll(keys.view(), rows.stream().map(Row::record).toList());
-    List<KeyValue> kvs = new ArrayList<>(rows.size());
+    List<StoredKeyValue> kvs = new ArrayList<>(rows.size());
     for (int i = 0; i < rows.size(); i++) {
-      kvs.add(KeyValue.of(rows.get(i).key(), rows.get(i).record(), values.get(i)));
+      kvs.add(StoredKeyValue.of(rows.get(i).key(), rows.get(i).record(), values.get(i)));
     }
     return kvs;
   }
@@ -85,7 +85,7 @@ public final class RangeCursor {
   /// A key-value whose value may not have been loaded.
   ///
   /// @param omittedBytes the size of the value if it was left out of `kv`, otherwise 0
-  public record Preview(KeyValue kv, int omittedBytes) {}
+  public record Preview(StoredKeyValue kv, int omittedBytes) {}
 
   /// Like [#next], but does not load large values. Use this to compute the size of a response.
   public List<Preview> nextPreview(int maxRows, long maxBytes) {

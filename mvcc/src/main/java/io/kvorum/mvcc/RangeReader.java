@@ -61,7 +61,7 @@ final class RangeReader {
   }
 
   private RangeResult readInKeyOrder() {
-    List<KeyValue> kvs = new ArrayList<>();
+    List<StoredKeyValue> kvs = new ArrayList<>();
     long scannedCount = 0;
     try (LiveKeyIterator rows = keys.iterator(query.range())) {
       while (rows.next()) {
@@ -85,8 +85,8 @@ final class RangeReader {
 
   /// Sorts during the scan, using a heap bounded by the limit.
   private RangeResult readSorted() {
-    Comparator<KeyValue> order = comparator();
-    PriorityQueue<KeyValue> heap = new PriorityQueue<>(order.reversed());
+    Comparator<StoredKeyValue> order = comparator();
+    PriorityQueue<StoredKeyValue> heap = new PriorityQueue<>(order.reversed());
     long matchCount = 0;
     long scannedCount = 0;
     boolean scannedAll = true;
@@ -108,7 +108,7 @@ final class RangeReader {
         }
       }
     }
-    KeyValue[] kvs = heap.toArray(KeyValue[]::new);
+    StoredKeyValue[] kvs = heap.toArray(StoredKeyValue[]::new);
     Arrays.sort(kvs, order);
     for (int i = 0; i < kvs.length; i++) {
       kvs[i] = finish(kvs[i]);
@@ -124,27 +124,27 @@ final class RangeReader {
   }
 
   /// Compares by the sort target, breaking ties by key so that all members return the same result.
-  private Comparator<KeyValue> comparator() {
-    Comparator<KeyValue> byTarget =
+  private Comparator<StoredKeyValue> comparator() {
+    Comparator<StoredKeyValue> byTarget =
         switch (query.target()) {
-          case KEY -> Comparator.comparing(KeyValue::key, KEY_ORDER);
-          case VERSION -> Comparator.comparingLong(KeyValue::version);
-          case CREATE -> Comparator.comparingLong(KeyValue::createRevision);
-          case MOD -> Comparator.comparingLong(KeyValue::modRevision);
-          case VALUE -> Comparator.comparing(KeyValue::value, KEY_ORDER);
+          case KEY -> Comparator.comparing(StoredKeyValue::key, KEY_ORDER);
+          case VERSION -> Comparator.comparingLong(StoredKeyValue::version);
+          case CREATE -> Comparator.comparingLong(StoredKeyValue::createRevision);
+          case MOD -> Comparator.comparingLong(StoredKeyValue::modRevision);
+          case VALUE -> Comparator.comparing(StoredKeyValue::value, KEY_ORDER);
         };
-    Comparator<KeyValue> primary =
+    Comparator<StoredKeyValue> primary =
         query.order() == SortOrder.DESCEND ? byTarget.reversed() : byTarget;
-    return primary.thenComparing(KeyValue::key, KEY_ORDER);
+    return primary.thenComparing(StoredKeyValue::key, KEY_ORDER);
   }
 
   /// Applies the projection, except that sorting by value needs the values until [#finish].
-  private KeyValue read(byte[] key, StoredRecord record) {
+  private StoredKeyValue read(byte[] key, StoredRecord record) {
     boolean sortsByValue = query.target() == SortTarget.VALUE;
     return keys.project(key, record, sortsByValue ? Projection.FULL : query.projection());
   }
 
-  private KeyValue finish(KeyValue kv) {
+  private StoredKeyValue finish(StoredKeyValue kv) {
     return query.projection() == Projection.FULL ? kv : kv.withoutValue();
   }
 }

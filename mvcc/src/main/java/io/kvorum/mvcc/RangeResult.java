@@ -6,7 +6,7 @@ import java.util.List;
 ///
 /// @param more whether the limit excluded keys that matched the filters
 /// @param count the number of live keys in the whole range, ignoring the limit and filters
-public record RangeResult(List<KeyValue> kvs, boolean more, long count) {
+public record RangeResult(List<StoredKeyValue> kvs, boolean more, long count) {
   public static final RangeResult EMPTY = new RangeResult(List.of(), false, 0);
 
   public RangeResult {

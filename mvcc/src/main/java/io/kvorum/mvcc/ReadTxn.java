@@ -135,7 +135,7 @@ public final class ReadTxn implements AutoCloseable {
         () -> new UsageCursor(currentKeys(CachePolicy.FILL), range).run(body));
   }
 
-  /// Returns the size that counts against the quota (decision 22).
+  /// Returns the size that counts against the quota (decision 11).
   public long sizeBytes() {
     return pinnedState.state().logicalBytes();
   }
@@ -143,17 +143,6 @@ public final class ReadTxn implements AutoCloseable {
   /// Returns the part of [#sizeBytes] that consists of replaced versions.
   public long historyBytes() {
     return pinnedState.state().historyBytes();
-  }
-
-  /// Returns the earliest revision at which a compaction frees at least `bytes`, which must be
-  /// between 1 and [#historyBytes]. Throws [RevisionOutOfRangeException] if a concurrent compaction
-  /// invalidates the search.
-  public long revisionThatFrees(long bytes) {
-    checkOpen();
-    Invariant.check(bytes > 0 && bytes <= historyBytes(), "cannot free %d bytes", bytes);
-    StateRecord state = pinnedState.state();
-    long target = state.compactedHistoryBytes() + bytes;
-    return firstRevisionReaching(target, state.compactedRevision() + 1, state.currentRevision());
   }
 
   /// Returns the earliest start at which the undo window takes at most `bytes`. Throws

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// A lock-free cache of recently written records, serialized into a ring buffer to avoid allocation
-/// and GC copying (decision 17). The `apply` thread is the only writer; any thread can read.
+/// and GC copying (decision 8). The `apply` thread is the only writer; any thread can read.
 ///
 /// A cache miss does not imply that the key is absent.
 final class RecordCache {

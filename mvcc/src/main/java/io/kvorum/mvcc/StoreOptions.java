@@ -11,7 +11,7 @@ import java.nio.file.Path;
 ///   drop its prefix and bounds replay on restart
 /// @param recordCacheBytes the heap size of the record cache, which avoids point lookups
 /// @param spillThresholdBytes the batch size above which rows are spilled to the database (decision
-///   19)
+///   9)
 /// @param nativeLibraryDirectory the directory to extract RocksDB's native library to
 /// @param targetBlockKeys the target number of keys per count block; part of the format, so only
 ///   tests override it

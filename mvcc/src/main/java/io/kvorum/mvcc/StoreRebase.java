@@ -50,14 +50,14 @@ public final class StoreRebase {
     RangeQuery query =
         RangeQuery.all(KeyRange.all().after(startAfter)).withProjection(Projection.METADATA);
     WriteTxn txn = batch.beginWrite();
-    List<KeyValue> keys = txn.cursor(query).next(maxKeys, MAX_EVICTED_KEY_BYTES);
+    List<StoredKeyValue> keys = txn.cursor(query).next(maxKeys, MAX_EVICTED_KEY_BYTES);
     txn.end();
     keys.forEach(kv -> view.keyWriter.evict(kv.key().toByteArray(), batch.currentRevision()));
     return keys.isEmpty() ? Optional.empty() : Optional.of(keys.getLast().key());
   }
 
   /// See [BulkLoader#restore].
-  public void restore(KeyValue kv) {
+  public void restore(StoredKeyValue kv) {
     checkRestorable(kv.modRevision());
     view.keyWriter.restore(kv);
   }

@@ -56,13 +56,13 @@ public final class StoredVersion {
   }
 
   /// Returns the key-value of a put, with an empty value.
-  public KeyValue metadata() {
-    return KeyValue.of(key, record, ByteString.EMPTY);
+  public StoredKeyValue metadata() {
+    return StoredKeyValue.of(key, record, ByteString.EMPTY);
   }
 
   /// Returns the key-value of a put.
-  public KeyValue load() {
-    return KeyValue.of(key, record, reader.loadValue(record));
+  public StoredKeyValue load() {
+    return StoredKeyValue.of(key, record, reader.loadValue(record));
   }
 
   /// Compares the values of two puts. Loads them only if they are different versions with the same

@@ -2,7 +2,7 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.StateRecord;
 
-/// The compacted history that this member keeps for the admin API (decision 68). It starts at the
+/// The compacted history that this member keeps for the admin API (decision 25). It starts at the
 /// *retained revision*, and ends at the compacted one. Thread-safe.
 public final class UndoWindow {
   private final MvccStore store;

@@ -64,7 +64,7 @@ public final class WriteTxn {
   }
 
   /// Returns a key's live key-value, including this transaction's own writes.
-  public Optional<KeyValue> get(ByteString key, Projection projection) {
+  public Optional<StoredKeyValue> get(ByteString key, Projection projection) {
     checkOpen();
     StoredRecord record = keyWriter.getLive(key);
     return record == null

@@ -86,9 +86,9 @@ class CheckpointInstallTest {
     ahead.put("a", "2");
     CompletableFuture<Void> closed = install();
 
-    List<KeyValue> before = old.range(RangeQuery.all(KeyRange.all()), 0).kvs();
+    List<StoredKeyValue> before = old.range(RangeQuery.all(KeyRange.all()), 0).kvs();
 
-    assertThat(before).extracting(KeyValue::value).containsExactly(bytes("1"), bytes("1"));
+    assertThat(before).extracting(StoredKeyValue::value).containsExactly(bytes("1"), bytes("1"));
     assertThat(closed).isNotDone();
     assertThat(behind.keyValues(0)).containsExactly("a=2", "b=1");
     old.close();
@@ -105,9 +105,9 @@ class CheckpointInstallTest {
     ahead.put("b", "2");
     install().join();
 
-    List<KeyValue> read = cursor.next(10, Long.MAX_VALUE);
+    List<StoredKeyValue> read = cursor.next(10, Long.MAX_VALUE);
 
-    assertThat(read).extracting(KeyValue::value).containsExactly(bytes("1"), bytes("1"));
+    assertThat(read).extracting(StoredKeyValue::value).containsExactly(bytes("1"), bytes("1"));
   }
 
   @Test
@@ -251,7 +251,7 @@ class CheckpointInstallTest {
       try (ReadTxn txn = behind.store().read()) {
         List<ByteString> values =
             txn.range(RangeQuery.all(KeyRange.all()), 0).kvs().stream()
-                .map(KeyValue::value)
+                .map(StoredKeyValue::value)
                 .toList();
         assertThat(values).hasSize(2);
         assertThat(values.getFirst()).isEqualTo(values.getLast());

@@ -61,7 +61,7 @@ class CheckpointReaderTest {
     }
 
     long compacted = model.compacted();
-    List<KeyValue> retained = new ArrayList<>();
+    List<StoredKeyValue> retained = new ArrayList<>();
     List<Version> changes = new ArrayList<>();
     if (compacted > 0) {
       retained.addAll(model.stateAt(compacted).values());

@@ -43,27 +43,6 @@ class CompactionTest {
   }
 
   @Test
-  void historyWithInsertsAndLargeRevisions_searched_yieldsTheEarliestRevisionThatFreesEnough() {
-    store.put("a", "1");
-    store.put("a", "2"); // revision 3 replaces a version of 50 bytes
-    store.put("b", "1");
-    store.put("c", "1");
-    store.write(txn -> txn.deleteRange(TestStore.range("b", "d"))); // and revision 6 two of them
-    store.put("a", "3");
-    store.put("d", "1");
-
-    try (ReadTxn txn = store.store().read()) {
-      assertThat(LongStream.of(1, 50, 51, 150, 151, 200).map(txn::revisionThatFrees))
-          .containsExactly(3L, 3L, 6L, 6L, 7L, 7L);
-    }
-    store.compact(3);
-    try (ReadTxn txn = store.store().read()) {
-      assertThat(LongStream.of(1, 100, 101).map(txn::revisionThatFrees))
-          .containsExactly(6L, 6L, 7L);
-    }
-  }
-
-  @Test
   void case2_compactionAtCurrentRevision_keepsCurrentRevisionAndItsEvents() {
     store.put("a", "1");
     store.put("a", "2");
@@ -75,7 +54,7 @@ class CompactionTest {
     assertThat(store.keyValues(3)).containsExactly("a=2");
     assertThat(store.history(3).changes()).hasSize(1);
     assertThat(store.history(3).changes().getFirst().changes().getFirst().previous())
-        .contains(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
+        .contains(new StoredKeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
   }
 
   @Test
@@ -87,7 +66,7 @@ class CompactionTest {
 
     assertThat(store.keyValues(3)).isEmpty();
     assertThat(store.history(3).changes().getFirst().changes().getFirst().previous())
-        .contains(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
+        .contains(new StoredKeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
     assertThat(RowDump.of(store.store(), ColumnFamily.DELETED)).hasSize(1);
 
     store.put("b", "2");
@@ -156,10 +135,10 @@ class CompactionTest {
     store.put("a", "3");
 
     assertThat(store.range(RangeQuery.all(single("a")), 0).kvs())
-        .containsExactly(new KeyValue(bytes("a"), bytes("3"), 2, 5, 3, 0));
+        .containsExactly(new StoredKeyValue(bytes("a"), bytes("3"), 2, 5, 3, 0));
     assertThat(store.keyValues(4)).containsExactly("a=2", "b=x");
     assertThat(store.history(5).changes().getFirst().changes().getFirst().previous())
-        .contains(new KeyValue(bytes("a"), bytes("2"), 2, 3, 2, 0));
+        .contains(new StoredKeyValue(bytes("a"), bytes("2"), 2, 3, 2, 0));
     // The row has n 1 and version 3, and was created 3 revisions ago.
     assertThat(RowDump.of(store.store(), ColumnFamily.LATEST)).contains("61=0105000300010333");
   }
@@ -174,7 +153,7 @@ class CompactionTest {
       store.compactPhysically();
 
       assertThat(pin.range(ALL_KEYS, 0).kvs())
-          .containsExactly(new KeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
+          .containsExactly(new StoredKeyValue(bytes("a"), bytes("1"), 2, 2, 1, 0));
       assertThatThrownBy(() -> pin.range(ALL_KEYS, 2))
           .isInstanceOf(RevisionOutOfRangeException.class)
           .hasMessageContaining("COMPACTED, compacted 4");

@@ -320,10 +320,10 @@ class EdgeCaseTest {
     }
 
     assertThat(store.range(ALL_KEYS, 0).kvs())
-        .extracting(KeyValue::key)
+        .extracting(StoredKeyValue::key)
         .containsExactly(zero, bytes("a"), bytes("ab"), ones);
     assertThat(store.range(ALL_KEYS, 4).kvs())
-        .extracting(KeyValue::key)
+        .extracting(StoredKeyValue::key)
         .containsExactly(bytes("a"), bytes("ab"), ones);
     RangeQuery empty = RangeQuery.all(KeyRange.of(bytes("a"), bytes("a")));
     assertThat(store.range(empty, 0)).isEqualTo(RangeResult.EMPTY);
@@ -335,8 +335,8 @@ class EdgeCaseTest {
     batch.removeLease(lease);
   }
 
-  private static KeyValue kv(String key, String value, long create, long mod, long version) {
-    return new KeyValue(bytes(key), bytes(value), create, mod, version, 0);
+  private static StoredKeyValue kv(String key, String value, long create, long mod, long version) {
+    return new StoredKeyValue(bytes(key), bytes(value), create, mod, version, 0);
   }
 
   private static void assertRejected(ThrowingCallable read, RevisionOutOfRangeException.Kind kind) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Crashes a store midway through a command that is too large for memory, and replays the command
-/// after restart (decision 19).
+/// after restart (decision 9).
 class LargeCommandCrashTest {
   private static final int KEYS = 3_000;
   private static final long LEASE_7 = 7;

@@ -63,7 +63,7 @@ class LargeValueTest {
 
     try (ReadTxn txn = store.store().read()) {
       assertThat(txn.cursor(all, 0).next(KEYS, 2 * VALUE_BYTES))
-          .extracting(KeyValue::value)
+          .extracting(StoredKeyValue::value)
           .containsExactly(value(0, 1), value(1, 1));
       assertThat(txn.cursor(all, 0).nextPreview(KEYS, VALUE_BYTES)).hasSize(KEYS);
       assertThat(txn.cursor(all.withProjection(Projection.KEYS_ONLY), 0).next(KEYS, VALUE_BYTES))
@@ -82,7 +82,7 @@ class LargeValueTest {
       store.defragment();
 
       assertThat(txn.range(RangeQuery.all(single("key/0")), 0).kvs())
-          .extracting(KeyValue::value)
+          .extracting(StoredKeyValue::value)
           .containsExactly(value(0, 1));
     }
   }
@@ -258,7 +258,7 @@ class LargeValueTest {
 
   private List<ByteString> values(long revision) {
     return store.range(RangeQuery.all(KeyRange.all()), revision).kvs().stream()
-        .map(KeyValue::value)
+        .map(StoredKeyValue::value)
         .toList();
   }
 

@@ -62,9 +62,9 @@ final class ModelRun implements AutoCloseable {
   /// revision that was readable when it opened.
   private record PinnedReader(
       ReadTxn txn,
-      NavigableMap<ByteString, KeyValue> state,
+      NavigableMap<ByteString, StoredKeyValue> state,
       long pastRevision,
-      NavigableMap<ByteString, KeyValue> pastState,
+      NavigableMap<ByteString, StoredKeyValue> pastState,
       List<ChangeSet> pastEvents) {}
 
   private record Expected(List<Object> responses, List<ChangeSet> changes) {}
@@ -160,7 +160,7 @@ final class ModelRun implements AutoCloseable {
     long oldest = Math.max(1, Math.max(txn.retainedRevision(), longerModel.compacted()));
     long revision =
         random.nextBoolean() ? oldest : random.nextLong(oldest, model.currentRevision() + 1);
-    Map<ByteString, KeyValue> state = new HashMap<>();
+    Map<ByteString, StoredKeyValue> state = new HashMap<>();
     for (Optional<ByteString> next = Optional.of(ByteString.EMPTY); next.isPresent(); ) {
       next =
           txn.versions()
@@ -310,7 +310,7 @@ final class ModelRun implements AutoCloseable {
     RangeQuery query = RangeQuery.all(script.range(random)).withLimit(random.nextInt(0, 12));
     RangeResult expected = model.read(query, revision);
     RangeCursor cursor = txn.cursor(query, revision);
-    List<KeyValue> kvs = new ArrayList<>();
+    List<StoredKeyValue> kvs = new ArrayList<>();
     while (!cursor.isExhausted()) {
       kvs.addAll(cursor.next(random.nextInt(1, 5), random.nextInt(1, 40)));
     }

@@ -65,7 +65,7 @@ class MvccStoreTest {
     assertThat(store.store().appliedIndex()).isEqualTo(2);
     assertThat(store.store().appliedTerm()).isEqualTo(3);
     assertThat(store.range(RangeQuery.all(single("a")), 0).kvs())
-        .containsExactly(new KeyValue(bytes("a"), bytes("2"), 2, 3, 2, 7));
+        .containsExactly(new StoredKeyValue(bytes("a"), bytes("2"), 2, 3, 2, 7));
   }
 
   @Test

@@ -27,7 +27,8 @@ final class NaiveStore {
   /// A change and its history cost (spec/mvcc.md §8).
   record Event(Change change, long cost, boolean replacedLargeValue) {}
 
-  private final NavigableMap<Long, NavigableMap<ByteString, KeyValue>> states = new TreeMap<>();
+  private final NavigableMap<Long, NavigableMap<ByteString, StoredKeyValue>> states =
+      new TreeMap<>();
   private final NavigableMap<Long, List<Event>> events = new TreeMap<>();
   private final NavigableMap<Long, RevisionMetadata> metadata = new TreeMap<>();
   private long currentRevision = 1;
@@ -108,8 +109,8 @@ final class NaiveStore {
 
   /// The changes of one entry.
   private final class Txn {
-    private final NavigableMap<ByteString, KeyValue> before = stateAt(currentRevision);
-    private final NavigableMap<ByteString, KeyValue> now = new TreeMap<>(before);
+    private final NavigableMap<ByteString, StoredKeyValue> before = stateAt(currentRevision);
+    private final NavigableMap<ByteString, StoredKeyValue> now = new TreeMap<>(before);
     private final List<Event> txnEvents = new ArrayList<>();
     private final long main = currentRevision + 1;
 
@@ -136,7 +137,7 @@ final class NaiveStore {
 
     void revoke(long lease, List<Object> results) {
       List<ByteString> attached = new ArrayList<>();
-      for (KeyValue kv : now.values()) {
+      for (StoredKeyValue kv : now.values()) {
         if (kv.lease() == lease) {
           attached.add(kv.key());
         }
@@ -148,24 +149,25 @@ final class NaiveStore {
       commit(results);
     }
 
-    private Optional<KeyValue> put(ByteString key, ByteString value, long lease) {
-      KeyValue old = now.get(key);
-      KeyValue next =
+    private Optional<StoredKeyValue> put(ByteString key, ByteString value, long lease) {
+      StoredKeyValue old = now.get(key);
+      StoredKeyValue next =
           old == null
-              ? new KeyValue(key, value, main, main, 1, lease)
-              : new KeyValue(key, value, old.createRevision(), main, old.version() + 1, lease);
+              ? new StoredKeyValue(key, value, main, main, 1, lease)
+              : new StoredKeyValue(
+                  key, value, old.createRevision(), main, old.version() + 1, lease);
       now.put(key, next);
       recordEvent(Change.Kind.PUT, next, old, next.version() == 1);
       return Optional.ofNullable(old);
     }
 
     private int delete(KeyRange range) {
-      List<KeyValue> deleted = new ArrayList<>();
-      for (KeyValue kv : List.copyOf(now.values())) {
+      List<StoredKeyValue> deleted = new ArrayList<>();
+      for (StoredKeyValue kv : List.copyOf(now.values())) {
         if (range.contains(kv.key())) {
           deleted.add(kv);
           now.remove(kv.key());
-          KeyValue bare = new KeyValue(kv.key(), ByteString.EMPTY, 0, main, 0, 0);
+          StoredKeyValue bare = new StoredKeyValue(kv.key(), ByteString.EMPTY, 0, main, 0, 0);
           recordEvent(Change.Kind.DELETE, bare, kv, false);
           latestDelete = main;
         }
@@ -174,8 +176,8 @@ final class NaiveStore {
     }
 
     private void recordEvent(
-        Change.Kind kind, KeyValue next, @Nullable KeyValue old, boolean creation) {
-      Optional<KeyValue> previous =
+        Change.Kind kind, StoredKeyValue next, @Nullable StoredKeyValue old, boolean creation) {
+      Optional<StoredKeyValue> previous =
           creation ? Optional.empty() : Optional.ofNullable(before.get(next.key()));
       long cost = old == null ? 0 : 48L + old.key().size() + old.value().size();
       txnEvents.add(new Event(new Change(kind, next, previous), cost, old != null && isLarge(old)));
@@ -194,7 +196,7 @@ final class NaiveStore {
     }
   }
 
-  NavigableMap<ByteString, KeyValue> stateAt(long revision) {
+  NavigableMap<ByteString, StoredKeyValue> stateAt(long revision) {
     return states.floorEntry(revision).getValue();
   }
 
@@ -202,9 +204,9 @@ final class NaiveStore {
     return evaluate(stateAt(revision), query);
   }
 
-  static RangeResult evaluate(NavigableMap<ByteString, KeyValue> state, RangeQuery query) {
-    List<KeyValue> alive = new ArrayList<>();
-    for (KeyValue kv : state.values()) {
+  static RangeResult evaluate(NavigableMap<ByteString, StoredKeyValue> state, RangeQuery query) {
+    List<StoredKeyValue> alive = new ArrayList<>();
+    for (StoredKeyValue kv : state.values()) {
       if (query.range().contains(kv.key())) {
         alive.add(kv);
       }
@@ -223,7 +225,7 @@ final class NaiveStore {
     if (query.order() == SortOrder.NONE && !filtered && alive.size() > limit) {
       alive = new ArrayList<>(alive.subList(0, (int) limit + 1));
     }
-    Comparator<KeyValue> order = comparator(query.target());
+    Comparator<StoredKeyValue> order = comparator(query.target());
     alive.sort(query.order() == SortOrder.DESCEND ? order.reversed() : order);
     boolean more = alive.size() > limit;
     if (more) {
@@ -232,7 +234,7 @@ final class NaiveStore {
     return new RangeResult(alive.stream().map(kv -> project(kv, query)).toList(), more, count);
   }
 
-  private static KeyValue project(KeyValue kv, RangeQuery query) {
+  private static StoredKeyValue project(StoredKeyValue kv, RangeQuery query) {
     if (query.projection() == Projection.FULL) {
       return kv;
     }
@@ -240,11 +242,11 @@ final class NaiveStore {
         query.projection() == Projection.METADATA || query.target() == SortTarget.VALUE
             ? kv.lease()
             : 0;
-    return new KeyValue(
+    return new StoredKeyValue(
         kv.key(), ByteString.EMPTY, kv.createRevision(), kv.modRevision(), kv.version(), lease);
   }
 
-  private static boolean matchesFilters(KeyValue kv, RangeQuery query) {
+  private static boolean matchesFilters(StoredKeyValue kv, RangeQuery query) {
     return within(kv.modRevision(), query.minModRevision(), query.maxModRevision())
         && within(kv.createRevision(), query.minCreateRevision(), query.maxCreateRevision());
   }
@@ -253,13 +255,13 @@ final class NaiveStore {
     return (min == 0 || revision >= min) && (max == 0 || revision <= max);
   }
 
-  private static Comparator<KeyValue> comparator(SortTarget target) {
+  private static Comparator<StoredKeyValue> comparator(SortTarget target) {
     return switch (target) {
-      case KEY -> Comparator.comparing(KeyValue::key, BYTES);
-      case VERSION -> Comparator.comparingLong(KeyValue::version);
-      case CREATE -> Comparator.comparingLong(KeyValue::createRevision);
-      case MOD -> Comparator.comparingLong(KeyValue::modRevision);
-      case VALUE -> Comparator.comparing(KeyValue::value, BYTES);
+      case KEY -> Comparator.comparing(StoredKeyValue::key, BYTES);
+      case VERSION -> Comparator.comparingLong(StoredKeyValue::version);
+      case CREATE -> Comparator.comparingLong(StoredKeyValue::createRevision);
+      case MOD -> Comparator.comparingLong(StoredKeyValue::modRevision);
+      case VALUE -> Comparator.comparing(StoredKeyValue::value, BYTES);
     };
   }
 
@@ -283,7 +285,7 @@ final class NaiveStore {
         + events.values().stream().flatMap(List::stream).filter(Event::replacedLargeValue).count();
   }
 
-  private static boolean isLarge(KeyValue kv) {
+  private static boolean isLarge(StoredKeyValue kv) {
     return kv.value().size() >= 2048;
   }
 
@@ -293,7 +295,7 @@ final class NaiveStore {
 
   long logicalBytes(int leases) {
     long live = 0;
-    for (KeyValue kv : stateAt(currentRevision).values()) {
+    for (StoredKeyValue kv : stateAt(currentRevision).values()) {
       live += 48 + kv.key().size() + kv.value().size();
     }
     return live + historyBytes + 32L * leases;
@@ -324,7 +326,7 @@ final class NaiveStore {
     return fold == 0 ? 1 : fold;
   }
 
-  private static long hash(KeyValue kv) {
+  private static long hash(StoredKeyValue kv) {
     return h64(
         out -> {
           out.writeByte(1);

@@ -25,7 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// Tests the ring buffer of recent records (decision 17).
+/// Tests the ring buffer of recent records (decision 8).
 class RecordCacheTest {
   private static final int CAPACITY = 1 << 14;
 

@@ -80,7 +80,7 @@ class RestoredStoreIT {
   }
 
   private static void replay(Change change, Revision at, BulkLoader load) {
-    KeyValue keyValue = change.keyValue();
+    StoredKeyValue keyValue = change.keyValue();
     switch (change.kind()) {
       case PUT ->
           assertThat(load.put(at, keyValue.key(), keyValue.value(), keyValue.lease()))
@@ -96,7 +96,7 @@ class RestoredStoreIT {
   }
 
   private static void replay(Change change, WriteTxn txn) {
-    KeyValue keyValue = change.keyValue();
+    StoredKeyValue keyValue = change.keyValue();
     switch (change.kind()) {
       case PUT -> txn.put(keyValue.key(), keyValue.value(), keyValue.lease());
       case DELETE -> txn.deleteRange(KeyRange.single(keyValue.key()));
@@ -157,7 +157,10 @@ class RestoredStoreIT {
 
   @Test
   void compactedRevisionWithoutEvents_watched_hasNoGap() {
-    load(directory, 40, load -> load.restore(new KeyValue(bytes("a"), bytes("1"), 7, 9, 3, 0)));
+    load(
+        directory,
+        40,
+        load -> load.restore(new StoredKeyValue(bytes("a"), bytes("1"), 7, 9, 3, 0)));
     try (TestStore store = TestStore.in(directory)) {
       store.put("a", "2");
 
@@ -165,22 +168,22 @@ class RestoredStoreIT {
       assertThat(store.keyValues(40)).containsExactly("a=1");
       assertThat(store.history(40).changes()).extracting(ChangeSet::revision).contains(40L, 41L);
       assertThat(store.range(RangeQuery.all(KeyRange.all()), 0).kvs())
-          .containsExactly(new KeyValue(bytes("a"), bytes("2"), 7, 41, 4, 0));
+          .containsExactly(new StoredKeyValue(bytes("a"), bytes("2"), 7, 41, 4, 0));
     }
   }
 
   @Test
   void versionsSurvivingCompaction_restored_areCountedOnce() {
-    List<KeyValue> versions = new ArrayList<>();
+    List<StoredKeyValue> versions = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
-      versions.add(new KeyValue(bytes("a"), bytes("v".repeat(i)), 2, 1 + i, i, 7));
+      versions.add(new StoredKeyValue(bytes("a"), bytes("v".repeat(i)), 2, 1 + i, i, 7));
     }
     load(
         directory,
         9,
         load -> {
           versions.forEach(load::restore);
-          load.restore(new KeyValue(bytes("b"), ByteString.EMPTY, 5, 5, 1, 7));
+          load.restore(new StoredKeyValue(bytes("b"), ByteString.EMPTY, 5, 5, 1, 7));
           load.restoreDelete(bytes("b"), 6);
         });
     try (TestStore store = TestStore.in(directory)) {

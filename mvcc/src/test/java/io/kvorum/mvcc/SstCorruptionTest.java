@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Flips a bit in SST files and checks that the store reports the corruption, whichever operation
-/// detects it (decision 41).
+/// detects it (decision 7).
 class SstCorruptionTest {
   private static final String VALUE = "this value gets damaged";
 

@@ -41,7 +41,10 @@ class StoreRebaseTest {
 
   private void restore(String key, String value, long revision) {
     store.apply(
-        batch -> batch.rebase().restore(new KeyValue(bytes(key), bytes(value), 2, revision, 1, 0)));
+        batch ->
+            batch
+                .rebase()
+                .restore(new StoredKeyValue(bytes(key), bytes(value), 2, revision, 1, 0)));
   }
 
   private boolean isRebasing() {
@@ -76,7 +79,7 @@ class StoreRebaseTest {
       restore("kept", LARGE, 2);
 
       assertThat(old.range(RangeQuery.all(TestStore.single("kept")), 0).kvs())
-          .map(KeyValue::value)
+          .map(StoredKeyValue::value)
           .containsExactly(bytes(LARGE));
     }
   }

@@ -94,8 +94,8 @@ class VersionReaderTest {
   @Test
   void restoredStore_scanChanges_omitsThePlaceholder() {
     BulkLoader loader = new BulkLoader(store.store(), 9);
-    loader.restore(new KeyValue(bytes("old"), bytes("1"), 4, 4, 1, 0));
-    loader.restore(new KeyValue(bytes("k"), bytes("2"), 5, 9, 3, 0));
+    loader.restore(new StoredKeyValue(bytes("old"), bytes("1"), 4, 4, 1, 0));
+    loader.restore(new StoredKeyValue(bytes("k"), bytes("2"), 5, 9, 3, 0));
     loader.delete(new Revision(10, 0), bytes("k"));
     loader.finish();
 

@@ -90,7 +90,7 @@ final class CommitTracker {
   ///
   /// A membership change is also held back until its commit is recorded on disk. Applying it
   /// responds to clients and stops removed members, so after a crash a member without that record
-  /// could wait forever to learn the commit from a removed member (decision 21).
+  /// could wait forever to learn the commit from a removed member (decision 16).
   ///
   /// @param durableCommit the commit index that this member would recover after a crash
   List<Entry> nextEntriesToApply(long durableIndex, long durableCommit) {

@@ -126,7 +126,7 @@ final class Elections {
   }
 
   /// Handles a report that the process of `peer` has exited. If `peer` is the leader, this member
-  /// campaigns early instead of waiting out the election timeout (decision 15). Requires pre-vote;
+  /// campaigns early instead of waiting out the election timeout (decision 6). Requires pre-vote;
   /// without it, a false report could depose a healthy leader.
   void onPeerDown(MemberId peer) {
     if (role instanceof Follower follower
@@ -138,7 +138,7 @@ final class Elections {
 
   /// Handles a new connection to `peer`. A member that has connected to a quorum since startup
   /// without hearing from a leader campaigns early instead of waiting out the election timeout
-  /// (decision 15).
+  /// (decision 6).
   void onPeerConnected(MemberId peer) {
     if (startupConnections != null
         && role instanceof Follower follower

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 /// A peer that has not yet learned that the removal was committed still counts the removed member
 /// as a voter. It may need that vote, or have no other source for the commit index. Once a peer
 /// knows about the commit, it rejects connections from the removed member, even after a crash
-/// (decision 21). The removed member therefore keeps running until a majority of the remaining
+/// (decision 16). The removed member therefore keeps running until a majority of the remaining
 /// voters have rejected it.
 public final class RemovalTracker {
   private final Set<MemberId> rejectedBy = new TreeSet<>();

@@ -121,7 +121,7 @@ final class WriteTracker {
 
   /// Returns the next command, or empty if there is nothing to write or too many commands are in
   /// flight. The term, vote, commit index and entries are written in one batch (raft-W4). A commit
-  /// index change alone triggers a write only if a membership change depends on it (decision 21).
+  /// index change alone triggers a write only if a membership change depends on it (decision 16).
   Optional<Persist> next(TermAndVote termAndVote, long commitIndex) {
     boolean hasUnwrittenConfigCommit = log.lastConfigurationUpTo(commitIndex) > writtenCommit;
     boolean isNeeded = isDirty(termAndVote) || hasUnwrittenConfigCommit || isProbeRequested;

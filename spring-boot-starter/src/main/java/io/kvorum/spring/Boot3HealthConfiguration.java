@@ -20,7 +20,7 @@ final class Boot3HealthConfiguration {
   HealthIndicator kvorumHealthIndicator(
       KvorumClient client,
       KvorumProperties properties,
-      Optional<LocalMember> member,
+      Optional<InstanceMember> member,
       Optional<LeaderElection> election) {
     HealthCheck check = new HealthCheck(client, properties.healthTimeout(), member, election);
     return () -> check.failure().map(Health::down).orElseGet(Health::up).build();

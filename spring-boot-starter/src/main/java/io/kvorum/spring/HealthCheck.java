@@ -14,13 +14,13 @@ import java.util.Optional;
 /// campaign must not have failed for good.
 final class HealthCheck {
   private final KeyValueReader<String, Bytes> store;
-  private final Optional<LocalMember> member;
+  private final Optional<InstanceMember> member;
   private final Optional<LeaderElection> election;
 
   HealthCheck(
       KvorumClient client,
       Duration timeout,
-      Optional<LocalMember> member,
+      Optional<InstanceMember> member,
       Optional<LeaderElection> election) {
     this.store = client.withTimeout(timeout).store(Codec.bytes());
     this.member = member;

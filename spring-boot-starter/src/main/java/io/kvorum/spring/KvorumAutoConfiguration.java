@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Role;
 /// The client connects in the background, so the application starts even if the cluster is down. It
 /// reports to the application's [CallListener] bean, if there is one.
 ///
-/// Depending on the properties, it also creates the [LocalMember] and the [LeaderElection].
+/// Depending on the properties, it also creates the [InstanceMember] and the [LeaderElection].
 @AutoConfiguration
 @EnableConfigurationProperties(KvorumProperties.class)
 @Import({IntegrationConfiguration.class, MetricsConfiguration.class})
@@ -35,8 +35,9 @@ public final class KvorumAutoConfiguration {
   @Lazy(false)
   @ConditionalOnMissingBean(KvorumConnectionDetails.class)
   @Conditional(OnLocalMemberCondition.class)
-  LocalMember kvorumLocalMember(KvorumProperties properties, ApplicationEventPublisher events) {
-    return new LocalMember(properties.localMember().orElseThrow(), properties.embedded(), events);
+  InstanceMember kvorumLocalMember(KvorumProperties properties, ApplicationEventPublisher events) {
+    return new InstanceMember(
+        properties.localMember().orElseThrow(), properties.embedded(), events);
   }
 
   /// @param unusedMember makes Spring start the member before the client, and close it afterward
@@ -45,7 +46,7 @@ public final class KvorumAutoConfiguration {
   KvorumConnectionDetails kvorumConnectionDetails(
       KvorumProperties properties,
       ObjectProvider<SslBundles> sslBundles,
-      Optional<LocalMember> unusedMember) {
+      Optional<InstanceMember> unusedMember) {
     return new PropertiesConnectionDetails(properties, sslBundles);
   }
 

@@ -28,7 +28,7 @@ final class MetricsConfiguration {
 
   @Bean
   MeterBinder kvorumGauges(
-      ObjectProvider<LeaderElection> elections, ObjectProvider<LocalMember> members) {
+      ObjectProvider<LeaderElection> elections, ObjectProvider<InstanceMember> members) {
     return registry -> {
       elections.ifAvailable(
           election ->

@@ -65,7 +65,7 @@ class EmbeddedClusterIT {
     }
     var d = start("d");
 
-    assertThat(d.getBeansOfType(LocalMember.class)).isEmpty();
+    assertThat(d.getBeansOfType(InstanceMember.class)).isEmpty();
     Lock onMember = a.getBean(LockRegistry.class).obtain("orders");
     Lock onClient = d.getBean(LockRegistry.class).obtain("orders");
     assertThat(onMember.tryLock()).isTrue();
@@ -82,7 +82,7 @@ class EmbeddedClusterIT {
     properties.add("kvorum.embedded.startup-timeout=2m");
     properties.add("kvorum.session-ttl=1h");
     try (var first = start("a")) {
-      assertThat(first.getBean(LocalMember.class).isRunning()).isTrue();
+      assertThat(first.getBean(InstanceMember.class).isRunning()).isTrue();
       first.getBean(KvorumClient.class).put("key", "value");
       assertThat(first.getBean(LockRegistry.class).obtain("orders").tryLock()).isTrue();
     }
@@ -114,7 +114,7 @@ class EmbeddedClusterIT {
 
     var availability = a.getBean(ApplicationAvailabilityBean.class);
     eventually(() -> availability.getState(LivenessState.class) == LivenessState.BROKEN);
-    assertThat(health(a).failure()).isEqualTo(a.getBean(LocalMember.class).failure());
+    assertThat(health(a).failure()).isEqualTo(a.getBean(InstanceMember.class).failure());
   }
 
   @Test
@@ -138,7 +138,7 @@ class EmbeddedClusterIT {
     return new HealthCheck(
         context.getBean(KvorumClient.class),
         Duration.ofSeconds(10),
-        Optional.of(context.getBean(LocalMember.class)),
+        Optional.of(context.getBean(InstanceMember.class)),
         Optional.empty());
   }
 

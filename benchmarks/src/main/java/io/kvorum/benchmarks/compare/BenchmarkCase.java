@@ -10,8 +10,8 @@ import java.util.Map;
 interface BenchmarkCase {
   String name();
 
-  /// The required ratios, in table order.
-  List<Threshold> thresholds();
+  /// The metrics to report as ratios, in table order.
+  List<BenchmarkMetric> ratios();
 
   /// Warms up a server by running the same workload before the measurement.
   default void warmUp(Cluster cluster, Duration duration)

@@ -36,8 +36,6 @@ enum BenchmarkMetric {
   FAILED_KEEP_ALIVES("% of keep-alives failed", false),
   GREEDY_THROUGHPUT("greedy operations per second", true),
   GREEDY_ERRORS("greedy errors", false),
-  ADDED_CPU("µs of server CPU per operation added by auth", false),
-  ADDED_MEMORY("MiB added", false),
   RESIDENT("MiB resident", false),
   SECONDS("seconds until ready", false),
   START_CPU("s of CPU until ready", false),

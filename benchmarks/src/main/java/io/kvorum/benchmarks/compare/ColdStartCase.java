@@ -18,14 +18,14 @@ import java.util.Map;
 /// Measures the first 30 seconds of a single member that starts with an empty data directory and is
 /// put under load immediately.
 record ColdStartCase(
-    String name, Workload workload, int connections, int inFlight, List<Threshold> thresholds)
+    String name, Workload workload, int connections, int inFlight, List<BenchmarkMetric> ratios)
     implements BenchmarkCase {
   private static final Duration FIRST_PHASE = Duration.ofSeconds(10);
   private static final Duration SECOND_PHASE = Duration.ofSeconds(20);
 
   ColdStartCase(
-      String name, Workload workload, int connections, int inFlight, Threshold... thresholds) {
-    this(name, workload, connections, inFlight, List.of(thresholds));
+      String name, Workload workload, int connections, int inFlight, BenchmarkMetric... ratios) {
+    this(name, workload, connections, inFlight, List.of(ratios));
   }
 
   /// Warms up only the load generator. The member under test must be cold.

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -27,59 +28,22 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /// Starts etcd and Kvorum and runs the same workloads against each in turn, while the other is
-/// idle. Writes a table of ratios, a plot and the raw results.
+/// idle. Writes a table of ratios and the raw results.
 @Command(
     name = "benchmarks/compare",
-    description = "Compares Kvorum with etcd, case by case, and writes tables and a plot.",
+    description = "Compares Kvorum with etcd, case by case, and writes the results.",
     sortOptions = false)
 public final class Compare implements Callable<Integer> {
-
-  @Option(
-      names = "--members",
-      defaultValue = "1",
-      description = "members per cluster: 1 or 3 (${DEFAULT-VALUE})")
-  private int members;
+  @Parameters(
+      paramLabel = "SUITE",
+      description = "one of ${COMPLETION-CANDIDATES}; see benchmarks/README.md")
+  private Suite suite = Suite.LOADS;
 
   /// Additional flags for all servers. Long runs exceed the default quota of 2 GiB.
   private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=34359738368"));
-
-  @Option(
-      names = "--day",
-      description = "measure three members at ordinary load and in a rolling restart")
-  private boolean day;
-
-  @Option(names = "--overload", description = "measure three members at twice their capacity")
-  private boolean overload;
-
-  @Option(names = "--nodes", description = "find the largest Kubernetes cluster for one member")
-  private boolean nodes;
-
-  @Option(
-      names = "--loads",
-      description = "measure the pods, large, bulk, small and kubernetes loads")
-  private boolean loads;
-
-  @Option(names = "--slow-disk", description = "measure reads beside writes when syncs take 20 ms")
-  private boolean slowDisk;
-
-  @Option(names = "--cold", description = "measure the first 30 s after a cold start")
-  private boolean cold;
-
-  @Option(names = "--tls", description = "measure one member with and without client TLS")
-  private boolean tls;
-
-  @Option(names = "--auth", description = "measure one member with and without auth")
-  private boolean auth;
-
-  @Option(
-      names = "--neighbors",
-      description = "measure the latency of a well-behaved client alongside greedy ones")
-  private boolean neighbors;
-
-  @Option(names = "--values", description = "measure puts and reads with values of up to 8 KiB")
-  private boolean values;
 
   @Option(
       names = "--etcd",
@@ -110,39 +74,31 @@ public final class Compare implements Callable<Integer> {
 
   /// A set of cases, with its defaults. Each run measures one suite.
   private enum Suite {
-    ONE_MEMBER("--members 1", "compare-1", 1, 5, 5, 20),
-    THREE_MEMBERS("--members 3", "compare-3", 3, 5, 5, 20),
-    DAY("--day", "compare-day", 3, 3, 20, 180),
-    OVERLOAD("--overload", "compare-overload", 3, 3, 20, 60),
-    NODES("--nodes", "compare-nodes", 1, 1, 900, 0),
-    LOADS("--loads", "compare-loads", 1, 5, 10, 10),
-    SLOW_DISK("--slow-disk", "compare-slow-disk", 1, 5, 5, 20),
-    COLD("--cold", "cold", 1, 5, 5, 20),
-    TLS("--tls", "compare-tls", 1, 5, 5, 20),
-    AUTH("--auth", "compare-auth", 1, 5, 5, 20),
-    NEIGHBORS("--neighbors", "compare-neighbors", 1, 2, 3, 1),
-    VALUES("--values", "compare-values", 1, 3, 5, 15);
+    DAY(3, 3, 20, 180),
+    OVERLOAD(3, 3, 20, 60),
+    NODES(1, 1, 900, 0),
+    LOADS(1, 5, 10, 10),
+    SLOW_DISK(1, 5, 5, 20),
+    COLD(1, 5, 5, 20),
+    TLS(1, 5, 5, 20),
+    NEIGHBORS(1, 2, 3, 1),
+    VALUES(1, 3, 5, 15);
 
-    private final String option;
-    private final String resultsName;
     private final int members;
     private final int rounds;
     private final int seconds;
     private final int warmUpSeconds;
 
-    Suite(
-        String option,
-        String resultsName,
-        int members,
-        int rounds,
-        int seconds,
-        int warmUpSeconds) {
-      this.option = option;
-      this.resultsName = resultsName;
+    Suite(int members, int rounds, int seconds, int warmUpSeconds) {
       this.members = members;
       this.rounds = rounds;
       this.seconds = seconds;
       this.warmUpSeconds = warmUpSeconds;
+    }
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
 
@@ -154,7 +110,6 @@ public final class Compare implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Suite suite = suite();
     if (etcd != null) {
       var _ = System.setProperty("kvorum.etcd", etcd.toAbsolutePath().toString());
     }
@@ -165,7 +120,7 @@ public final class Compare implements Callable<Integer> {
     Comparison comparison = new Comparison();
     Path directory = Files.createTempDirectory("compare");
     System.out.println("data directory: " + directory);
-    for (Stage stage : stages(suite, directory)) {
+    for (Stage stage : stages(directory)) {
       List<BenchmarkCase> cases =
           stage.cases().stream()
               .filter(benchmarkCase -> nameFilter.matcher(benchmarkCase.name()).find())
@@ -175,52 +130,22 @@ public final class Compare implements Callable<Integer> {
       }
     }
     Directories.delete(directory); // retained for debugging after a failure
-    ComparisonReport report = new ComparisonReport(comparison, command(suite), runInfo);
+    ComparisonReport report = new ComparisonReport(comparison, command(), runInfo);
     report.print(System.out);
     report.write(
         results == null ? RunInfo.root().resolve("benchmarks/results") : results,
-        suite.resultsName);
+        "compare-" + suite);
     return 0;
   }
 
-  private Suite suite() {
-    List<Suite> selected = new ArrayList<>();
-    Map.ofEntries(
-            Map.entry(Suite.THREE_MEMBERS, members == 3),
-            Map.entry(Suite.DAY, day),
-            Map.entry(Suite.OVERLOAD, overload),
-            Map.entry(Suite.NODES, nodes),
-            Map.entry(Suite.LOADS, loads),
-            Map.entry(Suite.SLOW_DISK, slowDisk),
-            Map.entry(Suite.COLD, cold),
-            Map.entry(Suite.TLS, tls),
-            Map.entry(Suite.AUTH, auth),
-            Map.entry(Suite.NEIGHBORS, neighbors),
-            Map.entry(Suite.VALUES, values))
-        .forEach(
-            (suite, isSet) -> {
-              if (isSet) {
-                selected.add(suite);
-              }
-            });
-    if (selected.size() > 1 || (members != 1 && members != 3)) {
-      throw new CommandLine.ParameterException(
-          new CommandLine(this),
-          "--members must be 1 or 3, and the other suites are mutually exclusive");
-    }
-    return selected.isEmpty() ? Suite.ONE_MEMBER : selected.getFirst();
-  }
-
-  private List<Stage> stages(Suite suite, Path directory) throws IOException {
+  private List<Stage> stages(Path directory) throws IOException {
     return switch (suite) {
-      case ONE_MEMBER, THREE_MEMBERS -> Stage.forClusterSize(members);
       case DAY -> Stage.ordinaryDay();
       case OVERLOAD -> Stage.overload();
       case NODES -> Stage.nodeCount();
       case LOADS -> Stage.referenceLoads();
       case SLOW_DISK -> Stage.slowDisk();
       case COLD -> Stage.coldStart();
-      case AUTH -> Stage.auth();
       case NEIGHBORS -> Stage.noisyNeighbors();
       case VALUES -> Stage.valueSizes();
       case TLS -> {
@@ -233,23 +158,23 @@ public final class Compare implements Callable<Integer> {
     };
   }
 
-  private String command(Suite suite) {
-    String command = "benchmarks/compare %s --rounds %d".formatted(suite.option, rounds());
-    return cold
+  private String command() {
+    String command = "benchmarks/compare %s --rounds %d".formatted(suite, rounds());
+    return suite == Suite.COLD
         ? command
         : "%s --seconds %d --warm-up %d".formatted(command, seconds(), warmUpSeconds());
   }
 
   private int rounds() {
-    return requireNonNullElse(rounds, suite().rounds);
+    return requireNonNullElse(rounds, suite.rounds);
   }
 
   private int seconds() {
-    return requireNonNullElse(seconds, suite().seconds);
+    return requireNonNullElse(seconds, suite.seconds);
   }
 
   private int warmUpSeconds() {
-    return requireNonNullElse(warmUpSeconds, suite().warmUpSeconds);
+    return requireNonNullElse(warmUpSeconds, suite.warmUpSeconds);
   }
 
   private void run(Stage stage, List<BenchmarkCase> cases, Path directory, Comparison comparison)
@@ -262,7 +187,7 @@ public final class Compare implements Callable<Integer> {
         ClusterBuilder builder =
             Cluster.builder(directory.resolve(kind.name()))
                 .command(serverCommand)
-                .size(suite().members)
+                .size(suite.members)
                 .flags(flags);
         if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file="))) {
           builder.extraTlsPort();
@@ -273,7 +198,7 @@ public final class Compare implements Callable<Integer> {
       }
       // A new process is still JIT-compiling after one warm-up period, so the first warm-up is
       // twice as long.
-      int warmUp = (day ? 1 : 2) * warmUpSeconds();
+      int warmUp = (suite == Suite.DAY ? 1 : 2) * warmUpSeconds();
       for (BenchmarkCase benchmarkCase : cases) {
         run(benchmarkCase, Duration.ofSeconds(warmUp), clusters, comparison);
         warmUp = warmUpSeconds();
@@ -309,7 +234,8 @@ public final class Compare implements Callable<Integer> {
       BenchmarkCase benchmarkCase, Duration duration, Map<ServerKind, Cluster> clusters)
       throws IOException, InterruptedException {
     System.out.println(benchmarkCase.name() + ": warming up");
-    try (ExecutorService threads = Executors.newFixedThreadPool(day ? clusters.size() : 1)) {
+    try (ExecutorService threads =
+        Executors.newFixedThreadPool(suite == Suite.DAY ? clusters.size() : 1)) {
       List<Callable<Cluster>> tasks = new ArrayList<>();
       for (Cluster cluster : clusters.values()) {
         tasks.add(

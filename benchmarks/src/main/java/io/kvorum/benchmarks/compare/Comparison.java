@@ -55,12 +55,6 @@ final class Comparison {
     return results(benchmarkCase, server).median(metric);
   }
 
-  boolean isMet(BenchmarkCase benchmarkCase, Threshold threshold) {
-    return threshold.isMet(
-        median(benchmarkCase, ServerKind.KVORUM, threshold.metric()),
-        median(benchmarkCase, ServerKind.ETCD, threshold.metric()));
-  }
-
   /// Kvorum's median divided by etcd's.
   double ratio(BenchmarkCase benchmarkCase, BenchmarkMetric metric) {
     return median(benchmarkCase, ServerKind.KVORUM, metric)

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Writes a comparison as Markdown tables, a plot and a CSV file of raw results.
+/// Writes a comparison as Markdown tables and a CSV file of raw results.
 final class ComparisonReport {
   private final Comparison comparison;
   private final String command;
@@ -32,17 +32,11 @@ final class ComparisonReport {
     lines().forEach(out::println);
   }
 
-  /// Writes `name.md`, `name.svg` and `name.csv`, overwriting earlier results.
+  /// Writes `name.md` and `name.csv`, overwriting earlier results.
   void write(Path directory, String name) throws IOException {
-    List<String> markdown = new ArrayList<>(lines());
-    markdown.add("");
-    markdown.add("![ratios](%s.svg)".formatted(name));
     var _ = Files.createDirectories(directory);
-    var _ = Files.write(directory.resolve(name + ".md"), markdown);
+    var _ = Files.write(directory.resolve(name + ".md"), lines());
     var _ = Files.write(directory.resolve(name + ".csv"), csvLines());
-    var _ =
-        Files.writeString(
-            directory.resolve(name + ".svg"), new RatioPlot(comparison, runInfo).toSvg());
   }
 
   private List<String> lines() {
@@ -53,11 +47,11 @@ final class ComparisonReport {
         runInfo
             + ". Medians of all rounds; values are 256 B unless the case or its load says otherwise.");
     lines.add("");
-    lines.add("| case | metric | etcd | Kvorum | ratio | target | goal | |");
-    lines.add("|---|---|---|---|---|---|---|---|");
+    lines.add("| case | metric | etcd | Kvorum | ratio |");
+    lines.add("|---|---|---|---|---|");
     for (BenchmarkCase benchmarkCase : comparison.cases()) {
-      for (Threshold threshold : benchmarkCase.thresholds()) {
-        lines.add(row(benchmarkCase, threshold));
+      for (BenchmarkMetric metric : benchmarkCase.ratios()) {
+        lines.add(row(benchmarkCase, metric));
       }
     }
     lines.add("");
@@ -75,20 +69,15 @@ final class ComparisonReport {
     return lines;
   }
 
-  private String row(BenchmarkCase benchmarkCase, Threshold threshold) {
-    double ratio = comparison.ratio(benchmarkCase, threshold.metric());
-    return "| %s | %s | %s | %s | %s | %s | %s | %s |"
+  private String row(BenchmarkCase benchmarkCase, BenchmarkMetric metric) {
+    double ratio = comparison.ratio(benchmarkCase, metric);
+    return "| %s | %s | %s | %s | %s |"
         .formatted(
             benchmarkCase.name(),
-            threshold.metric().label,
-            format(comparison.median(benchmarkCase, ServerKind.ETCD, threshold.metric())),
-            format(comparison.median(benchmarkCase, ServerKind.KVORUM, threshold.metric())),
-            Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "",
-            threshold.describe(),
-            threshold.describeGoal(),
-            threshold.meetsGoal(ratio)
-                ? "goal reached"
-                : comparison.isMet(benchmarkCase, threshold) ? "met" : "MISSED");
+            metric.label,
+            format(comparison.median(benchmarkCase, ServerKind.ETCD, metric)),
+            format(comparison.median(benchmarkCase, ServerKind.KVORUM, metric)),
+            Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "");
   }
 
   /// Returns the metrics reported by at least one case.

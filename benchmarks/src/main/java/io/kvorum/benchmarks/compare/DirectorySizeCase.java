@@ -17,8 +17,7 @@ import java.util.concurrent.FutureTask;
 /// stage, because etcd's database file never shrinks.
 ///
 /// @param rate operations per second
-/// @param limit the highest acceptable ratio of the sizes
-record DirectorySizeCase(LoadCase load, int rate, double limit) implements BenchmarkCase {
+record DirectorySizeCase(LoadCase load, int rate) implements BenchmarkCase {
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(500);
 
   @Override
@@ -28,10 +27,8 @@ record DirectorySizeCase(LoadCase load, int rate, double limit) implements Bench
 
   /// Includes the throughput, because the sizes are comparable only if both servers keep up.
   @Override
-  public List<Threshold> thresholds() {
-    return List.of(
-        new Threshold(BenchmarkMetric.DIRECTORY, limit),
-        new Threshold(BenchmarkMetric.THROUGHPUT, 0.98));
+  public List<BenchmarkMetric> ratios() {
+    return List.of(BenchmarkMetric.DIRECTORY, BenchmarkMetric.THROUGHPUT);
   }
 
   @Override

@@ -19,39 +19,19 @@ import java.util.Map;
 
 /// Runs a workload against a running cluster and measures throughput, latency and the CPU time of
 /// all members.
-///
-/// @param target the members that receive the requests
 record LoadCase(
     String name,
     Workload workload,
     int connections,
     int inFlight,
-    Target target,
     ConnectionSecurity connectionSecurity,
-    List<Threshold> thresholds)
+    List<BenchmarkMetric> ratios)
     implements BenchmarkCase {
   private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
-  /// The members that receive the requests.
-  enum Target {
-    ALL_MEMBERS,
-    FOLLOWER
-  }
-
-  LoadCase(String name, Workload workload, int connections, int inFlight, Threshold... thresholds) {
-    this(
-        name,
-        workload,
-        connections,
-        inFlight,
-        Target.ALL_MEMBERS,
-        ConnectionSecurity.PLAINTEXT,
-        List.of(thresholds));
-  }
-
-  LoadCase onFollower() {
-    return new LoadCase(
-        name, workload, connections, inFlight, Target.FOLLOWER, connectionSecurity, thresholds);
+  LoadCase(
+      String name, Workload workload, int connections, int inFlight, BenchmarkMetric... ratios) {
+    this(name, workload, connections, inFlight, ConnectionSecurity.PLAINTEXT, List.of(ratios));
   }
 
   /// Returns a copy of this case that uses TLS.
@@ -61,21 +41,8 @@ record LoadCase(
         workload,
         connections,
         inFlight,
-        target,
         ConnectionSecurity.withTls(sslContext),
-        thresholds);
-  }
-
-  /// Returns a copy of this case that authenticates its calls.
-  LoadCase withToken(String token) {
-    return new LoadCase(
-        name,
-        workload,
-        connections,
-        inFlight,
-        target,
-        ConnectionSecurity.withToken(token),
-        thresholds);
+        ratios);
   }
 
   @Override
@@ -86,9 +53,7 @@ record LoadCase(
   @Override
   public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    if (connectionSecurity.token().isEmpty()) { // compaction requires root
-      MaintenanceOps.compact(cluster.leader());
-    }
+    MaintenanceOps.compact(cluster.leader());
     return metrics(run(plan(cluster).withDurations(SETTLE_TIME, duration)));
   }
 
@@ -127,9 +92,6 @@ record LoadCase(
     if (connectionSecurity.sslContext().isPresent()) {
       return cluster.members().stream().map(member -> "127.0.0.1:" + member.tlsPort()).toList();
     }
-    if (target == Target.ALL_MEMBERS) {
-      return cluster.endpoints();
-    }
-    return cluster.followers().stream().limit(1).map(ClusterMember::endpoint).toList();
+    return cluster.endpoints();
   }
 }

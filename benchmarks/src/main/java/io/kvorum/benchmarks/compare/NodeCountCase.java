@@ -40,8 +40,8 @@ final class NodeCountCase implements BenchmarkCase {
   }
 
   @Override
-  public List<Threshold> thresholds() {
-    return List.of(new Threshold(BenchmarkMetric.NODES, 2));
+  public List<BenchmarkMetric> ratios() {
+    return List.of(BenchmarkMetric.NODES);
   }
 
   @Override

@@ -22,7 +22,6 @@ record NoisyNeighborCase(GreedyClient greedyClient, Optional<GreedyWorkload> wor
     implements BenchmarkCase {
   private static final int PROBE_RATE = 20;
   private static final int WARM_UP_PROBE_RATE = 2_000;
-  private static final int TARGET_MILLIS = 25;
   private static final Duration PUT_WARM_UP = Duration.ofSeconds(20);
   private static final Duration RAMP_UP = Duration.ofSeconds(1);
 
@@ -36,10 +35,8 @@ record NoisyNeighborCase(GreedyClient greedyClient, Optional<GreedyWorkload> wor
   }
 
   @Override
-  public List<Threshold> thresholds() {
-    return List.of(
-        Threshold.atMostEtcdOrMillis(BenchmarkMetric.LIST, TARGET_MILLIS),
-        Threshold.atMost(BenchmarkMetric.KEEP_ALIVE, TARGET_MILLIS));
+  public List<BenchmarkMetric> ratios() {
+    return List.of(BenchmarkMetric.LIST, BenchmarkMetric.KEEP_ALIVE);
   }
 
   /// Warms up the measured requests and the greedy puts. The other greedy workloads are skipped,

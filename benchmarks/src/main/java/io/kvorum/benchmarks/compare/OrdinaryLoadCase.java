@@ -26,11 +26,8 @@ record OrdinaryLoadCase(Shape shape) implements BenchmarkCase {
   }
 
   @Override
-  public List<Threshold> thresholds() {
-    return List.of(
-        new Threshold(BenchmarkMetric.CPU, 1),
-        new Threshold(BenchmarkMetric.WRITE_P50, 1),
-        new Threshold(BenchmarkMetric.READ_P50, 1));
+  public List<BenchmarkMetric> ratios() {
+    return List.of(BenchmarkMetric.CPU, BenchmarkMetric.WRITE_P50, BenchmarkMetric.READ_P50);
   }
 
   @Override

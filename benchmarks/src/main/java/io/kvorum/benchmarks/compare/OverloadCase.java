@@ -38,10 +38,8 @@ final class OverloadCase implements BenchmarkCase {
   }
 
   @Override
-  public List<Threshold> thresholds() {
-    return List.of(
-        new Threshold(BenchmarkMetric.SUSTAINABLE_RATE, 1),
-        new Threshold(BenchmarkMetric.GOODPUT, 1));
+  public List<BenchmarkMetric> ratios() {
+    return List.of(BenchmarkMetric.SUSTAINABLE_RATE, BenchmarkMetric.GOODPUT);
   }
 
   @Override

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /// Sends 750 reads and 250 writes per second, and measures their latencies separately.
 record ReadsBesideWritesCase(
-    String name, Workload reads, Workload writes, List<Threshold> thresholds)
+    String name, Workload reads, Workload writes, List<BenchmarkMetric> ratios)
     implements BenchmarkCase {
   private static final int RATE = 1_000;
 

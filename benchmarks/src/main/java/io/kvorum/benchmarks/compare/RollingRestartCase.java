@@ -22,11 +22,8 @@ record RollingRestartCase(Shape shape) implements BenchmarkCase {
   }
 
   @Override
-  public List<Threshold> thresholds() {
-    return List.of(
-        new Threshold(BenchmarkMetric.WRITE_P50, 1),
-        new Threshold(BenchmarkMetric.WRITE_P99, 1),
-        new Threshold(BenchmarkMetric.WRITE_MAX, 1));
+  public List<BenchmarkMetric> ratios() {
+    return List.of(BenchmarkMetric.WRITE_P50, BenchmarkMetric.WRITE_P99, BenchmarkMetric.WRITE_MAX);
   }
 
   @Override

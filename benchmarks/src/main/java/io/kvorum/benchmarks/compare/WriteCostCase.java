@@ -19,8 +19,8 @@ record WriteCostCase(LoadCase load) implements BenchmarkCase {
   }
 
   @Override
-  public List<Threshold> thresholds() {
-    return load.thresholds();
+  public List<BenchmarkMetric> ratios() {
+    return load.ratios();
   }
 
   @Override

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the admin calls of one command, and prints their responses in the selected format.
-final class AdminSession implements HistorySource {
+final class AdminSession implements HistoryProvider {
   private final CommandContext context;
   private final ResponsePrinter printer;
   private @Nullable RpcClient client; // null until it is needed

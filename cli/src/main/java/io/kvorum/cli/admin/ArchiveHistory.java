@@ -1,7 +1,8 @@
 package io.kvorum.cli.admin;
 
-import io.kvorum.backup.archive.ArchiveReader;
-import io.kvorum.backup.archive.Timeline;
+import io.kvorum.admin.inspect.BackupInspector;
+import io.kvorum.archive.ArchiveReader;
+import io.kvorum.archive.Timeline;
 import io.kvorum.cli.archive.OpenArchive;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
@@ -15,8 +16,8 @@ import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
-import io.kvorum.server.admin.inspect.BackupInspector;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,7 @@ import java.util.function.Consumer;
 
 /// The past according to an archive. It resolves each request's times to revisions, and restores
 /// only what that request needs.
-final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
+final class ArchiveHistory implements HistoryProvider, ArchiveReader.Listener {
   private final OpenArchive archive;
   private final AdminSession session;
   private final CommandContext context;
@@ -111,18 +112,25 @@ final class ArchiveHistory implements HistorySource, ArchiveReader.Listener {
         close();
         context.warn(
             "Restoring %d MiB from the archive.".formatted(Math.ceilDiv(plan.bytes(), 1 << 20)));
-        restored =
-            Optional.of(
-                new BackupHistory(
-                    BackupInspector.open(
-                        archive.reader(), plan, ScratchDirectory.create().path(), this),
-                    session));
+        restored = Optional.of(new BackupHistory(inspect(plan), session));
         restoredPlan = Optional.of(plan);
       }
       return restored.orElseThrow();
     } catch (IOException | StoreOpenException | StorageException e) {
       throw new CommandException(e);
     }
+  }
+
+  private BackupInspector inspect(Timeline.Plan plan) throws IOException {
+    Path directory = ScratchDirectory.create().path();
+    return BackupInspector.open(
+        (database, options) ->
+            archive
+                .reader()
+                .restore(plan, new ArchiveReader.Target(database, options, directory, true), this)
+                .store(),
+        directory,
+        /* hasAuthors= */ !plan.segments().isEmpty());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.kvorum.cli.admin;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.admin.inspect.BackupInspector;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
@@ -9,7 +10,6 @@ import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
-import io.kvorum.server.admin.inspect.BackupInspector;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// The past according to a restored backup.
-record BackupHistory(BackupInspector backup, AdminSession session) implements HistorySource {
+record BackupHistory(BackupInspector backup, AdminSession session) implements HistoryProvider {
   @Override
   public HistoryResponse history(HistoryRequest request, Consumer<HistoryResponse> consumer) {
     return call(() -> backup.history(request, consumer));

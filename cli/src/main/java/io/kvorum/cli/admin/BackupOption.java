@@ -1,14 +1,14 @@
 package io.kvorum.cli.admin;
 
+import io.kvorum.admin.inspect.BackupInspector;
+import io.kvorum.archive.provider.FullArchiveProvider;
 import io.kvorum.cli.archive.ArchiveOptions;
-import io.kvorum.cli.archive.Archives;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
-import io.kvorum.server.admin.inspect.BackupInspector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,12 +41,12 @@ final class BackupOption {
   }
 
   /// Returns the backup if there is one, and otherwise the cluster.
-  HistorySource open(AdminSession session, CommandContext context) {
+  HistoryProvider open(AdminSession session, CommandContext context) {
     if (location == null) {
       return session;
     }
     try {
-      return Archives.isArchive(location)
+      return FullArchiveProvider.isArchive(location)
           ? new ArchiveHistory(archive.open(location), session, context)
           : new BackupHistory(
               BackupInspector.open(Path.of(location), ScratchDirectory.create().path()), session);

@@ -9,14 +9,14 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.output.Formatting;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.admin.ClientsRequest;
 import io.kvorum.proto.admin.ClientsResponse;
 import io.kvorum.proto.admin.Connection;
-import io.kvorum.proto.admin.Load;
 import io.kvorum.proto.admin.MemberClients;
-import io.kvorum.proto.admin.MemberRef;
 import io.kvorum.proto.admin.WatchInfo;
+import io.kvorum.proto.health.Load;
+import io.kvorum.proto.health.MemberRef;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -205,13 +205,13 @@ final class ClientsCommand implements Runnable {
     if (end.isEmpty()) {
       return key;
     }
-    ByteString allKeys = KeyRange.prefix(ByteString.EMPTY).end();
+    ByteString allKeys = RequestRange.prefix(ByteString.EMPTY).end();
     if (end.equals(allKeys)) {
       return watch.getKey().isEmpty() || watch.getKey().equals(allKeys)
           ? "(all keys)"
           : key + " (and all later keys)";
     }
-    return end.equals(KeyRange.prefix(watch.getKey()).end())
+    return end.equals(RequestRange.prefix(watch.getKey()).end())
         ? key + " (prefix)"
         : key + " (up to " + Escaping.key(end) + ")";
   }

@@ -70,7 +70,7 @@ final class DiffCommand implements Runnable {
             .build();
     AdminSession session = new AdminSession(context);
     DiffResponse last;
-    try (HistorySource source = backup.open(session, context)) {
+    try (HistoryProvider source = backup.open(session, context)) {
       last = source.diff(request, response -> session.printer().print(response, this::print));
     }
     if (!session.printer().isJson()) {

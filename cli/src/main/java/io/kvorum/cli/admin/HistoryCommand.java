@@ -75,7 +75,7 @@ final class HistoryCommand implements Runnable {
           table.flush();
         };
     HistoryResponse last;
-    try (HistorySource source = backup.open(session, context)) {
+    try (HistoryProvider source = backup.open(session, context)) {
       last = source.history(request, response -> session.printer().print(response, asText));
     }
 

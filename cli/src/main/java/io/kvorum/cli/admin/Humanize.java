@@ -2,10 +2,10 @@ package io.kvorum.cli.admin;
 
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.proto.admin.KubernetesObject;
-import io.kvorum.proto.admin.MemberRef;
 import io.kvorum.proto.admin.RevisionInfo;
 import io.kvorum.proto.admin.RevisionTime;
 import io.kvorum.proto.admin.Value;
+import io.kvorum.proto.health.MemberRef;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;

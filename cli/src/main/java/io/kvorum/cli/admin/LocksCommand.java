@@ -7,7 +7,7 @@ import io.grpc.Status;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.LockInfo;
 import io.kvorum.proto.admin.LocksRequest;
@@ -77,7 +77,7 @@ final class LocksCommand implements Runnable {
   private void printQueue(AdminSession session, TextTable table, LockInfo lock) {
     String name = Escaping.key(lock.getPrefix());
     Get oldestFirst =
-        Get.of(KeyRange.prefix(lock.getPrefix()))
+        Get.of(RequestRange.prefix(lock.getPrefix()))
             .sorted(SortTarget.CREATE, SortOrder.ASCEND)
             .keysOnly()
             .limit(keyLimit);

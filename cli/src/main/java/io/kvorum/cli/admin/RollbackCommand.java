@@ -51,7 +51,7 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
     }
     AdminSession session = new AdminSession(context);
     RevisionArgument revision = backup.location().isPresent() ? target : withinHistory(session);
-    try (HistorySource source = backup.open(session, context)) {
+    try (HistoryProvider source = backup.open(session, context)) {
       options.run(session, source, RollbackRequest.newBuilder().setTo(revision.selector()), this);
     }
   }

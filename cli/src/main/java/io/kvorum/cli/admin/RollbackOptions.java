@@ -88,7 +88,7 @@ final class RollbackOptions {
   /// @param request has the revisions
   void run(
       AdminSession session,
-      HistorySource source,
+      HistoryProvider source,
       RollbackRequest.Builder request,
       Wording wording) {
     RollbackPrinter printer = new RollbackPrinter(context, session.printer());

@@ -1,9 +1,12 @@
 package io.kvorum.cli.archive;
 
-import io.kvorum.backup.archive.ArchiveReader;
-import io.kvorum.backup.archive.Decryption;
-import io.kvorum.backup.archive.ObjectStore;
-import io.kvorum.backup.archive.Timeline;
+import io.kvorum.archive.ArchiveReader;
+import io.kvorum.archive.Decryption;
+import io.kvorum.archive.ObjectStore;
+import io.kvorum.archive.Timeline;
+import io.kvorum.archive.provider.AgeKeys;
+import io.kvorum.archive.provider.FullArchiveProvider;
+import io.kvorum.archive.provider.Zstandard;
 import io.kvorum.cli.command.CommandException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,7 +56,7 @@ public final class ArchiveOptions {
 
   public static ObjectStore openStore(String location) {
     try {
-      return new Archives().open(location);
+      return new FullArchiveProvider().open(location);
     } catch (IllegalArgumentException e) {
       throw CommandException.badArguments("invalid archive: " + e.getMessage());
     }

@@ -1,8 +1,8 @@
 package io.kvorum.cli.archive;
 
-import io.kvorum.backup.archive.ArchiveException;
-import io.kvorum.backup.archive.ArchiveReader;
-import io.kvorum.backup.archive.Timeline;
+import io.kvorum.archive.ArchiveException;
+import io.kvorum.archive.ArchiveReader;
+import io.kvorum.archive.Timeline;
 import io.kvorum.proto.admin.RevisionSelector;
 import java.io.IOException;
 import java.time.Instant;

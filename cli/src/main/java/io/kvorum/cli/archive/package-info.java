@@ -1,6 +1,4 @@
-/// The parts of the archive that only the `kvorum` program has: S3 buckets, compression,
-/// encryption, and the options with which commands read an archive (decision 69). [Archives] is the
-/// entry point.
+/// The commands that list, verify and restore an archive. [ArchiveOptions] opens it.
 @NullMarked
 package io.kvorum.cli.archive;
 

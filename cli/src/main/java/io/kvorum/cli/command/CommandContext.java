@@ -30,7 +30,7 @@ public final class CommandContext implements AutoCloseable {
   private final List<RpcClient> clients = new ArrayList<>();
 
   /// Cached so that the user is prompted for a password at most once.
-  private @Nullable ClientCredentials credentials;
+  private @Nullable CommandCredentials credentials;
 
   CommandContext(CommandHost host) {
     this.host = host;

@@ -146,9 +146,9 @@ final class GlobalOptions {
     return skipTlsVerify ? builder.insecureSkipVerify() : builder;
   }
 
-  ClientCredentials credentials() {
+  CommandCredentials credentials() {
     return token.isEmpty()
-        ? ClientCredentials.of(user, password)
-        : ClientCredentials.fromToken(token);
+        ? CommandCredentials.of(user, password)
+        : CommandCredentials.fromToken(token);
   }
 }

@@ -5,7 +5,7 @@ import static io.kvorum.cli.command.Rpcs.await;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RevisionsRequest;
-import io.kvorum.server.config.GoDuration;
+import io.kvorum.server.member.config.GoDuration;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

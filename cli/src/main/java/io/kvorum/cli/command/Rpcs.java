@@ -22,10 +22,10 @@ public final class Rpcs {
     }
   }
 
-  /// Whether a call failed because the server does not implement Kvorum's own service.
+  /// Whether a call failed because the server does not implement Kvorum's own services.
   public static boolean lacksAdminApi(RpcException error) {
     return error.code() == Status.Code.UNIMPLEMENTED
-        && String.valueOf(error.getMessage()).contains("kvorum.v1.Admin");
+        && String.valueOf(error.getMessage()).contains("kvorum.v1.");
   }
 
   /// Describes a failed call in one line. Errors from the server are passed through unchanged.

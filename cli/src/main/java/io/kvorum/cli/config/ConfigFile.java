@@ -1,18 +1,19 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
-import static io.kvorum.server.config.Settings.SELF_SIGNED_CERT_VALIDITY;
+import static io.kvorum.server.member.config.Settings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.member.config.Settings.SELF_SIGNED_CERT_VALIDITY;
 import static java.util.Map.entry;
 
 import io.kvorum.cli.config.YamlReader.Mapping;
 import io.kvorum.cli.config.YamlReader.Node;
 import io.kvorum.cli.config.YamlReader.Scalar;
 import io.kvorum.cli.config.YamlReader.Sequence;
+import io.kvorum.cli.features.Features;
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.server.config.GoDuration;
-import io.kvorum.server.config.Setting;
-import io.kvorum.server.config.SettingValues;
-import io.kvorum.server.config.Settings;
+import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.config.Settings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
@@ -126,7 +127,7 @@ final class ConfigFile {
       Set.of("cors", "host-whitelist", "initial-cluster-state");
 
   private final List<Notice> notices;
-  private final SettingValues values = new SettingValues();
+  private final SettingValues values = new SettingValues(Features.SETTINGS);
   private int valueCount;
 
   private ConfigFile(List<Notice> notices) {
@@ -211,7 +212,7 @@ final class ConfigFile {
   }
 
   private Optional<String> reasonToIgnore(String key) {
-    Optional<Setting<?>> flag = Settings.find(key);
+    Optional<Setting<?>> flag = Features.SETTINGS.find(key);
     if (flag.isEmpty()) {
       return Optional.of("unknown key");
     }
@@ -306,7 +307,7 @@ final class ConfigFile {
   }
 
   private static Setting<?> flag(String name) {
-    return Settings.find(name).orElseThrow();
+    return Features.SETTINGS.find(name).orElseThrow();
   }
 
   private static boolean isNull(Node node) {

@@ -1,7 +1,8 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.config.Setting;
-import io.kvorum.server.config.Settings;
+import io.kvorum.cli.features.Features;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +32,7 @@ final class Environment {
 
   private static Map<String, Setting<?>> flagsByVariable() {
     Map<String, Setting<?>> flags = new LinkedHashMap<>();
-    for (Setting<?> flag : Settings.all()) {
+    for (Setting<?> flag : Features.SETTINGS.all()) {
       String name = flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
       if (Settings.isKvorumSpecific(flag)) {
         flags.put(name.startsWith(KVORUM_PREFIX) ? name : KVORUM_PREFIX + name, flag);

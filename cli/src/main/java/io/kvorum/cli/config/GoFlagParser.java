@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.config.Setting;
-import io.kvorum.server.config.Settings;
+import io.kvorum.cli.features.Features;
+import io.kvorum.server.member.config.Setting;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +49,7 @@ final class GoFlagParser {
       if (raw.name().isEmpty() || raw.name().startsWith("-")) {
         return new Result.UsageError("bad flag syntax: " + argument);
       }
-      Optional<Setting<?>> flag = Settings.find(raw.name());
+      Optional<Setting<?>> flag = Features.SETTINGS.find(raw.name());
       if (flag.isEmpty()) {
         return handleUndefinedFlag(raw.name());
       }

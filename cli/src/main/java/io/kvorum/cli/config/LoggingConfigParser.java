@@ -1,14 +1,14 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.config.Settings.ENABLE_LOG_ROTATION;
-import static io.kvorum.server.config.Settings.LOGGER;
-import static io.kvorum.server.config.Settings.LOG_FORMAT;
-import static io.kvorum.server.config.Settings.LOG_LEVEL;
-import static io.kvorum.server.config.Settings.LOG_OUTPUTS;
-import static io.kvorum.server.config.Settings.LOG_ROTATION_CONFIG_JSON;
+import static io.kvorum.server.member.config.Settings.ENABLE_LOG_ROTATION;
+import static io.kvorum.server.member.config.Settings.LOGGER;
+import static io.kvorum.server.member.config.Settings.LOG_FORMAT;
+import static io.kvorum.server.member.config.Settings.LOG_LEVEL;
+import static io.kvorum.server.member.config.Settings.LOG_OUTPUTS;
+import static io.kvorum.server.member.config.Settings.LOG_ROTATION_CONFIG_JSON;
 
 import io.kvorum.cli.logging.LogConfig;
-import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.member.config.SettingValues;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

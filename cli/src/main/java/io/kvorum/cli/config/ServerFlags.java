@@ -1,18 +1,19 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
-import static io.kvorum.server.config.Settings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.kvorum.server.config.Settings.LISTEN_CLIENT_URLS;
-import static io.kvorum.server.config.Settings.LISTEN_PEER_URLS;
-import static io.kvorum.server.config.Settings.NAME;
+import static io.kvorum.server.member.config.Settings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.member.config.Settings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.kvorum.server.member.config.Settings.LISTEN_CLIENT_URLS;
+import static io.kvorum.server.member.config.Settings.LISTEN_PEER_URLS;
+import static io.kvorum.server.member.config.Settings.NAME;
 
+import io.kvorum.cli.features.Features;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.config.ConfigException;
-import io.kvorum.server.config.Setting;
-import io.kvorum.server.config.SettingValues;
-import io.kvorum.server.config.Settings;
+import io.kvorum.server.member.config.ConfigException;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.config.Settings;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -56,7 +57,7 @@ public final class ServerFlags {
     for (int i = 0; i < redacted.size(); i++) {
       String argument = redacted.get(i);
       String name = argument.replaceFirst("(?s)^--?([^=]*).*", "$1");
-      if (Settings.find(name).filter(Setting::isSecret).isEmpty()) {
+      if (Features.SETTINGS.find(name).filter(Setting::isSecret).isEmpty()) {
         continue;
       }
       int equalsIndex = argument.indexOf('=');
@@ -152,7 +153,7 @@ public final class ServerFlags {
     String file =
         values.getOrDefault("config-file", environment.getOrDefault("ETCD_CONFIG_FILE", ""));
     if (file.isEmpty()) {
-      SettingValues settings = new SettingValues();
+      SettingValues settings = new SettingValues(Features.SETTINGS);
       values.forEach(settings::set);
       Environment.read(environment, values, notices).forEach(settings::set);
       return settings;

@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.config.Setting;
-import io.kvorum.server.config.Settings;
+import io.kvorum.cli.features.Features;
+import io.kvorum.server.member.config.Setting;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -34,7 +34,7 @@ final class Usage {
   static String formatFlags() {
     StringBuilder text = new StringBuilder();
     String section = "";
-    for (Setting<?> setting : Settings.all()) {
+    for (Setting<?> setting : Features.SETTINGS.all()) {
       if (!setting.section().equals(section)) {
         section = setting.section();
         text.append('\n').append(section).append(":\n");

@@ -1,10 +1,12 @@
 package io.kvorum.cli.ctl;
 
 import io.kvorum.cli.admin.AdminCommands;
+import io.kvorum.cli.admin.ConsoleCommand;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.snapshot.SaveCommand;
+import io.kvorum.cli.standby.PromoteCommand;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

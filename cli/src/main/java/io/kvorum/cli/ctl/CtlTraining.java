@@ -1,6 +1,7 @@
 package io.kvorum.cli.ctl;
 
 import io.kvorum.cli.command.CommandMain;
+import io.kvorum.cli.command.InputLines;
 
 /// The training run for the AOT cache of `kvorum ctl`: runs typical commands in one process against
 /// the server at `ETCDCTL_ENDPOINTS`.

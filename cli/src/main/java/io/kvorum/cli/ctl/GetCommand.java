@@ -9,8 +9,8 @@ import io.kvorum.cli.command.ExitCode;
 import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.output.OutputFormat;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.KvClient;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
@@ -126,7 +126,7 @@ final class GetCommand implements Runnable {
     }
     requireOrdered("create-rev", minCreateRevision, maxCreateRevision);
     requireOrdered("mod-rev", minModRevision, maxModRevision);
-    KeyRange keys = range.toRange(key, end);
+    RequestRange keys = range.toRange(key, end);
     return new Get(
         RangeRequest.newBuilder()
             .setKey(keys.key())

@@ -2,7 +2,7 @@ package io.kvorum.cli.ctl;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -14,20 +14,20 @@ final class KeyRangeOptions {
   @Option(names = "--from-key", description = "Select all keys greater than or equal to <key>.")
   private boolean fromKey;
 
-  KeyRange toRange(ByteString key, @Nullable ByteString end) {
+  RequestRange toRange(ByteString key, @Nullable ByteString end) {
     if ((prefix && fromKey) || (end != null && (prefix || fromKey))) {
       throw CommandException.badArguments(
           "<range_end>, --prefix and --from-key are mutually exclusive");
     }
     if (end != null) {
-      return KeyRange.between(key, end);
+      return RequestRange.between(key, end);
     }
     if (prefix) {
-      return KeyRange.prefix(key);
+      return RequestRange.prefix(key);
     }
     if (fromKey) {
-      return key.isEmpty() ? KeyRange.all() : KeyRange.from(key);
+      return key.isEmpty() ? RequestRange.all() : RequestRange.from(key);
     }
-    return KeyRange.key(key);
+    return RequestRange.key(key);
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.cli.ctl;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.cli.command.ChildProcess;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.coordination.LockHandle;
 import io.kvorum.client.core.coordination.LockLostException;
@@ -44,7 +44,7 @@ record LockHolder(
         throw new CommandException("interrupted while waiting");
       }
       LockHandle handle = await(acquired);
-      RangeResponse key = await(client.kv().get(Get.of(KeyRange.key(handle.key()))));
+      RangeResponse key = await(client.kv().get(Get.of(RequestRange.key(handle.key()))));
       action.accept(new LockHolder(context, handle, key, interrupted));
     } catch (LockLostException _) {
       throw sessionExpired();

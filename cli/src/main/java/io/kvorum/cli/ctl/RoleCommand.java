@@ -3,7 +3,7 @@ package io.kvorum.cli.ctl;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.client.core.AuthClient;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.auth.Permission;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -45,7 +45,7 @@ record RoleCommand(CommandContext context) {
       @Parameters(paramLabel = "<key>") ByteString key,
       @Parameters(paramLabel = "<range_end>", arity = "0..1") @Nullable ByteString end,
       @Mixin KeyRangeOptions options) {
-    KeyRange range = range(options, key, end);
+    RequestRange range = range(options, key, end);
     Permission permission =
         Permission.newBuilder()
             .setPermType(Permission.Type.valueOf(type.name()))
@@ -61,7 +61,7 @@ record RoleCommand(CommandContext context) {
       @Parameters(paramLabel = "<key>") ByteString key,
       @Parameters(paramLabel = "<range_end>", arity = "0..1") @Nullable ByteString end,
       @Mixin KeyRangeOptions options) {
-    KeyRange range = range(options, key, end);
+    RequestRange range = range(options, key, end);
     context.print(
         auth().revokePermission(name, range.key(), range.end()),
         "Permission of " + describe(key.toStringUtf8(), range) + " is revoked from role " + name);
@@ -69,16 +69,17 @@ record RoleCommand(CommandContext context) {
 
   /// The API does not allow an empty key, so etcdctl substitutes the smallest key and ignores the
   /// range end.
-  private static KeyRange range(KeyRangeOptions options, ByteString key, @Nullable ByteString end) {
-    KeyRange range = options.toRange(key, end);
-    return range.key().isEmpty() ? KeyRange.key("\0") : range;
+  private static RequestRange range(
+      KeyRangeOptions options, ByteString key, @Nullable ByteString end) {
+    RequestRange range = options.toRange(key, end);
+    return range.key().isEmpty() ? RequestRange.key("\0") : range;
   }
 
-  private static String describe(String key, KeyRange range) {
+  private static String describe(String key, RequestRange range) {
     if (range.end().isEmpty()) {
       return "key " + key;
     }
-    boolean openEnded = range.equals(KeyRange.from(range.key()));
+    boolean openEnded = range.equals(RequestRange.from(range.key()));
     return "range [" + key + ", " + (openEnded ? "<open ended>" : range.end().toStringUtf8() + ")");
   }
 

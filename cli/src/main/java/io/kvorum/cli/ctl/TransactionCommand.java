@@ -3,11 +3,12 @@ package io.kvorum.cli.ctl;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.CommandRunner;
+import io.kvorum.cli.command.InputLines;
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.KvClient;
 import io.kvorum.client.core.Op;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import java.io.IOException;
@@ -91,7 +92,8 @@ final class TransactionCommand implements Callable<Integer> {
     if (!match.matches()) {
       throw invalid(line, "expected a comparison such as mod(\"key\") > \"5\"");
     }
-    KeyRange key = KeyRange.key(SurrogateEscape.encode(InputLines.unquote(match.group("key"))));
+    RequestRange key =
+        RequestRange.key(SurrogateEscape.encode(InputLines.unquote(match.group("key"))));
     String value = InputLines.unquote(match.group("value"));
     CompareResult operator =
         switch (match.group("operator")) {

@@ -4,8 +4,8 @@ import static io.kvorum.cli.command.Rpcs.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
-import io.kvorum.cli.command.ClientCredentials;
 import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandCredentials;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.core.AuthClient;
@@ -120,7 +120,7 @@ record UserCommand(CommandContext context) {
     }
 
     private static String prompt(String text) {
-      return ClientCredentials.readPassword(text, ExitCode.BAD_ARGUMENTS);
+      return CommandCredentials.readPassword(text, ExitCode.BAD_ARGUMENTS);
     }
   }
 }

@@ -3,10 +3,12 @@ package io.kvorum.cli.ctl;
 import static io.kvorum.cli.command.Rpcs.await;
 import static io.kvorum.cli.output.Formatting.quote;
 
+import io.kvorum.cli.command.ChildProcess;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.ExitCode;
+import io.kvorum.cli.command.InputLines;
 import io.kvorum.cli.command.Rpcs;
 import io.kvorum.cli.output.UnsupportedFormatException;
 import io.kvorum.client.core.RpcClient;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.command.SurrogateEscape;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.WatchSpec;
 import java.util.ArrayList;
@@ -73,14 +73,14 @@ final class WatchOptions {
     return end.isEmpty() ? List.of(key) : List.of(key, end);
   }
 
-  private KeyRange range(List<String> keys) {
+  private RequestRange range(List<String> keys) {
     if (keys.isEmpty() || keys.size() > (prefix ? 1 : 2)) {
       throw CommandException.badArguments("expected <key> [<range_end>], or --prefix <key>");
     }
     ByteString key = SurrogateEscape.encode(keys.getFirst());
     if (keys.size() == 2) {
-      return KeyRange.between(key, SurrogateEscape.encode(keys.getLast()));
+      return RequestRange.between(key, SurrogateEscape.encode(keys.getLast()));
     }
-    return prefix ? KeyRange.prefix(key) : KeyRange.key(key);
+    return prefix ? RequestRange.prefix(key) : RequestRange.key(key);
   }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// Samples repetitive log lines so that they cannot fill the disk: after 100 occurrences of a
 /// message within a second, only every 100th is logged. Messages are constants, so their
-/// cardinality is low. Also drops the lines of [silent][LogSetup#SILENT_THREAD_PREFIX] threads.
+/// cardinality is low.
 final class LogSamplingFilter extends Filter<ILoggingEvent> {
   private static final int SAMPLING_THRESHOLD = 100;
   private static final int MAX_MESSAGES = 1_000;
@@ -18,9 +18,6 @@ final class LogSamplingFilter extends Filter<ILoggingEvent> {
 
   @Override
   public FilterReply decide(ILoggingEvent event) {
-    if (event.getThreadName().startsWith(LogSetup.SILENT_THREAD_PREFIX)) {
-      return FilterReply.DENY;
-    }
     long now = event.getTimeStamp() / 1000;
     if (now != currentSecond || counts.size() > MAX_MESSAGES) {
       currentSecond = now;

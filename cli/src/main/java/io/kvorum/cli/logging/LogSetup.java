@@ -25,8 +25,6 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 /// Configures log outputs, format, level and rotation (`--log-outputs`, `--log-format`,
 /// `--log-level`), replacing any previous configuration. Called on the main thread.
 public final class LogSetup {
-  /// Threads whose names start with this log nothing.
-  public static final String SILENT_THREAD_PREFIX = "scratch";
 
   /// `--log-level` applies only to Kvorum's own loggers. Third-party loggers stay at WARN.
   private static final String KVORUM_LOGGER = "io.kvorum";

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.kvorum.cli.output.CommandReport.EndpointHealth;
 import io.kvorum.cli.output.CommandReport.EndpointHealthReport;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmResponse;
@@ -151,20 +151,21 @@ record SimplePrinter(PrintStream out, PrintStream err, boolean hex) implements P
     for (Permission permission : role.getPermList()) {
       if (permission.getPermType() == type
           || permission.getPermType() == Permission.Type.READWRITE) {
-        printLine("\t", formatRange(new KeyRange(permission.getKey(), permission.getRangeEnd())));
+        printLine(
+            "\t", formatRange(new RequestRange(permission.getKey(), permission.getRangeEnd())));
       }
     }
   }
 
-  private static ByteString formatRange(KeyRange range) {
+  private static ByteString formatRange(RequestRange range) {
     if (range.end().isEmpty()) {
       return range.key();
     }
     ByteString bounds =
-        range.equals(KeyRange.from(range.key()))
+        range.equals(RequestRange.from(range.key()))
             ? concat("[", range.key(), ", <open ended>")
             : concat("[", range.key(), ", ", range.end(), ")");
-    return range.equals(KeyRange.prefix(range.key()))
+    return range.equals(RequestRange.prefix(range.key()))
         ? concat(bounds, " (prefix ", range.key(), ")")
         : bounds;
   }

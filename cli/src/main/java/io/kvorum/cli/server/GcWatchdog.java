@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Halts the JVM when it spends nearly all of its time in garbage collection (decision 41).
+/// Halts the JVM when it spends nearly all of its time in garbage collection (decision 21).
 ///
 /// The serial collector has no GC overhead limit: as long as each full collection frees a few
 /// bytes, it never throws `OutOfMemoryError`, and the member hangs instead of being restarted.

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
-/// Requests full collections, so that the heap stays proportional to the live data (decision 50).
+/// Requests full collections, so that the heap stays proportional to the live data (decision 21).
 ///
 /// The serial collector does not collect the old generation until the heap has reached its maximum
 /// size, and only a full collection returns memory to the operating system. Other collectors need

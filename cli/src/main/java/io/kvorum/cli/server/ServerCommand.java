@@ -1,20 +1,19 @@
 package io.kvorum.cli.server;
 
-import io.kvorum.cli.archive.Archives;
 import io.kvorum.cli.command.DnsCache;
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.Notice;
 import io.kvorum.cli.config.ServerFlags;
+import io.kvorum.cli.features.Features;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.cli.logging.LogSetup;
 import io.kvorum.cli.logging.LoggingSetupException;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.StartupException;
-import io.kvorum.server.config.ConfigException;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.SettingValues;
-import io.kvorum.server.config.Settings;
+import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.config.ConfigException;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.SettingValues;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
@@ -84,8 +83,7 @@ public final class ServerCommand {
           KvorumServer.builder(settings)
               .onFailure(FatalErrorHandler.forProcess()::stop)
               .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
-              .archives(new Archives())
-              .warmUp(WarmUp::run, settings.get(Settings.WARM_UP_TIMEOUT))
+              .features(Features.ALL)
               .start());
       SystemdNotifier.notifyReady(System.getenv());
     } catch (ConfigException e) {

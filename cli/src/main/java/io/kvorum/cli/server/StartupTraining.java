@@ -2,13 +2,13 @@ package io.kvorum.cli.server;
 
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.ServerFlags;
+import io.kvorum.cli.features.Features;
 import io.kvorum.cli.snapshot.SnapshotCommand;
 import io.kvorum.common.PortReservations;
 import io.kvorum.server.KvorumServer;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +17,8 @@ import java.util.Optional;
 
 /// The training run that populates the JVM's startup cache when the launcher is built. It
 /// bootstraps a cluster in the given directory and serves [TrainingLoad], then restores a backup,
-/// starts a learner, sends it a snapshot, and runs the [WarmUp]. The JVM records the loaded classes
-/// and the hot methods.
+/// starts a learner, and sends it a snapshot. The JVM records the loaded classes and the hot
+/// methods.
 ///
 /// The first argument is the directory. The remaining ones are a client command line, run with
 /// `ETCDCTL_ENDPOINTS` set to the first member's address, so that `kvorum ctl` is trained as well.
@@ -47,7 +47,6 @@ public final class StartupTraining {
     restore(backup, directory);
     String members = first.initialClusterEntry() + "," + second.initialClusterEntry();
     start(second.flags("existing", members)).close();
-    WarmUp.run(Files.createTempDirectory("kvorum")); // a socket needs a short path
     System.exit(0);
   }
 
@@ -99,6 +98,7 @@ public final class StartupTraining {
   private static KvorumServer start(List<String> flags) throws Exception {
     if (ServerFlags.parse(flags, Map.of(), Optional::empty) instanceof CommandLine.Run run) {
       return KvorumServer.builder(run.settings())
+          .features(Features.ALL)
           .onFailure(FatalErrorHandler.forProcess()::stop)
           .start();
     }

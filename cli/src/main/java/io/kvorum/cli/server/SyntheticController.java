@@ -18,9 +18,8 @@ import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// A client that behaves like Kubernetes, for training and warming up the JVM. It updates objects
-/// with guarded transactions, reads and lists them, and watches them with previous values. Not
-/// thread-safe.
+/// A client that behaves like Kubernetes, for training the JVM. It updates objects with guarded
+/// transactions, reads and lists them, and watches them with previous values. Not thread-safe.
 final class SyntheticController {
   private static final int OBJECTS = 20;
 

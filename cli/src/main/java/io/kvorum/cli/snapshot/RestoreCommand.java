@@ -2,12 +2,17 @@ package io.kvorum.cli.snapshot;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.archive.provider.FullArchiveProvider;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.OfflineBackup;
-import io.kvorum.cli.archive.Archives;
+import io.kvorum.cli.archive.ArchiveRestorer;
+import io.kvorum.cli.archive.RestorePoint;
+import io.kvorum.cli.command.BackupFiles;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.NewMemberOptions;
+import io.kvorum.cli.command.RestoreProgress;
 import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -74,7 +79,7 @@ final class RestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try {
-      if (!Archives.isArchive(source)) {
+      if (!FullArchiveProvider.isArchive(source)) {
         restoreFile(Path.of(source));
       } else if (output == null) {
         restoreArchive();
@@ -96,7 +101,7 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private void restoreFile(Path file) throws IOException, DataDirectoryException {
-    SnapshotCommand.requireRegularFile(file);
+    BackupFiles.requireRegularFile(file);
     point.checkForFile();
     long bump = bumpOr(0);
     if (markCompacted != (bump > 0)) {

@@ -3,14 +3,16 @@ package io.kvorum.cli.snapshot;
 import io.kvorum.backup.BackupSummary;
 import io.kvorum.backup.BackupVerifier;
 import io.kvorum.backup.DigestPolicy;
+import io.kvorum.cli.adoption.RevertCommand;
+import io.kvorum.cli.archive.ListCommand;
+import io.kvorum.cli.archive.VerifyCommand;
+import io.kvorum.cli.command.BackupFiles;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.CommandMain;
 import io.kvorum.cli.output.CommandReport.SnapshotReport;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +59,7 @@ public record SnapshotCommand(CommandContext context) {
           boolean printsIncarnation,
       @Option(names = "--timeout", hidden = true) @Nullable Duration ignoredLockTimeout)
       throws IOException {
-    requireRegularFile(file);
+    BackupFiles.requireRegularFile(file);
     BackupSummary summary = BackupVerifier.verify(file, DigestPolicy.CHECKED_IF_PRESENT);
     if (printsIncarnation) { // the summary has to match etcdutl's
       if (summary.incarnation().isEmpty()) {
@@ -75,12 +77,5 @@ public record SnapshotCommand(CommandContext context) {
                 summary.keys(),
                 summary.bytes(),
                 summary.version()));
-  }
-
-  /// Reading a backup requires random access, so pipes are not supported.
-  static void requireRegularFile(Path file) throws IOException {
-    if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
-      throw new CommandException(file + " is not a regular file");
-    }
   }
 }

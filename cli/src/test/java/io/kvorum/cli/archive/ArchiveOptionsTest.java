@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.backup.archive.ArchiveObject;
-import io.kvorum.backup.archive.ArchiveObject.Base;
-import io.kvorum.backup.archive.ArchiveObject.Content;
-import io.kvorum.backup.archive.ArchiveObject.Segment;
-import io.kvorum.backup.archive.LogPosition;
+import io.kvorum.archive.ArchiveObject;
+import io.kvorum.archive.ArchiveObject.Base;
+import io.kvorum.archive.ArchiveObject.Content;
+import io.kvorum.archive.ArchiveObject.Segment;
+import io.kvorum.archive.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,13 +2,13 @@ package io.kvorum.cli.config;
 
 import static io.kvorum.cli.config.ParsedFlags.config;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
-import static io.kvorum.server.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
-import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.config.Settings.SOCKET_REUSE_PORT;
+import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.member.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.member.config.Settings.SOCKET_REUSE_PORT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.member.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

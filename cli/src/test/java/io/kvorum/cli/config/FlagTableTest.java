@@ -2,9 +2,10 @@ package io.kvorum.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.config.Setting;
-import io.kvorum.server.config.Setting.Policy;
-import io.kvorum.server.config.Settings;
+import io.kvorum.cli.features.Features;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.Setting.Policy;
+import io.kvorum.server.member.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +29,9 @@ class FlagTableTest {
     String generated = page;
 
     for (var section :
-        Settings.all().stream().collect(Collectors.groupingBy(Setting::section)).entrySet()) {
+        Features.SETTINGS.all().stream()
+            .collect(Collectors.groupingBy(Setting::section))
+            .entrySet()) {
       generated = withTable(generated, section.getKey(), section.getValue());
     }
 
@@ -86,7 +89,7 @@ class FlagTableTest {
   void help_printed_describesEveryFlag() {
     String help = Usage.formatFlags();
 
-    for (Setting<?> flag : Settings.all()) {
+    for (Setting<?> flag : Features.SETTINGS.all()) {
       assertThat(help)
           .contains("\n  --" + flag.name() + " ")
           .contains(flag.help().replace("`", ""));

@@ -6,25 +6,25 @@ import static io.kvorum.cli.config.ParsedFlags.loggedWarnings;
 import static io.kvorum.cli.config.ParsedFlags.parse;
 import static io.kvorum.cli.config.ParsedFlags.run;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
-import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
-import static io.kvorum.server.config.Settings.MAX_CONCURRENT_STREAMS;
-import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
-import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
-import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
-import static io.kvorum.server.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.kvorum.server.member.config.Settings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.member.config.Settings.MAX_CONCURRENT_STREAMS;
+import static io.kvorum.server.member.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.member.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.member.config.Settings.UNSAFE_NO_FSYNC;
+import static io.kvorum.server.member.config.Settings.WARNING_APPLY_DURATION;
+import static io.kvorum.server.member.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.cli.features.Features;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.MemberConfig.FeatureGates;
-import io.kvorum.server.config.MemberConfig.TokenKind;
-import io.kvorum.server.config.SettingValues;
-import io.kvorum.server.config.Settings;
+import io.kvorum.server.member.config.FeatureGates;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.MemberConfig.TokenKind;
+import io.kvorum.server.member.config.SettingValues;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -468,14 +468,6 @@ class ServerFlagsTest {
   }
 
   @Test
-  void quotaRecoveryFlags_parsed_compactOnlyOnRequestAndWithAQuota() {
-    assertThat(config().compactsNearQuota()).isFalse();
-    assertThat(config("--compact-near-quota").compactsNearQuota()).isTrue();
-    assertThat(config("--compact-near-quota", "--quota-backend-bytes=-1").compactsNearQuota())
-        .isFalse();
-  }
-
-  @Test
   void negativeQuota_parsed_disablesQuota() {
     assertThat(config("--quota-backend-bytes=-1").quotaBytes()).isEmpty();
   }
@@ -498,7 +490,7 @@ class ServerFlagsTest {
 
   static List<String> allFlagNames() {
     List<String> names = new ArrayList<>();
-    Settings.all().forEach(flag -> names.add(flag.name()));
+    Features.SETTINGS.all().forEach(flag -> names.add(flag.name()));
     names.remove("experimental-txn-mode-write-with-shared-buffer"); // its gate is on by default
     return names;
   }
@@ -506,12 +498,12 @@ class ServerFlagsTest {
   @ParameterizedTest
   @MethodSource("allFlagNames")
   void everyFlag_setToDocumentedDefault_changesNothing(String name) {
-    String initial = Settings.find(name).orElseThrow().defaultValue();
+    String initial = Features.SETTINGS.find(name).orElseThrow().defaultValue();
     String required = "--advertise-client-urls=http://localhost:2379";
 
     CommandLine parsed = parse(Map.of(), required, "--" + name + "=" + initial);
 
     assertThat(config(parsed))
-        .isEqualTo(MemberConfig.of(new SettingValues(), UnaryOperator.identity()));
+        .isEqualTo(MemberConfig.of(new SettingValues(Features.SETTINGS), UnaryOperator.identity()));
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.cli.ctl.CtlFixture.CtlResult;
+import io.kvorum.cli.features.Features;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
@@ -28,6 +29,7 @@ class AdminCommandsIT {
   static void start() throws Exception {
     server =
         KvorumServer.builder()
+            .features(Features.ALL)
             .dataDir(directory)
             .ephemeralPorts()
             .set("unsafe-no-fsync", "true")

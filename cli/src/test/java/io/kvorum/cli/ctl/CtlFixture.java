@@ -9,6 +9,7 @@ import com.google.protobuf.Message;
 import io.kvorum.cli.command.CommandHost;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.FakeServer;
+import io.kvorum.cli.command.InputLines;
 import io.kvorum.client.core.RpcClient;
 import java.io.PrintStream;
 import java.util.HashMap;

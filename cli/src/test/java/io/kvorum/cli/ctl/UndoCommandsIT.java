@@ -8,8 +8,9 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.kvorum.cli.ctl.CtlFixture.CtlResult;
+import io.kvorum.cli.features.Features;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.SnapshotRequest;
@@ -42,6 +43,7 @@ class UndoCommandsIT {
   void start() throws Exception {
     server =
         KvorumServer.builder()
+            .features(Features.ALL)
             .dataDir(directory.resolve("data"))
             .ephemeralPorts()
             .set("unsafe-no-fsync", "true")
@@ -70,7 +72,7 @@ class UndoCommandsIT {
   }
 
   private List<String> keyValues() {
-    return client.kv().get(Get.of(KeyRange.all())).join().getKvsList().stream()
+    return client.kv().get(Get.of(RequestRange.all())).join().getKvsList().stream()
         .map(kv -> kv.getKey().toStringUtf8() + "=" + kv.getValue().toStringUtf8())
         .toList();
   }

@@ -11,7 +11,7 @@ import io.kvorum.server.ServerHooks;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Checks that no fault is reachable in a standalone server (decision 52).
+/// Checks that no fault is reachable in a standalone server (decision 23).
 @Tag("slow")
 class ExtensionApiTest {
   @Test

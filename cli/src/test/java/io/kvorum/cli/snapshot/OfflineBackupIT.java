@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.backup.OfflineBackup;
+import io.kvorum.cli.features.Features;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
@@ -39,7 +40,11 @@ class OfflineBackupIT {
   }
 
   private static KvorumServer.Builder member(Path data) {
-    return KvorumServer.builder().dataDir(data).ephemeralPorts().set("unsafe-no-fsync", "true");
+    return KvorumServer.builder()
+        .features(Features.ALL)
+        .dataDir(data)
+        .ephemeralPorts()
+        .set("unsafe-no-fsync", "true");
   }
 
   private static void put(KvorumServer.Builder member, String key) throws Exception {

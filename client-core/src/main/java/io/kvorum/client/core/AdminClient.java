@@ -19,7 +19,6 @@ import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
-import io.kvorum.proto.admin.PromoteRequest;
 import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
@@ -30,11 +29,13 @@ import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.SearchResponse;
 import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ShowResponse;
-import io.kvorum.proto.admin.StandbyRequest;
-import io.kvorum.proto.admin.StandbyResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.standby.PromoteRequest;
+import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyRequest;
+import io.kvorum.proto.standby.StandbyResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -124,11 +125,11 @@ public final class AdminClient {
   }
 
   public CompletableFuture<StandbyResponse> standby() {
-    return calls.read(AdminGrpc.getStandbyMethod(), StandbyRequest.getDefaultInstance());
+    return calls.read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance());
   }
 
   public CompletableFuture<StandbyResponse> promote(PromoteRequest request) {
-    return calls.write(AdminGrpc.getPromoteMethod(), request);
+    return calls.write(StandbyGrpc.getPromoteMethod(), request);
   }
 
   /// Checks the health of the cluster. Obtaining a token requires a quorum, so a client with a

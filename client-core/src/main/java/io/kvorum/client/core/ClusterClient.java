@@ -1,8 +1,5 @@
 package io.kvorum.client.core;
 
-import io.kvorum.proto.admin.AdminGrpc;
-import io.kvorum.proto.admin.JoinRequest;
-import io.kvorum.proto.admin.JoinResponse;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.MemberAddRequest;
 import io.kvorum.proto.etcd.MemberAddResponse;
@@ -14,6 +11,9 @@ import io.kvorum.proto.etcd.MemberRemoveRequest;
 import io.kvorum.proto.etcd.MemberRemoveResponse;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
 import io.kvorum.proto.etcd.MemberUpdateResponse;
+import io.kvorum.proto.membership.JoinRequest;
+import io.kvorum.proto.membership.JoinResponse;
+import io.kvorum.proto.membership.MembershipGrpc;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -56,14 +56,14 @@ public final class ClusterClient {
   /// removed a member with one of these URLs. etcd does not support it.
   public CompletableFuture<JoinResponse> join(List<String> peerUrls) {
     return callExecutor.write(
-        AdminGrpc.getJoinMethod(), JoinRequest.newBuilder().addAllPeerUrls(peerUrls).build());
+        MembershipGrpc.getJoinMethod(), JoinRequest.newBuilder().addAllPeerUrls(peerUrls).build());
   }
 
   /// Removes a member that is down and adds a learner under its name, in one change. etcd does not
   /// support it.
   public CompletableFuture<JoinResponse> replace(long id, List<String> peerUrls) {
     return callExecutor.write(
-        AdminGrpc.getJoinMethod(),
+        MembershipGrpc.getJoinMethod(),
         JoinRequest.newBuilder().setReplacedId(id).addAllPeerUrls(peerUrls).build());
   }
 

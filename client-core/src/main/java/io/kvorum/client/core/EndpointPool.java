@@ -146,7 +146,7 @@ final class EndpointPool implements AutoCloseable {
   /// Whether to give up after the given number of consecutive TLS failures. If a call has ever
   /// succeeded, certificates are probably being rotated, so retrying is worthwhile. Otherwise each
   /// endpoint gets two attempts, because a member might accept the client's key type only on the
-  /// second attempt (decision 44).
+  /// second attempt (decision 14).
   boolean shouldFailFast(int tlsFailures) {
     return !hasSucceeded && tlsFailures >= 2 * connections.size();
   }

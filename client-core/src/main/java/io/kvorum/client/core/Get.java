@@ -9,16 +9,16 @@ import io.kvorum.proto.etcd.RequestOp;
 /// A request that reads keys. By default, it is a linearizable read of the whole range at the
 /// current revision.
 public record Get(RangeRequest request) implements Op {
-  public static Get of(KeyRange keys) {
+  public static Get of(RequestRange keys) {
     return new Get(RangeRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end()).build());
   }
 
   public static Get of(String key) {
-    return of(KeyRange.key(key));
+    return of(RequestRange.key(key));
   }
 
   public static Get prefix(String prefix) {
-    return of(KeyRange.prefix(prefix));
+    return of(RequestRange.prefix(prefix));
   }
 
   /// Limits the number of key-values returned. The response indicates whether there are more.
@@ -43,7 +43,7 @@ public record Get(RangeRequest request) implements Op {
 
   /// Reads the rest of the range, after `lastKey`.
   public Get after(ByteString lastKey) {
-    return new Get(request.toBuilder().setKey(KeyRange.successor(lastKey)).build());
+    return new Get(request.toBuilder().setKey(RequestRange.successor(lastKey)).build());
   }
 
   /// Reads the rest of a range in descending order, before `lastKey`.

@@ -33,13 +33,13 @@ public final class WatchClient {
   private final ReconnectingStream<WatchRequest, WatchResponse> stream;
 
   // Confined to `syncContext`.
-  private final Set<Watcher> watchers = new LinkedHashSet<>();
+  private final Set<ClientWatcher> watchers = new LinkedHashSet<>();
 
   /// Watchers with a pending create request on the current stream. The server responds in this
   /// order.
-  private final Deque<Watcher> pendingCreates = new ArrayDeque<>();
+  private final Deque<ClientWatcher> pendingCreates = new ArrayDeque<>();
 
-  private final Map<Long, Watcher> watchersById = new HashMap<>();
+  private final Map<Long, ClientWatcher> watchersById = new HashMap<>();
 
   /// Whether the server has created a watch on the current stream.
   private boolean hasCreatedWatch;
@@ -59,15 +59,16 @@ public final class WatchClient {
   }
 
   /// Starts a watch. Without a start revision, it starts after the revision returned by
-  /// [Watcher#created].
-  public Watcher watch(WatchSpec spec, WatchObserver listener) {
+  /// [ClientWatcher#created].
+  public ClientWatcher watch(WatchSpec spec, WatchObserver listener) {
     return watch(spec, listener, clientContext.executor());
   }
 
   /// Like [#watch(WatchSpec, WatchObserver)], but calls `listener` on `executor`.
-  public Watcher watch(WatchSpec spec, WatchObserver listener, Executor executor) {
-    Watcher watcher =
-        new Watcher(this, executor, tracksProgress ? spec.withProgressNotify() : spec, listener);
+  public ClientWatcher watch(WatchSpec spec, WatchObserver listener, Executor executor) {
+    ClientWatcher watcher =
+        new ClientWatcher(
+            this, executor, tracksProgress ? spec.withProgressNotify() : spec, listener);
     syncContext.execute(
         () -> {
           if (clientContext.endpointPool().isClosed()) {
@@ -114,7 +115,7 @@ public final class WatchClient {
   }
 
   /// Sends a create request for the watcher, starting at its next revision.
-  void create(Watcher watcher) {
+  void create(ClientWatcher watcher) {
     if (stream.isOpen()) {
       pendingCreates.add(watcher);
       stream.send(WatchRequest.newBuilder().setCreateRequest(watcher.createRequest()).build());
@@ -122,13 +123,13 @@ public final class WatchClient {
   }
 
   /// Cancels the watcher on the server. Responses still in flight are ignored.
-  void pause(Watcher watcher) {
+  void pause(ClientWatcher watcher) {
     if (watchersById.values().remove(watcher)) {
       cancel(watcher.id());
     }
   }
 
-  void unregister(Watcher watcher) {
+  void unregister(ClientWatcher watcher) {
     watchers.remove(watcher);
     pause(watcher);
     stream.closeIfUnused();
@@ -162,7 +163,7 @@ public final class WatchClient {
       if (tracksProgress) {
         stream.send(PROGRESS_REQUEST); // see handleProgress
       }
-      for (Watcher watcher : watchers) {
+      for (ClientWatcher watcher : watchers) {
         if (!watcher.isPaused()) {
           create(watcher);
         }
@@ -176,7 +177,7 @@ public final class WatchClient {
       } else if (response.getWatchId() == -1) {
         handleProgress(response.getHeader());
       } else {
-        Watcher watcher = watchersById.get(response.getWatchId());
+        ClientWatcher watcher = watchersById.get(response.getWatchId());
         if (watcher == null) {
           return; // paused or closed while this response was in flight
         }
@@ -194,7 +195,7 @@ public final class WatchClient {
     /// events. Such a server gives itself away by responding before there is any watch.
     private void handleProgress(ResponseHeader header) {
       isProgressUnordered |= !hasCreatedWatch;
-      for (Watcher watcher : List.copyOf(watchersById.values())) {
+      for (ClientWatcher watcher : List.copyOf(watchersById.values())) {
         if (!tracksProgress) {
           watcher.onProgress(header);
         } else if (isProgressUnordered) {
@@ -207,7 +208,7 @@ public final class WatchClient {
 
     private void handleCreated(WatchResponse response) {
       hasCreatedWatch = true;
-      Watcher watcher = pendingCreates.poll();
+      ClientWatcher watcher = pendingCreates.poll();
       if (watcher == null) {
         return;
       }
@@ -223,7 +224,7 @@ public final class WatchClient {
 
     /// After a compaction, the server retains the watch ID until the client cancels the watch,
     /// which `fail` does.
-    private void handleCanceled(Watcher watcher, WatchResponse response) {
+    private void handleCanceled(ClientWatcher watcher, WatchResponse response) {
       if (response.getCompactRevision() == 0) {
         onFatalError(watcher, response);
       } else {
@@ -231,7 +232,7 @@ public final class WatchClient {
       }
     }
 
-    private void onFatalError(Watcher watcher, WatchResponse response) {
+    private void onFatalError(ClientWatcher watcher, WatchResponse response) {
       Status reason = StatusClassifier.fromCancelReason(response.getCancelReason());
       if (!stream.abandonIfStaleToken(reason)) {
         watcher.fail(new RpcException(Outcome.NOT_APPLIED, reason));

@@ -6,7 +6,7 @@ import io.kvorum.proto.etcd.WatchCreateRequest.FilterType;
 /// The key range and options for a watch. By default, a watch receives the changes made after its
 /// creation.
 public record WatchSpec(WatchCreateRequest request) {
-  public static WatchSpec of(KeyRange keys) {
+  public static WatchSpec of(RequestRange keys) {
     return new WatchSpec(
         WatchCreateRequest.newBuilder()
             .setKey(keys.key())
@@ -16,11 +16,11 @@ public record WatchSpec(WatchCreateRequest request) {
   }
 
   public static WatchSpec of(String key) {
-    return of(KeyRange.key(key));
+    return of(RequestRange.key(key));
   }
 
   public static WatchSpec prefix(String prefix) {
-    return of(KeyRange.prefix(prefix));
+    return of(RequestRange.prefix(prefix));
   }
 
   /// Starts the watch at `revision`, inclusive. It must be at least 1 and can be a past or future

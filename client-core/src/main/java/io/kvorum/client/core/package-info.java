@@ -1,6 +1,6 @@
 /// The internal, protocol-level client for the etcd v3 API. It is not published: applications use
 /// `io.kvorum.client`, which is built on it, as are the server and the `kvorum` program (decision
-/// 53).
+/// 22).
 ///
 /// [RpcClient] owns the connections and threads. [KvClient], [WatchClient], [LeaseClient],
 /// [AuthClient], [ClusterClient] and [MaintenanceClient] expose the services. All calls are

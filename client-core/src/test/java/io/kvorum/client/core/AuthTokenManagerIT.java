@@ -135,7 +135,7 @@ class AuthTokenManagerIT {
     put();
     server.valid = "token-2";
 
-    try (Watcher watcher = client.watch().watch(WatchSpec.of("k"), new NoopListener())) {
+    try (ClientWatcher watcher = client.watch().watch(WatchSpec.of("k"), new NoopListener())) {
       assertThat(watcher.created().get(20, TimeUnit.SECONDS)).isEqualTo(9);
     }
 

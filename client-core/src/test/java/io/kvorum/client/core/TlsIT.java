@@ -108,7 +108,8 @@ class TlsIT {
     try (RpcClient client = settings.build()) {
       assertFails(client.kv().put("k", "v"), reason);
       assertFails(
-          client.watch().watch(WatchSpec.of(KeyRange.key("k")), NOOP_LISTENER).created(), reason);
+          client.watch().watch(WatchSpec.of(RequestRange.key("k")), NOOP_LISTENER).created(),
+          reason);
     }
     assertThat(server.received).isEmpty();
   }

@@ -141,7 +141,7 @@ class WatchIT {
 
   @Test
   void streamBroken_beforeAnyEvent_resumesAfterCreationRevision() throws Exception {
-    Watcher watcher = client.watch().watch(WatchSpec.of("k"), new RecordingListener());
+    ClientWatcher watcher = client.watch().watch(WatchSpec.of("k"), new RecordingListener());
     var before = stream(first);
     assertThat(takeCreateRequest(before).getStartRevision()).isZero();
     before.responses().onNext(created(0, 41));
@@ -265,7 +265,7 @@ class WatchIT {
   void rejectedWatch_notifiesListener_othersUnaffected() throws Exception {
     RecordingListener rejected = new RecordingListener();
     RecordingListener accepted = new RecordingListener();
-    Watcher watcher = client.watch().watch(WatchSpec.of("a"), rejected);
+    ClientWatcher watcher = client.watch().watch(WatchSpec.of("a"), rejected);
     client.watch().watch(WatchSpec.of("b"), accepted);
     var stream = stream(first);
     takeCreateRequest(stream);
@@ -291,7 +291,7 @@ class WatchIT {
   void closedWatcher_isCanceledOnServer_andGetsNoMoreCallbacks() throws Exception {
     RecordingListener closed = new RecordingListener();
     RecordingListener open = new RecordingListener();
-    Watcher watcher = client.watch().watch(WatchSpec.of("a"), closed);
+    ClientWatcher watcher = client.watch().watch(WatchSpec.of("a"), closed);
     client.watch().watch(WatchSpec.of("b"), open);
     var stream = stream(first);
     takeCreateRequest(stream);
@@ -343,7 +343,7 @@ class WatchIT {
     takeCreateRequest(stream);
     stream.responses().onNext(created(0, 9));
     stream.responses().onNext(created(1, 9));
-    int half = Watcher.MAX_BUFFER_BYTES / 2;
+    int half = ClientWatcher.MAX_BUFFER_BYTES / 2;
     for (long revision : new long[] {2, 3, 4, 5}) {
       stream.responses().onNext(response(0, 9).addEvents(event(revision, half)).build());
     }
@@ -549,8 +549,8 @@ class WatchIT {
   @Test
   void unorderedProgress_isConfirmedOnlyByLaterNotificationWithNoEventInBetween() throws Exception {
     RecordingListener listener = new RecordingListener();
-    Watcher watcher =
-        new Watcher(client.watch(), Runnable::run, WatchSpec.of("k").from(3), listener);
+    ClientWatcher watcher =
+        new ClientWatcher(client.watch(), Runnable::run, WatchSpec.of("k").from(3), listener);
 
     client
         .watch()

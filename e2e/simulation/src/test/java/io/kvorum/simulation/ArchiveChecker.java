@@ -3,9 +3,9 @@ package io.kvorum.simulation;
 import static io.kvorum.simulation.check.Violation.Guarantee.ARCHIVE;
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.backup.archive.ArchiveException;
-import io.kvorum.backup.archive.ArchiveObject;
-import io.kvorum.backup.archive.Timeline;
+import io.kvorum.archive.ArchiveException;
+import io.kvorum.archive.ArchiveObject;
+import io.kvorum.archive.Timeline;
 import io.kvorum.simulation.migration.Platform;
 import java.io.IOException;
 import java.time.Instant;

@@ -2,10 +2,10 @@ package io.kvorum.simulation;
 
 import static io.kvorum.simulation.check.Violation.Guarantee.LIVENESS;
 
+import io.kvorum.archive.ArchiveException;
+import io.kvorum.archive.ArchiveRestore;
+import io.kvorum.archive.Timeline;
 import io.kvorum.backup.BackupRestore;
-import io.kvorum.backup.archive.ArchiveException;
-import io.kvorum.backup.archive.ArchiveRestore;
-import io.kvorum.backup.archive.Timeline;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectoryException;

@@ -3,10 +3,10 @@ package io.kvorum.simulation;
 import static io.kvorum.simulation.check.Violation.Guarantee.ARCHIVE;
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.backup.archive.ArchiveException;
-import io.kvorum.backup.archive.Timeline;
+import io.kvorum.archive.ArchiveException;
+import io.kvorum.archive.Timeline;
 import io.kvorum.client.core.Get;
-import io.kvorum.proto.admin.Finding;
+import io.kvorum.proto.health.Finding;
 import io.kvorum.simulation.machine.SimulatedDisk;
 import io.kvorum.simulation.migration.Platform;
 import io.kvorum.simulation.migration.Server;

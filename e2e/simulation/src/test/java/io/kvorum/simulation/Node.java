@@ -2,7 +2,10 @@ package io.kvorum.simulation;
 
 import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAILURE;
 
-import io.kvorum.backup.archive.ArchiveProvider;
+import io.kvorum.admin.AdminFeature;
+import io.kvorum.adoption.AdoptionFeature;
+import io.kvorum.archive.ArchiveFeature;
+import io.kvorum.archive.ArchiveProvider;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.MemoryEngine;
@@ -11,16 +14,18 @@ import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.StartupException;
-import io.kvorum.server.lifecycle.FailureKind;
+import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.lifecycle.FailureKind;
 import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.machine.SimulatedProcess;
 import io.kvorum.simulation.workload.Client;
+import io.kvorum.standby.StandbyFeature;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -116,9 +121,14 @@ final class Node {
     try {
       KvorumServer started =
           KvorumServer.builder()
+              .features(
+                  List.of(
+                      new AdoptionFeature(),
+                      new StandbyFeature(limits::standby),
+                      new ArchiveFeature(archives),
+                      new AdminFeature()))
               .setAll(settings)
               .hooks(limits)
-              .archives(archives)
               .onFailure(cause -> exit(self, cause))
               .onRemoval(self::kill)
               .start();

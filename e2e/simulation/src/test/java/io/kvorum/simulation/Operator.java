@@ -165,7 +165,7 @@ final class Operator {
   }
 
   /// Follows the member's advice. It cannot be repaired without a majority of confirming peers,
-  /// because another member has just installed a snapshot (decision 62).
+  /// because another member has just installed a snapshot (decision 20).
   private void replaceUnrepairable(Node victim, MemberId id) {
     LIVENESS.check(
         scheduler.timeline().counts().containsKey("installed snapshot"),
@@ -222,7 +222,7 @@ final class Operator {
   }
 
   /// Until it is noticed, a member that has been rolled back could help to elect one that lacks a
-  /// committed write (decision 62). The others therefore get to catch up first.
+  /// committed write (decision 20). The others therefore get to catch up first.
   private void rollBack(Node victim) {
     SimulatedDisk copy = victim.host().disk().copy();
     scheduler.sleepMillis(100, 10_000);

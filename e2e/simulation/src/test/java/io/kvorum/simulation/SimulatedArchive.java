@@ -2,13 +2,13 @@ package io.kvorum.simulation;
 
 import static io.kvorum.simulation.check.Violation.Guarantee.ARCHIVE;
 
-import io.kvorum.backup.archive.ArchiveProvider;
-import io.kvorum.backup.archive.ArchiveReader;
-import io.kvorum.backup.archive.Compression;
-import io.kvorum.backup.archive.DirectoryStore;
-import io.kvorum.backup.archive.Encryption;
-import io.kvorum.backup.archive.ObjectStore;
-import io.kvorum.backup.archive.Timeline;
+import io.kvorum.archive.ArchiveProvider;
+import io.kvorum.archive.ArchiveReader;
+import io.kvorum.archive.Compression;
+import io.kvorum.archive.DirectoryStore;
+import io.kvorum.archive.Encryption;
+import io.kvorum.archive.ObjectStore;
+import io.kvorum.archive.Timeline;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;

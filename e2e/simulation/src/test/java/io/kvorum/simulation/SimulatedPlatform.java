@@ -4,7 +4,7 @@ import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAIL
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.backup.adoption.SimulatedEtcd;
+import io.kvorum.adoption.SimulatedEtcd;
 import io.kvorum.cli.command.CommandHost;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.command.CommandTree;

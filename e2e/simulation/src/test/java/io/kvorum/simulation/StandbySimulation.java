@@ -4,13 +4,6 @@ import static io.kvorum.simulation.check.Violation.Guarantee.LIVENESS;
 import static io.kvorum.simulation.check.Violation.Guarantee.STANDBY;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.proto.admin.AdminGrpc;
-import io.kvorum.proto.admin.PromoteRequest;
-import io.kvorum.proto.admin.PromoteRequest.Action;
-import io.kvorum.proto.admin.StandbyRequest;
-import io.kvorum.proto.admin.StandbyResponse;
-import io.kvorum.proto.admin.StandbyStatus;
-import io.kvorum.proto.admin.StandbyStatus.Phase;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
@@ -25,6 +18,13 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.proto.standby.PromoteRequest;
+import io.kvorum.proto.standby.PromoteRequest.Action;
+import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyRequest;
+import io.kvorum.proto.standby.StandbyResponse;
+import io.kvorum.proto.standby.StandbyStatus;
+import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedHost;
@@ -243,7 +243,7 @@ final class StandbySimulation {
     long sourceRevision = history.revision();
     Optional<StandbyStatus> status =
         operator
-            .call(AdminGrpc.getStandbyMethod(), StandbyRequest.getDefaultInstance())
+            .call(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
             .response()
             .map(StandbyResponse::getStatus);
     status.ifPresent(it -> check(it, sourceRevision));
@@ -267,7 +267,7 @@ final class StandbySimulation {
   private void request(Client operator, Action action, StandbyStatus status) {
     lastAttempts.put(action, status.getAttempt());
     var request = PromoteRequest.newBuilder().setAction(action).setAttempt(status.getAttempt());
-    if (operator.call(AdminGrpc.getPromoteMethod(), request.build()).isOk()) {
+    if (operator.call(StandbyGrpc.getPromoteMethod(), request.build()).isOk()) {
       scheduler.timeline().record("promotion " + action, () -> "");
     }
   }

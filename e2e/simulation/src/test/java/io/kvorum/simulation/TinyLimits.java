@@ -8,8 +8,8 @@ import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.replica.apply.ApplyLimits;
 import io.kvorum.replica.lease.LessorLimits;
 import io.kvorum.server.ServerHooks;
-import io.kvorum.server.standby.StandbyLimits;
 import io.kvorum.simulation.machine.Scheduler;
+import io.kvorum.standby.StandbyLimits;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -92,8 +92,7 @@ final class TinyLimits implements ServerHooks {
         limits.tokenTtl());
   }
 
-  @Override
-  public StandbyLimits tune(StandbyLimits limits) {
+  StandbyLimits standby() {
     return new StandbyLimits(pick(100, 50_000), pick(2, 200), Duration.ofMillis(pick(100, 10_000)));
   }
 

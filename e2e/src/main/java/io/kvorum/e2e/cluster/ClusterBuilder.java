@@ -64,7 +64,7 @@ public final class ClusterBuilder {
   /// Raises the election timeout to 5 s, so that the leader does not change on a slow machine. With
   /// the default, a one-second fsync or pause causes a leader change (raft-H3) or aborts a
   /// transfer. The first election, and an election after the leader exits, do not wait for this
-  /// timeout (decision 15).
+  /// timeout (decision 6).
   public ClusterBuilder stableLeader() {
     return flags("--election-timeout=5000");
   }
@@ -127,10 +127,6 @@ public final class ClusterBuilder {
   /// Creates and starts the cluster, and waits until all members are healthy.
   public Cluster start() throws IOException {
     return build().start();
-  }
-
-  boolean hasDefaultCommand() {
-    return command.isEmpty();
   }
 
   List<String> serverCommand() throws IOException {

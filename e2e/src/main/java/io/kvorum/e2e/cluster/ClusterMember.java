@@ -95,9 +95,6 @@ public final class ClusterMember implements AutoCloseable {
       Path certificates = directory.resolve("certificates");
       addFlags(config.ca.get().issueTo(certificates, name, "127.0.0.1").flags());
     }
-    if (config.hasDefaultCommand()) {
-      addFlags("--warm-up-timeout=0"); // it would add seconds to every restart
-    }
     addFlags(config.flags);
   }
 

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /// Each ordered pair of members has a link that carries all data from the first to the second,
 /// regardless of which one opened the connection. This allows asymmetric partitions.
 public final class PeerNetwork implements AutoCloseable {
-  private final List<PeerListener> listeners = new ArrayList<>();
+  private final List<PeerProxyPort> listeners = new ArrayList<>();
   private final Map<Route, Link> links = new HashMap<>();
 
   /// The connections that each member has opened to each other member.
@@ -49,7 +49,7 @@ public final class PeerNetwork implements AutoCloseable {
     for (int i = 0; i < members.size(); i++) {
       int member = i;
       listeners.add(
-          new PeerListener(
+          new PeerProxyPort(
               loopbackPort(), () -> isRunning(member), socket -> connect(socket, member)));
     }
   }
@@ -121,7 +121,7 @@ public final class PeerNetwork implements AutoCloseable {
 
   @Override
   public void close() {
-    listeners.forEach(PeerListener::close);
+    listeners.forEach(PeerProxyPort::close);
     relays.values().forEach(Relay::close);
     heal(); // Wakes blocked threads so that they notice the closed sockets.
   }

@@ -1,5 +1,5 @@
 /// The cluster harness: local server processes, with optional network, disk and clock fault
-/// injection (decision 11).
+/// injection (decision 24).
 ///
 /// Start with [io.kvorum.e2e.cluster.Cluster].
 @NullMarked

@@ -23,9 +23,6 @@ import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.ClientsRequest;
 import io.kvorum.proto.admin.DisconnectRequest;
 import io.kvorum.proto.admin.DoctorRequest;
-import io.kvorum.proto.admin.JoinRequest;
-import io.kvorum.proto.admin.PromoteRequest;
-import io.kvorum.proto.admin.StandbyRequest;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
@@ -45,6 +42,11 @@ import io.kvorum.proto.etcd.MoveLeaderRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.StatusRequest;
+import io.kvorum.proto.membership.JoinRequest;
+import io.kvorum.proto.membership.MembershipGrpc;
+import io.kvorum.proto.standby.PromoteRequest;
+import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -68,7 +70,7 @@ final class ClusterLimits {
     report();
     assertFails(
         Status.Code.FAILED_PRECONDITION,
-        () -> admin().promote(PromoteRequest.getDefaultInstance()));
+        () -> standby().promote(PromoteRequest.getDefaultInstance()));
     client.channels().parallelStream().forEach(ClusterLimits::maintain);
     addAndRemoveMember();
     MoveLeaderRequest move =
@@ -78,6 +80,10 @@ final class ClusterLimits {
 
   private ClusterGrpc.ClusterBlockingStub members() {
     return ClusterGrpc.newBlockingStub(client.channel());
+  }
+
+  private StandbyGrpc.StandbyBlockingStub standby() {
+    return StandbyGrpc.newBlockingStub(client.channel());
   }
 
   private AdminGrpc.AdminBlockingStub admin() {
@@ -119,7 +125,9 @@ final class ClusterLimits {
       JoinRequest join = JoinRequest.newBuilder().addAllPeerUrls(urls).build();
       assertFails(Status.Code.INVALID_ARGUMENT, () -> members().memberUpdate(update));
       assertFails(Status.Code.INVALID_ARGUMENT, () -> members().memberAdd(add));
-      assertFails(Status.Code.INVALID_ARGUMENT, () -> admin().join(join));
+      assertFails(
+          Status.Code.INVALID_ARGUMENT,
+          () -> MembershipGrpc.newBlockingStub(client.channel()).join(join));
     }
   }
 
@@ -141,7 +149,7 @@ final class ClusterLimits {
     burst(() -> admin().top(TopRequest.newBuilder().setLimit(100).build()));
     burst(() -> admin().clients(ClientsRequest.newBuilder().setLimit(1_000).build()));
     burst(() -> admin().doctor(DoctorRequest.getDefaultInstance()));
-    burst(() -> admin().standby(StandbyRequest.getDefaultInstance()));
+    burst(() -> standby().status(StandbyRequest.getDefaultInstance()));
     assertFails(
         Status.Code.NOT_FOUND,
         () -> admin().disconnect(DisconnectRequest.newBuilder().setId(-1).build()));

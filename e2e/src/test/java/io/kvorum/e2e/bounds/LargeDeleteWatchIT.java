@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Deletes a whole prefix in one request while clients watch it. Even one watcher's events would
-/// not fit in the server's heap (decision 20).
+/// not fit in the server's heap (decision 9).
 @Tag("full")
 class LargeDeleteWatchIT {
   private static final int READERS = 4;

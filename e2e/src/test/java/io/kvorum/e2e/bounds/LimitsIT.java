@@ -9,6 +9,8 @@ import io.kvorum.proto.admin.AdminProto;
 import io.kvorum.proto.election.V3ElectionProto;
 import io.kvorum.proto.etcd.RpcProto;
 import io.kvorum.proto.lock.V3LockProto;
+import io.kvorum.proto.membership.MembershipProto;
+import io.kvorum.proto.standby.StandbyProto;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Drives every gRPC method at the limits of key size, value size and count, against three members
 /// with the smallest supported heap. Then compacts, kills and restarts them. A request may be
-/// rejected, but no member may exit (decision 19).
+/// rejected, but no member may exit (decision 9).
 @Tag("full")
 @Timeout(value = 40, unit = TimeUnit.MINUTES)
 class LimitsIT {
@@ -83,7 +85,9 @@ class LimitsIT {
             RpcProto.getDescriptor(),
             V3LockProto.getDescriptor(),
             V3ElectionProto.getDescriptor(),
-            AdminProto.getDescriptor())
+            AdminProto.getDescriptor(),
+            MembershipProto.getDescriptor(),
+            StandbyProto.getDescriptor())
         .flatMap(file -> file.getServices().stream())
         .flatMap(service -> service.getMethods().stream())
         .map(method -> method.getService().getFullName() + "/" + method.getName())

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Deletes and compacts keys that together exceed the server's heap (decision 19).
+/// Deletes and compacts keys that together exceed the server's heap (decision 9).
 @Tag("full")
 class LongKeysIT {
   private static final int KEYS = 60;

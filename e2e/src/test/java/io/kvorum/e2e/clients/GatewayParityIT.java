@@ -6,7 +6,7 @@ import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.lock.LockRequest;
-import io.kvorum.server.api.RpcTable;
+import io.kvorum.server.pipeline.api.RpcTable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -55,7 +55,7 @@ class GatewayParityIT {
         .flatMap(file -> file.getServices().stream())
         .flatMap(service -> service.getMethods().stream())
         .map(method -> method.getService().getFullName() + "/" + method.getName())
-        .flatMap(method -> RpcTable.row(method).paths().stream())
+        .flatMap(method -> RpcTable.SERVER.row(method).paths().stream())
         .toList();
   }
 

@@ -46,6 +46,8 @@ class GrpcurlIT {
             "grpc.reflection.v1.ServerReflection",
             "grpc.reflection.v1alpha.ServerReflection",
             "kvorum.v1.Admin",
+            "kvorum.v1.Membership",
+            "kvorum.v1.Standby",
             "v3electionpb.Election",
             "v3lockpb.Lock");
   }

@@ -8,8 +8,8 @@ import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
 import io.kvorum.client.core.KeepAlive;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.RpcException.Outcome;
@@ -120,16 +120,17 @@ class KvorumClientIT {
         .isEqualTo(bytes("two"));
     assertThat(client.kv().get(Get.of("b").serializable().keysOnly()).join().getKvs(0).getValue())
         .isEqualTo(ByteString.EMPTY);
-    assertThat(client.kv().get(Get.of(KeyRange.all()).countOnly()).join().getCount()).isEqualTo(3);
+    assertThat(client.kv().get(Get.of(RequestRange.all()).countOnly()).join().getCount())
+        .isEqualTo(3);
     assertThat(client.kv().delete(Delete.prefix("a/").withPrevKv()).join().getPrevKvsCount())
         .isEqualTo(2);
     assertThat(client.kv().delete("b").join().getDeleted()).isEqualTo(1);
-    assertThat(client.kv().get(Get.of(KeyRange.all())).join().getKvsList()).isEmpty();
+    assertThat(client.kv().get(Get.of(RequestRange.all())).join().getKvsList()).isEmpty();
   }
 
   @Test
   void transaction_withAllCompares_runsOneBranchIncludingNestedTxn() {
-    KeyRange key = KeyRange.key("k");
+    RequestRange key = RequestRange.key("k");
     long revision = client.kv().put("k", "old").join().getHeader().getRevision();
 
     TxnResponse outcome =

@@ -3,13 +3,13 @@ package io.kvorum.e2e.cluster;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.client.core.ClientWatcher;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.proto.etcd.MemberListRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.mvcc.Event;
@@ -149,7 +149,7 @@ class ForceNewClusterIT {
           }
         };
     List<String> keys = new ArrayList<>();
-    try (Watcher _ = client.watch().watch(WatchSpec.prefix("").from(1), listener)) {
+    try (ClientWatcher _ = client.watch().watch(WatchSpec.prefix("").from(1), listener)) {
       while (keys.size() < count) {
         Event event = events.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(event).as("event after %d", keys.size()).isNotNull();

@@ -14,7 +14,7 @@ import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.proto.Handshake;
 import io.kvorum.raft.proto.HandshakeReply;
-import io.kvorum.server.lifecycle.Remedies;
+import io.kvorum.server.member.lifecycle.Remedies;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// An operator swaps, restores and rolls back the disks of several real processes (decision 62).
+/// An operator swaps, restores and rolls back the disks of several real processes (decision 20).
 /// Where a member stops, the test follows the remedy that it prints.
 @Tag("slow")
 class IncarnationIT {

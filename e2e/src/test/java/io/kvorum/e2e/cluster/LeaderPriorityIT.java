@@ -7,10 +7,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DoctorRequest;
-import io.kvorum.proto.admin.Finding;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
+import io.kvorum.proto.health.Finding;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests two sites and a distant arbiter (decision 70).
+/// Tests two sites and a distant arbiter (decision 6).
 @Tag("full")
 class LeaderPriorityIT {
   private static final int ARBITER = 2;

@@ -12,7 +12,6 @@ import io.kvorum.e2e.Tmpfs;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
-import io.kvorum.proto.admin.Finding;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DefragmentRequest;
@@ -21,6 +20,7 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.health.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests members whose disks are nearly full (decision 57).
+/// Tests members whose disks are nearly full (decision 11).
 @Tag("full")
 class NearlyFullDiskIT {
   private static final int DISK_MIB = 400;

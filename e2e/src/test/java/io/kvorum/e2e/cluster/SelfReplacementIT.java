@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Takes the data of real processes that run with `--auto-replace` (decision 58).
+/// Takes the data of real processes that run with `--auto-replace` (decision 16).
 @Tag("slow")
 @SuppressWarnings("NullAway.Init") // each test starts the cluster that it needs
 class SelfReplacementIT {

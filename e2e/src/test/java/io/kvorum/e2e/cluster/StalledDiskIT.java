@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Makes fsync hang on a real leader (decision 40).
+/// Makes fsync hang on a real leader (decision 6).
 @Tag("full")
 class StalledDiskIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests feature levels in a real cluster (decision 13). The "next version" is this build with one
+/// Tests feature levels in a real cluster (decision 17). The "next version" is this build with one
 /// extra level.
 @Tag("full")
 class UpgradeIT {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Starts real processes on empty mount points instead of their volumes (decision 62).
+/// Starts real processes on empty mount points instead of their volumes (decision 20).
 @Tag("slow")
 class WrongVolumeIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -74,10 +74,10 @@ class WrongVolumeIT {
 
   @Test
   @Tag("full")
-  void oneMemberHasAFormationRecord_allStartEmpty_waitUntilItIsDeleted() throws Exception {
+  void oneMemberHasABootstrapMarker_allStartEmpty_waitUntilItIsDeleted() throws Exception {
     Path record = directory.resolve("formed");
     try (Cluster cluster = Cluster.start(directory, "--auto-replace")) {
-      cluster.member(0).addFlags("--formation-record=" + record);
+      cluster.member(0).addFlags("--bootstrap-marker=" + record);
       cluster.member(0).restart();
       writeAndDetach(cluster);
 

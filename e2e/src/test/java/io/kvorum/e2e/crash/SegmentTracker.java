@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Detects that a log segment has been recycled (decision 49): its file has a new segment's name.
+/// Detects that a log segment has been recycled (decision 4): its file has a new segment's name.
 final class SegmentTracker {
   private final Path logDirectory;
   private final Map<Object, Path> firstNames = new HashMap<>();

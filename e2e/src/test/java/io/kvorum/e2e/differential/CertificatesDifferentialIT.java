@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Kvorum and etcd accept the same certificates of a [CertificateMatrix] (decision 44).
+/// Kvorum and etcd accept the same certificates of a [CertificateMatrix] (decision 14).
 @Tag("full")
 class CertificatesDifferentialIT {
   private static final String HOST = "127.0.0.1";

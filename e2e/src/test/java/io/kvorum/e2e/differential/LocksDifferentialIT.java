@@ -100,7 +100,7 @@ class LocksDifferentialIT {
     return server.recorded;
   }
 
-  /// Kvorum rewrites the key in this case, so the revisions differ (decision 30).
+  /// Kvorum rewrites the key in this case, so the revisions differ (decision 15).
   @Test
   void calls_retriedWithSameLease_returnSameKeysAsEtcd() throws Exception {
     try (ServerPair pair = ServerPair.start()) {

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Flips a bit in a member's database files. The member must stop and report the reason (decision
-/// 41).
+/// 7).
 abstract class CorruptFileScenarios {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String VALUE = "this value gets damaged";

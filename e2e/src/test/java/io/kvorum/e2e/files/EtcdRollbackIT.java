@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Starts etcd on a member's directories, as happens when an image is rolled back (decision 41).
+/// Starts etcd on a member's directories, as happens when an image is rolled back (decision 7).
 @Tag("full")
 class EtcdRollbackIT {
   @TempDir private Path directory;

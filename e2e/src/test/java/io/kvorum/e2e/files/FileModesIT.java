@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks the permissions of every file created by a member or a restore (decision 41).
+/// Checks the permissions of every file created by a member or a restore (decision 7).
 @Tag("full")
 class FileModesIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));

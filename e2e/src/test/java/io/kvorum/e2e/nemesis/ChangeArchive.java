@@ -1,12 +1,12 @@
 package io.kvorum.e2e.nemesis;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.ClientWatcher;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.Values;
 import io.kvorum.e2e.history.Change;
 import io.kvorum.e2e.history.CommittedHistory;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Records every change in the run by watching all keys. Compactions never overtake this watch, so
 /// it sees the full history. Thread-safe.
 final class ChangeArchive implements WatchObserver, AutoCloseable {
-  private final Watcher watcher;
+  private final ClientWatcher watcher;
   private final NavigableMap<Long, List<Change>> revisions = new TreeMap<>();
   private final Map<String, Long> deletedNanos = new HashMap<>();
   private final WatchRecord record = new WatchRecord("", "\uffff", 1);
@@ -34,7 +34,7 @@ final class ChangeArchive implements WatchObserver, AutoCloseable {
   private @Nullable RpcException error;
 
   ChangeArchive(RpcClient client) {
-    watcher = client.watch().watch(WatchSpec.of(KeyRange.all()).from(1), this);
+    watcher = client.watch().watch(WatchSpec.of(RequestRange.all()).from(1), this);
   }
 
   @Override

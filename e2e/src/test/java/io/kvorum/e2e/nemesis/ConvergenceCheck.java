@@ -2,13 +2,13 @@ package io.kvorum.e2e.nemesis;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.client.core.ClientWatcher;
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.history.CommittedHistory;
@@ -152,7 +152,7 @@ final class ConvergenceCheck {
       var _ = KvWorker.readAll(nemesisWorkload.recorder(), name, client, true);
       var _ = KvWorker.readAll(nemesisWorkload.recorder(), name, client, false);
       HistoryCollector collector = new HistoryCollector(compactedRevision + 1);
-      try (Watcher _ = client.watch().watch(collector.spec(), collector)) {
+      try (ClientWatcher _ = client.watch().watch(collector.spec(), collector)) {
         collector.complete.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
       } catch (CompletionException e) {
         fail("%s does not show its history up to %d: %s", member.name(), revision, firstLine(e));
@@ -188,7 +188,7 @@ final class ConvergenceCheck {
     }
 
     WatchSpec spec() {
-      return WatchSpec.of(KeyRange.all()).from(start);
+      return WatchSpec.of(RequestRange.all()).from(start);
     }
 
     @Override

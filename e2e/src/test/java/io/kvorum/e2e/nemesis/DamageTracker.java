@@ -19,7 +19,7 @@ import org.awaitility.core.ConditionTimeoutException;
 /// It also checks that no member is replaced or repaired without cause, which would hide a bug in
 /// crash recovery. A wait that times out throws Awaitility's `ConditionTimeoutException`.
 final class DamageTracker {
-  /// A member that has been repaired this often is not repaired again (decision 60).
+  /// A member that has been repaired this often is not repaired again (decision 19).
   static final int MAX_REPAIRS = 3;
 
   /// Includes the minute for which a NOSPACE alarm outlasts its cause.

@@ -111,7 +111,7 @@ enum FaultKind {
     if (!isDamage()) {
       return !other.isDamage();
     }
-    // The sync faults would release a hung disk, and a hung flush outlasts SIGTERM (decision 40).
+    // The sync faults would release a hung disk, and a hung flush outlasts SIGTERM (decision 6).
     if (this == HANG_DISK && (other == SLOW_SYNC || other == FAILING_SYNC || other == TERMINATE)) {
       return false;
     }

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.Txn;
 import io.kvorum.e2e.Values;
@@ -119,7 +119,7 @@ final class KvWorker {
     }
     String value = value();
     long expected = lastSeen.getOrDefault(key, 0L);
-    Guard guard = Guard.modRevision(KeyRange.key(key), CompareResult.EQUAL, expected);
+    Guard guard = Guard.modRevision(RequestRange.key(key), CompareResult.EQUAL, expected);
     recorder
         .call(
             name,
@@ -197,7 +197,7 @@ final class KvWorker {
 
   private static RangeResponse read(
       Recorder recorder, String name, RpcClient client, Request.Range range) {
-    Get linearizable = Get.of(KeyRange.between(bytes(range.from()), bytes(range.to())));
+    Get linearizable = Get.of(RequestRange.between(bytes(range.from()), bytes(range.to())));
     Get get = range.isSerializable() ? linearizable.serializable() : linearizable;
     return recorder
         .call(name, range, () -> client.kv().get(get), KvWorker::readOutcome)

@@ -6,7 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KeepAlive;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.coordination.LockHandle;
 import io.kvorum.client.core.coordination.Session;
@@ -109,7 +109,7 @@ interface LockClient {
                         .setName(ByteString.copyFromUtf8(NAME))
                         .setLease(current.id())
                         .build());
-        KeyRange key = KeyRange.key(held.getKey());
+        RequestRange key = RequestRange.key(held.getKey());
         Optional<KeyValue> pair =
             client.kv().get(Get.of(key)).join().getKvsList().stream().findFirst();
         KeepAlive own = current;
@@ -127,7 +127,7 @@ interface LockClient {
     }
 
     /// Deletes the key. If the outcome is unknown, also abandons the lease.
-    private void unlock(KeyRange key) {
+    private void unlock(RequestRange key) {
       try {
         var _ = client.kv().delete(Delete.of(key)).join();
       } catch (CompletionException _) {

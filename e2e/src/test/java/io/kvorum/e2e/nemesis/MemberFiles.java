@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/// Locates the files in a data directory (decision 3). The member may be running.
+/// Locates the files in a data directory (decision 7). The member may be running.
 record MemberFiles(Path dataDirectory) {
   static MemberFiles of(ClusterMember member) {
     return new MemberFiles(member.dataDirectory());

@@ -127,9 +127,8 @@ final class NemesisRun {
       flags.add("--snapshot-catchup-entries=" + catchUpEntries);
       flags.add("--quota-backend-bytes=" + QUOTA_BYTES);
       flags.add("--auto-replace");
-      flags.add("--formation-record=" + directory.resolve("formed"));
+      flags.add("--bootstrap-marker=" + directory.resolve("formed"));
       flags.add("--scrub-interval=5s");
-      flags.add("--warm-up-timeout=1s");
     }
     return flags;
   }

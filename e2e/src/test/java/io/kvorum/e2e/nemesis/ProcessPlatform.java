@@ -257,9 +257,6 @@ final class ProcessPlatform implements Platform, AutoCloseable {
     public Job start(Program program, Map<String, String> settings) {
       List<String> flags = new ArrayList<>();
       settings.forEach((setting, value) -> flags.add("--" + setting + "=" + value));
-      if (program == Program.KVORUM) {
-        flags.add("--warm-up-timeout=0");
-      }
       int offset = Math.toIntExact(member.logFile().toFile().length());
       member.setCommand(call(ServerKind.valueOf(program.name())::command));
       run(() -> member.start(flags.toArray(String[]::new)));

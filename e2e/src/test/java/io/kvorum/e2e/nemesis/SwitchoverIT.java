@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.core.Get;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.coordination.LockHandle;
@@ -20,7 +20,7 @@ import io.kvorum.e2e.history.Operation;
 import io.kvorum.e2e.history.Outcome;
 import io.kvorum.e2e.history.Request;
 import io.kvorum.e2e.proxy.TcpProxy;
-import io.kvorum.proto.admin.StandbyStatus.Phase;
+import io.kvorum.proto.standby.StandbyStatus.Phase;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -309,7 +309,7 @@ class SwitchoverIT {
     Process forced = startPromote("--force");
     assertThat(new String(forced.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
         .contains("NOT fenced", "promoted revision=1000000004");
-    assertThat(copy.kv().get(Get.of(KeyRange.all())).join().getCount()).isEqualTo(3);
+    assertThat(copy.kv().get(Get.of(RequestRange.all())).join().getCount()).isEqualTo(3);
   }
 
   private String runPromote(int expectedStatus, String... flags) throws Exception {

@@ -1,11 +1,11 @@
 package io.kvorum.e2e.nemesis;
 
+import io.kvorum.client.core.ClientWatcher;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchCompactedException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.history.CommittedHistory;
 import io.kvorum.e2e.history.WatchRecord;
@@ -110,7 +110,7 @@ final class WatchWorkload implements AutoCloseable {
   private final class TrackedWatcher implements WatchObserver {
     final WatchRange watchRange = RANGES.get(random.nextInt(RANGES.size()));
     final WatchRecord record;
-    final Watcher watcher;
+    final ClientWatcher watcher;
     final List<String> rejections = new ArrayList<>();
     volatile boolean isCompacted;
     private volatile long notifiedRevision;

@@ -1,5 +1,5 @@
 /// Runs clusters of real processes under load and injected faults, and checks that clients received
-/// correct responses (decision 11). `e2e/nemesis` does this from the command line.
+/// correct responses (decision 24). `e2e/nemesis` does this from the command line.
 ///
 /// Start with [io.kvorum.e2e.nemesis.NemesisRun].
 @NullMarked

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Starts Kvorum on directories written by etcdutl or etcd (decisions 45 and 66).
+/// Starts Kvorum on directories written by etcdutl or etcd (decisions 18 and 29).
 @Tag("slow")
 class EtcdImportIT {
   private static final String LOG = "0000000000000000-0000000000000000.wal";

@@ -44,7 +44,7 @@ final class ClusterAdmin {
   /// Waits until every running member is serving clients, except for those that are isolated.
   ///
   /// @param started the members whose failure to start ends the wait
-  void awaitServing(List<MemberSupervisor> started, Deadline deadline) {
+  void awaitServing(List<MemberSupervisor> started, WaitDeadline deadline) {
     List<CompletableFuture<ServerAdmin>> starts =
         members.stream()
             .filter(member -> member.isReachable() || started.contains(member))
@@ -67,7 +67,7 @@ final class ClusterAdmin {
 
   /// Waits until a member that has joined is a voter. A learner rejects most requests.
   void awaitPromotion(MemberSupervisor member) {
-    Deadline deadline = Deadline.never(member.spec().name() + " to become a voter");
+    WaitDeadline deadline = WaitDeadline.never(member.spec().name() + " to become a voter");
     while (true) {
       ServerAdmin server =
           member
@@ -99,7 +99,7 @@ final class ClusterAdmin {
 
   /// Waits for a leader that a quorum has confirmed.
   MemberSupervisor awaitLeader() {
-    Deadline deadline = Deadline.start("a leader");
+    WaitDeadline deadline = WaitDeadline.start("a leader");
     while (true) {
       checkOpen();
       Optional<MemberSupervisor> leader = leader();
@@ -119,7 +119,7 @@ final class ClusterAdmin {
       throw new IllegalStateException(
           member.spec().name() + " cannot become the leader, because it is " + state);
     }
-    Deadline deadline = Deadline.start(member.spec().name() + " to become the leader");
+    WaitDeadline deadline = WaitDeadline.start(member.spec().name() + " to become the leader");
     while (!isConfirmedLeader(member, deadline)) {
       checkOpen();
       member.server().ifPresent(ServerAdmin::requestLeadership);
@@ -127,7 +127,7 @@ final class ClusterAdmin {
     }
   }
 
-  private boolean isConfirmedLeader(MemberSupervisor member, Deadline deadline) {
+  private boolean isConfirmedLeader(MemberSupervisor member, WaitDeadline deadline) {
     Optional<ServerAdmin> server = member.server();
     if (server.isEmpty() || !leader().equals(Optional.of(member))) {
       return false;
@@ -153,7 +153,7 @@ final class ClusterAdmin {
   /// @return a server that has applied the change
   @CanIgnoreReturnValue
   ServerAdmin update(String goal, Function<ServerAdmin, List<LogCommand.Builder>> plan) {
-    Deadline deadline = Deadline.start(goal);
+    WaitDeadline deadline = WaitDeadline.start(goal);
     while (true) {
       ServerAdmin server = awaitCaughtUp(deadline);
       Optional<String> error = apply(server, plan.apply(server), deadline);
@@ -166,7 +166,7 @@ final class ClusterAdmin {
 
   /// Proposes the commands in order, and returns why one of them did not succeed, if any.
   private static Optional<String> apply(
-      ServerAdmin server, List<LogCommand.Builder> commands, Deadline deadline) {
+      ServerAdmin server, List<LogCommand.Builder> commands, WaitDeadline deadline) {
     List<CompletableFuture<ApplyResult>> results = commands.stream().map(server::propose).toList();
     try {
       deadline.await(allOf(results));
@@ -182,7 +182,7 @@ final class ClusterAdmin {
 
   /// Waits until all reachable members have applied everything that is committed, and returns one
   /// of them, preferably the leader.
-  ServerAdmin awaitCaughtUp(Deadline deadline) {
+  ServerAdmin awaitCaughtUp(WaitDeadline deadline) {
     while (true) {
       checkOpen();
       List<ServerAdmin> servers = reachableServers();
@@ -196,7 +196,7 @@ final class ClusterAdmin {
     }
   }
 
-  private static boolean catchUp(List<ServerAdmin> servers, Deadline deadline) {
+  private static boolean catchUp(List<ServerAdmin> servers, WaitDeadline deadline) {
     try {
       deadline.await(allOf(servers.stream().map(ServerAdmin::readBarrier).toList()));
       return true;

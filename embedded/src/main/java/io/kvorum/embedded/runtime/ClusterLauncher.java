@@ -93,7 +93,7 @@ final class ClusterLauncher {
     ClusterAdmin admin = new ClusterAdmin(members);
 
     members.forEach(MemberSupervisor::start);
-    admin.awaitServing(members, Deadline.never("the members to start"));
+    admin.awaitServing(members, WaitDeadline.never("the members to start"));
     return admin;
   }
 }

@@ -9,7 +9,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.kvorum.embedded.DurableMember;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.server.config.GoDuration;
+import io.kvorum.server.member.config.GoDuration;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -138,7 +138,7 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
   @Override
   public DurableMember start() {
     checkState(dataDirectory.isPresent(), "a durable member requires dataDirectory()");
-    checkFormation();
+    checkBootstrap();
     checkUrls();
     return ClusterLauncher.launch(settings, this::assemble);
   }
@@ -218,7 +218,7 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
 
   /// A member that can have peers must know them, or it would form a second cluster after losing
   /// its data.
-  private void checkFormation() {
+  private void checkBootstrap() {
     if (initialMembers.isEmpty()) {
       checkState(
           (peerUrl.filter(url -> url.getPort() != 0).isEmpty() && peerListenAddress.isEmpty())

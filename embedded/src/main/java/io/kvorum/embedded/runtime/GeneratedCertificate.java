@@ -1,8 +1,8 @@
 package io.kvorum.embedded.runtime;
 
 import io.kvorum.embedded.KvorumException;
-import io.kvorum.server.config.MemberConfig.TlsConfig;
-import io.kvorum.server.tls.Tls;
+import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

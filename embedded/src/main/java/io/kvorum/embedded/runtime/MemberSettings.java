@@ -38,7 +38,7 @@ final class MemberSettings {
   }
 
   void setFlag(String name, String value) {
-    KvorumServer.builder().set(name, value); // validates them
+    KvorumServer.builder().features(MemberSpec.FEATURES).set(name, value); // validates them
     flags.put(name, value);
   }
 

@@ -1,14 +1,29 @@
 package io.kvorum.embedded.runtime;
 
+import io.kvorum.admin.AdminFeature;
+import io.kvorum.adoption.AdoptionFeature;
+import io.kvorum.archive.ArchiveFeature;
+import io.kvorum.archive.ArchiveProvider;
 import io.kvorum.server.KvorumServer;
+import io.kvorum.server.feature.Feature;
+import io.kvorum.standby.StandbyFeature;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.util.List;
 
 /// The settings that distinguish a member from its peers. They never change.
 record MemberSpec(String name, Path dataDirectory, Listener client, Listener peer) {
+  /// The features of an embedded server.
+  static final List<Feature> FEATURES =
+      List.of(
+          new AdoptionFeature(),
+          new StandbyFeature(),
+          new ArchiveFeature(ArchiveProvider.BUILT_IN),
+          new AdminFeature());
+
   /// A URL that the member advertises, and the local address behind it.
   record Listener(URI url, String host, int port) {
     private String listenUrl() throws UnknownHostException {
@@ -31,6 +46,7 @@ record MemberSpec(String name, Path dataDirectory, Listener client, Listener pee
 
   KvorumServer.Builder newServerBuilder() throws UnknownHostException {
     return KvorumServer.builder()
+        .features(FEATURES)
         .set("name", name)
         .dataDir(dataDirectory)
         .set("advertise-client-urls", clientUrl().toString())

@@ -4,7 +4,7 @@ import io.kvorum.common.ErrorMessages;
 import io.kvorum.embedded.KvorumException;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.ServerAdmin;
-import io.kvorum.server.StartupException;
+import io.kvorum.server.member.StartupException;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;

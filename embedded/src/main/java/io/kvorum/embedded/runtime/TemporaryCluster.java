@@ -51,7 +51,7 @@ final class TemporaryCluster {
   /// See [Kvorum#expireLease].
   void expireLease(long leaseId) {
     String goal = "lease " + leaseId + " to expire";
-    if (StorePlans.revokeLease(admin.awaitCaughtUp(Deadline.start(goal)), leaseId).isEmpty()) {
+    if (StorePlans.revokeLease(admin.awaitCaughtUp(WaitDeadline.start(goal)), leaseId).isEmpty()) {
       throw new IllegalArgumentException("lease " + leaseId + " does not exist");
     }
     admin.update(goal, server -> StorePlans.revokeLease(server, leaseId));
@@ -158,7 +158,7 @@ final class TemporaryCluster {
   }
 
   private void awaitServing(List<MemberSupervisor> started) {
-    admin.awaitServing(started, Deadline.start("the members to start"));
+    admin.awaitServing(started, WaitDeadline.start("the members to start"));
     if (isBootstrapping) {
       rootPasswordHash.ifPresent(admin::enableAuth);
       isBootstrapping = false;

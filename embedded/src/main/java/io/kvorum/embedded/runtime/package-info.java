@@ -1,7 +1,7 @@
 /// Implements the embedded API on top of `KvorumServer`, inside the private class loader. Internal.
 ///
 /// ```
-/// ClusterBuilder, DurableMemberBuilder   validate the settings, and start a ClusterLauncher
+/// TemporaryClusterBuilder, DurableMemberBuilder   validate the settings, and start a ClusterLauncher
 /// EmbeddedCluster, EmbeddedMember        check the caller's request to a temporary cluster
 /// TemporaryCluster                       restart, wipe, and reset
 /// RunningDurableMember                   the production interface, which has no faults

@@ -5,9 +5,9 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
-import io.kvorum.lease.Lease;
-import io.kvorum.mvcc.KeyValue;
+import io.kvorum.lease.GrantedLease;
 import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.auth.Role;
 import io.kvorum.proto.auth.User;
 import io.kvorum.proto.mvcc.Event;
@@ -40,9 +40,9 @@ public record BackupContents(BackupFile file) {
   }
 
   private static Event toEvent(StoredChange change) {
-    KeyValue kv =
+    StoredKeyValue kv =
         change.isDelete()
-            ? KeyValue.tombstone(change.kv().key(), change.revision().main())
+            ? StoredKeyValue.tombstone(change.kv().key(), change.revision().main())
             : change.kv();
     return Event.newBuilder()
         .setType(change.isDelete() ? Event.EventType.DELETE : Event.EventType.PUT)
@@ -62,7 +62,7 @@ public record BackupContents(BackupFile file) {
           long id = varintField(lease, 1);
           long ttlSeconds = varintField(lease, 2);
           long remainingSeconds = varintField(lease, 3);
-          if (id == 0 || ttlSeconds < 1 || ttlSeconds > Lease.MAX_TTL_SECONDS) {
+          if (id == 0 || ttlSeconds < 1 || ttlSeconds > GrantedLease.MAX_TTL_SECONDS) {
             throw new CorruptBackupException(
                 "invalid lease %x with TTL %d s".formatted(id, ttlSeconds));
           }

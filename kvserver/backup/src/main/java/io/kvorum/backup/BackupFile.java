@@ -259,7 +259,7 @@ public final class BackupFile implements AutoCloseable {
     return new String(value(Bucket.META, INCARNATION_KEY), StandardCharsets.ISO_8859_1);
   }
 
-  /// Returns a non-zero fingerprint of the state restored from this file (decision 45). It excludes
+  /// Returns a non-zero fingerprint of the state restored from this file (decision 18). It excludes
   /// everything that etcdutl rewrites during a restore.
   ///
   /// @param compacted the compacted revision of the restored store

@@ -17,6 +17,7 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.RestoreStagingArea;
 import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.standby.FenceIds;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// Creates a new member's data directory from a backup (decision 33).
+/// Creates a new member's data directory from a backup (decision 18).
 ///
 /// Members restored from the same file, with the same initial cluster, revision, and bump, have
 /// identical state and form one cluster.
@@ -202,7 +203,7 @@ public record BackupRestore(
             "the backup has keys of up to %d bytes; they are restored, but writing them again requires --max-key-bytes=%d on every member"
                 .formatted(keySizes.getMax(), keySizes.getMax()));
       }
-      if (new EtcdDatabase(backup).isFenced()) {
+      if (FenceIds.isFenced(new EtcdDatabase(backup).alarms())) {
         warnings.accept(
             "a standby had fenced this cluster, and the restored one is not fenced; if that standby was promoted, it has newer data, and only one of them may take writes");
       }

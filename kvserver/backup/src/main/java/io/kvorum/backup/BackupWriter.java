@@ -6,9 +6,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.KeyOrder;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.Revision;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.checkpoint.CheckpointReader;
 import io.kvorum.mvcc.checkpoint.CheckpointReader.Version;
 import io.kvorum.proto.etcd.AlarmMember;
@@ -77,7 +77,8 @@ final class BackupWriter {
 
   private void putVersion(Version version) throws IOException {
     boolean isDelete = version.kind() == Change.Kind.DELETE;
-    KeyValue kv = isDelete ? KeyValue.tombstone(version.keyValue().key(), 0) : version.keyValue();
+    StoredKeyValue kv =
+        isDelete ? StoredKeyValue.tombstone(version.keyValue().key(), 0) : version.keyValue();
     writer.put(
         revisionKey(version.revision(), isDelete), RangeConverter.toProto(kv).toByteString());
   }

@@ -12,7 +12,6 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.storage.Membership;
-import io.kvorum.replica.standby.FenceIds;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
 import java.io.BufferedOutputStream;
@@ -95,12 +94,6 @@ public record EtcdDatabase(BackupFile file) {
       }
     }
     return alarms;
-  }
-
-  /// Returns whether a standby had fenced the cluster, and so may have taken its place.
-  public boolean isFenced() throws CorruptBackupException {
-    return alarms().ofType(AlarmType.CORRUPT).stream()
-        .anyMatch(alarm -> FenceIds.isFence(alarm.getMemberID()));
   }
 
   /// Durably writes a copy that names no version, so that etcd 3.5 and later accept it as their

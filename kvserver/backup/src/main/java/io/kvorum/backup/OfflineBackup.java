@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Creates a backup from a stopped member's files without modifying them (decision 45).
+/// Creates a backup from a stopped member's files without modifying them (decision 18).
 ///
 /// The database can lag behind the log, and the persisted commit index can lag behind acknowledged
 /// writes. The entire log is therefore replayed, as with `--force-new-cluster`, on a scratch copy
@@ -171,7 +171,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
           continue;
         }
         if (Files.isDirectory(entry)) {
-          // A member that was killed leaves a link from its database to itself (decision 62).
+          // A member that was killed leaves a link from its database to itself (decision 20).
           if (!Files.isSameFile(entry, from)) {
             copy(entry, to.resolve(name));
           }

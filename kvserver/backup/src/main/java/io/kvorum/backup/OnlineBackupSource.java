@@ -26,7 +26,7 @@ import java.security.MessageDigest;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 
-/// Writes backups of a live store (decision 36). Thread-safe; the methods block.
+/// Writes backups of a live store (decision 18). Thread-safe; the methods block.
 ///
 /// A backup takes two passes. The first only computes the file's header and size, and the second
 /// streams the bytes. First passes run one at a time because they may need to sort.

@@ -3,7 +3,6 @@ package io.kvorum.backup;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.BulkLoader;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.Projection;
@@ -11,12 +10,13 @@ import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.StoredKeyValue;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
-/// Builds a store from a backup (decision 33): first the keys as of the compacted revision, then
+/// Builds a store from a backup (decision 18): first the keys as of the compacted revision, then
 /// every later change in order, then leases, users and roles.
 ///
 /// Changes take the same code path as those applied from the log, so the store has the same hash as
@@ -111,7 +111,7 @@ public final class StoreRestorer {
 
   /// Replays a change and verifies that it produces the recorded result.
   private static void replay(StoredChange change, BulkLoader loader) throws CorruptBackupException {
-    KeyValue kv = change.kv();
+    StoredKeyValue kv = change.kv();
     long revision = change.revision().main();
     if (change.isDelete()) {
       if (!loader.delete(change.revision(), kv.key())) {
@@ -120,7 +120,7 @@ public final class StoreRestorer {
       }
       return;
     }
-    KeyValue result = loader.put(change.revision(), kv.key(), kv.value(), kv.lease());
+    StoredKeyValue result = loader.put(change.revision(), kv.key(), kv.value(), kv.lease());
     if (result.version() != kv.version() || result.createRevision() != kv.createRevision()) {
       throw new CorruptBackupException(
           "key mismatch at revision %d: found version %d and create revision %d, expected %d and %d"
@@ -164,7 +164,7 @@ public final class StoreRestorer {
       keys = txn.cursor(RangeQuery.all(KeyRange.all()).withProjection(Projection.METADATA), 0);
     }
     while (!keys.isExhausted()) {
-      for (KeyValue kv : keys.next(CHUNK_KEYS, CHUNK_BYTES)) {
+      for (StoredKeyValue kv : keys.next(CHUNK_KEYS, CHUNK_BYTES)) {
         if (kv.lease() != 0 && batch.lease(kv.lease()).isEmpty()) {
           batch.putLease(new LeaseRecord(kv.lease(), RECREATED_LEASE_TTL_SECONDS, 0, grantIndex));
           commitIfLarge();

@@ -1,8 +1,8 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Revision;
+import io.kvorum.mvcc.StoredKeyValue;
 import java.nio.ByteBuffer;
 
 /// A row of the `key` bucket: a put or a tombstone.
@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 /// ```
 ///
 /// @param kv the key-value; only the key is set for a tombstone
-record StoredChange(Revision revision, boolean isDelete, KeyValue kv) {
+record StoredChange(Revision revision, boolean isDelete, StoredKeyValue kv) {
   private static final int REVISION_BYTES = 17;
   private static final long MAX_REVISION = 1L << 61; // more than any store can reach
 
@@ -21,8 +21,8 @@ record StoredChange(Revision revision, boolean isDelete, KeyValue kv) {
     Revision revision = decodeRevision(row);
     boolean isDelete = row.length > REVISION_BYTES;
     var stored = BackupFile.parse(value, io.kvorum.proto.mvcc.KeyValue.parser());
-    KeyValue kv =
-        new KeyValue(
+    StoredKeyValue kv =
+        new StoredKeyValue(
             stored.getKey(),
             isDelete ? ByteString.EMPTY : stored.getValue(),
             stored.getCreateRevision(),
@@ -38,7 +38,7 @@ record StoredChange(Revision revision, boolean isDelete, KeyValue kv) {
     return change;
   }
 
-  private static boolean hasValidRevisions(KeyValue kv, long mainRevision) {
+  private static boolean hasValidRevisions(StoredKeyValue kv, long mainRevision) {
     return kv.modRevision() == mainRevision
         && kv.createRevision() > 0
         && kv.createRevision() <= mainRevision

@@ -2,8 +2,7 @@
 /// (spec/snapshot-file.md). This module is internal.
 ///
 /// [OnlineBackupSource] writes a backup of a running member, and [OfflineBackup] of a stopped one.
-/// [BackupVerifier] verifies a file, and [BackupRestore] creates a data directory from it. The
-/// `archive` package takes backups continuously, and `adoption` takes over etcd's directories.
+/// [BackupVerifier] verifies a file, and [BackupRestore] creates a data directory from it.
 @NullMarked
 package io.kvorum.backup;
 

@@ -1,7 +1,6 @@
 package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.backup.adoption.TestWal;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.fuzz.FuzzTarget;
 import io.kvorum.mvcc.StoreOptions;
@@ -15,7 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /// Verifies and restores the input as a backup, without the digest check, which would reject every
-/// mutation. Also parses it as a file of etcd's write-ahead log.
+/// mutation.
 class BackupFuzzTest implements FuzzTarget {
   /// Creating a store is slow, so only one in this many inputs is restored.
   private static final int RESTORE_PERIOD = 32;
@@ -39,16 +38,12 @@ class BackupFuzzTest implements FuzzTarget {
     }
     backup.change(
         31, 0, true, KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("key-2")).build());
-    return List.of(
-        backup.database(),
-        new TestBackup(1024).putNewKey(2, "a", "1").bytes(),
-        new TestWal().put(2, 1, "a").addVoter(2, 2, 7).snapshot(2, 2, 7).state(2, 2).bytes());
+    return List.of(backup.database(), new TestBackup(1024).putNewKey(2, "a", "1").bytes());
   }
 
   @Override
   public void fuzz(byte[] input) throws IOException {
     Files.write(file, input);
-    TestWal.tryRead(file);
     try {
       var _ = BackupVerifier.verify(file, DigestPolicy.IGNORED);
       try (BackupFile backup = BackupFile.open(file, DigestPolicy.IGNORED)) {

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Restores members from backups (decision 33).
+/// Restores members from backups (decision 18).
 @Tag("slow")
 class BackupRestoreIT {
   private static final Map<String, List<ListenUrl>> CLUSTER =

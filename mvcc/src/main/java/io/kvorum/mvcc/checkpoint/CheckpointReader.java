@@ -5,9 +5,9 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.KeyOrder;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.Revision;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.rocks.AuthTable;
 import io.kvorum.mvcc.rocks.CheckpointView;
 import io.kvorum.mvcc.rocks.ColumnFamily;
@@ -59,7 +59,7 @@ public final class CheckpointReader implements AutoCloseable {
   /// A version of a key.
   ///
   /// @param keyValue the key-value; for a delete, only the key and revision are set
-  public record Version(Revision revision, Change.Kind kind, KeyValue keyValue) {}
+  public record Version(Revision revision, Change.Kind kind, StoredKeyValue keyValue) {}
 
   /// What a [Version] has for its value.
   public enum Values {

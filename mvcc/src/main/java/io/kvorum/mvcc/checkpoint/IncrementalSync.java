@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /// Writes large files with incremental fsyncs, because a WAL fsync has to wait for all I/O queued
-/// ahead of it (decision 18).
+/// ahead of it (decision 4).
 public final class IncrementalSync {
   private static final long BYTES_PER_SYNC = 1 << 20;
 

@@ -3,7 +3,7 @@ package io.kvorum.mvcc.rocks;
 import org.rocksdb.MutableColumnFamilyOptions;
 
 /// Decides when RocksDB relocates the surviving values in the oldest blob files, so that those
-/// files can be deleted (decision 48). Calls for one database must not overlap.
+/// files can be deleted (decision 8). Calls for one database must not overlap.
 ///
 /// RocksDB's own policy relocates the oldest quarter of the values in every compaction, whether or
 /// not there is any garbage. It is therefore enabled only for the duration of a step.

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 
 /// The path by which RocksDB reaches an open database: a symbolic link in the directory that leads
-/// back to it, and is named after its inode (decision 62).
+/// back to it, and is named after its inode (decision 20).
 ///
 /// RocksDB's background jobs create and delete files by path. If another volume takes the place of
 /// the directory, it has no such link, so they fail instead of damaging the database there.

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// Latches a store's first failure. Every storage error is reported here before it is thrown, so
-/// the member stops no matter how the caller handles the exception (decision 41). Thread-safe.
+/// the member stops no matter how the caller handles the exception (decision 7). Thread-safe.
 public final class FailureLatch {
   private final CompletableFuture<Throwable> firstFailure = new CompletableFuture<>();
 

@@ -107,7 +107,7 @@ final class RocksDbConfig implements AutoCloseable {
     return reference;
   }
 
-  /// Rate-limits file deletion, which would otherwise delay Raft log fsyncs (decision 18). Trash
+  /// Rate-limits file deletion, which would otherwise delay Raft log fsyncs (decision 4). Trash
   /// left at shutdown is deleted after the next start.
   private static SstFileManager newSstFileManager() {
     try {

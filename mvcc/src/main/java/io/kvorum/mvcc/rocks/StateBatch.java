@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// A large command's changes may not fit in memory. Rows that stay invisible until the batch is
 /// published are therefore spilled to the database, and adjacent deletes are coalesced into range
 /// tombstones. If the remaining deletes are still too large, they become [SpilledDeletes] (decision
-/// 19).
+/// 9).
 public final class StateBatch implements StateView, AutoCloseable {
   /// The minimum number of adjacent deletes to coalesce. Range tombstones slow down all reads until
   /// RocksDB has compacted the files they cover.

@@ -108,7 +108,7 @@ public record StateRecord(
   }
 
   /// Returns the size counted against the quota: every retained version once, uncompressed
-  /// (decision 22). It is identical on all members at the same applied index, and drops as soon as
+  /// (decision 11). It is identical on all members at the same applied index, and drops as soon as
   /// a compaction is applied.
   public long logicalBytes() {
     return liveBytes + historyBytes() + LEASE_BYTES * leaseCount;

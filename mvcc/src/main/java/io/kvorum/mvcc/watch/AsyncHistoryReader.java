@@ -136,7 +136,7 @@ final class AsyncHistoryReader {
               for (Optional<Change> change = next.get();
                   change.isPresent() && !closed;
                   change = next.get()) {
-                pass.add(WatchEvent.of(change.get()));
+                pass.add(EncodedEvent.of(change.get()));
               }
               close.run();
               dispatch(OptionalLong.empty(), loop, callback);

@@ -66,11 +66,11 @@ public final class ChunkedEventReader {
   /// Reads the next non-empty chunk and passes it to `callback` as a task on the event loop, unless
   /// the reader has been closed. Must not be called again until the callback has run, or after the
   /// last event.
-  public void next(Consumer<List<WatchEvent>> callback) {
+  public void next(Consumer<List<EncodedEvent>> callback) {
     workers.execute(
         () -> {
           if (state.compareAndSet(State.IDLE, State.READING)) {
-            List<WatchEvent> chunk = read();
+            List<EncodedEvent> chunk = read();
             if (state.compareAndSet(State.READING, State.IDLE)) {
               loop.execute(() -> deliver(chunk, callback));
             } else {
@@ -81,15 +81,15 @@ public final class ChunkedEventReader {
         });
   }
 
-  private void deliver(List<WatchEvent> chunk, Consumer<List<WatchEvent>> callback) {
+  private void deliver(List<EncodedEvent> chunk, Consumer<List<EncodedEvent>> callback) {
     if (state.get() == State.IDLE) {
       callback.accept(chunk);
     }
   }
 
-  private List<WatchEvent> read() {
+  private List<EncodedEvent> read() {
     Watcher watcher = sizingResult.watcher();
-    List<WatchEvent> chunk = new ArrayList<>();
+    List<EncodedEvent> chunk = new ArrayList<>();
     long bytes = 0;
     while (unreadEvents > 0 && bytes < chunkBytes && state.get() == State.READING) {
       Optional<Change> next = changes.next().get();
@@ -99,7 +99,7 @@ public final class ChunkedEventReader {
           sizingResult.revision());
       Change change = next.orElseThrow();
       if (watcher.matches(change.kind()) && watcher.range().contains(change.keyValue().key())) {
-        WatchEvent event = WatchEvent.of(change);
+        EncodedEvent event = EncodedEvent.of(change);
         chunk.add(event);
         unreadEvents--;
         bytes += event.heapBytes();

@@ -21,12 +21,12 @@ final class EventMatcher {
   }
 
   void add(RevisionBlock block) {
-    for (WatchEvent event : block.events()) {
+    for (EncodedEvent event : block.events()) {
       index.find(event.key(), watcher -> offer(watcher, event, block.revision()));
     }
   }
 
-  private void offer(Watcher watcher, WatchEvent event, long revision) {
+  private void offer(Watcher watcher, EncodedEvent event, long revision) {
     if (filter.test(watcher) && watcher.matches(event, revision)) {
       batches.computeIfAbsent(watcher, WatchEventBatch::new).add(event, revision);
       eventCount++;

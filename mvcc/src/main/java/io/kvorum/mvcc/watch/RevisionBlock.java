@@ -10,7 +10,7 @@ import java.util.List;
 /// placeholder, and its events are streamed from history ([LargeRevisionHandler]).
 ///
 /// @param bytes the approximate heap size, counted against limits
-record RevisionBlock(long revision, List<WatchEvent> events, long bytes) {
+record RevisionBlock(long revision, List<EncodedEvent> events, long bytes) {
   private static final long PLACEHOLDER_BYTES = 64;
 
   RevisionBlock {
@@ -18,10 +18,10 @@ record RevisionBlock(long revision, List<WatchEvent> events, long bytes) {
   }
 
   static RevisionBlock of(ChangeSet changes) {
-    List<WatchEvent> events = new ArrayList<>(changes.changes().size());
+    List<EncodedEvent> events = new ArrayList<>(changes.changes().size());
     long bytes = 0;
     for (Change change : changes.changes()) {
-      WatchEvent event = WatchEvent.of(change);
+      EncodedEvent event = EncodedEvent.of(change);
       events.add(event);
       bytes += event.heapBytes();
     }

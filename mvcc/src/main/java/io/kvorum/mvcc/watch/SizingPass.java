@@ -64,7 +64,7 @@ final class SizingPass {
   }
 
   /// Processes the revision's next event.
-  void add(WatchEvent event) {
+  void add(EncodedEvent event) {
     index.find(
         event.key(),
         watcher -> {
@@ -86,13 +86,13 @@ final class SizingPass {
     private long serializedSize;
     private long heapBytes;
     private boolean isBuffering = true;
-    private List<WatchEvent> buffer = new ArrayList<>(0);
+    private List<EncodedEvent> buffer = new ArrayList<>(0);
 
     Accumulator(Watcher watcher) {
       this.watcher = watcher;
     }
 
-    void add(WatchEvent event) {
+    void add(EncodedEvent event) {
       long bytes = event.heapBytes();
       eventCount++;
       serializedSize += event.elementSize(watcher.recipient().withPrevKv());

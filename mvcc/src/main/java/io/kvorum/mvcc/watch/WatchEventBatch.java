@@ -6,7 +6,7 @@ import java.util.List;
 /// The events sent to one watcher in a single response.
 final class WatchEventBatch {
   private final Watcher watcher;
-  private final List<WatchEvent> events;
+  private final List<EncodedEvent> events;
   private long lastRevision;
 
   WatchEventBatch(Watcher watcher) {
@@ -14,13 +14,13 @@ final class WatchEventBatch {
   }
 
   /// Creates a batch with all events from one revision.
-  WatchEventBatch(Watcher watcher, List<WatchEvent> events, long revision) {
+  WatchEventBatch(Watcher watcher, List<EncodedEvent> events, long revision) {
     this.watcher = watcher;
     this.events = events;
     this.lastRevision = revision;
   }
 
-  void add(WatchEvent event, long revision) {
+  void add(EncodedEvent event, long revision) {
     events.add(watcher.visiblePart(event, revision));
     lastRevision = revision;
   }
@@ -29,7 +29,7 @@ final class WatchEventBatch {
     return watcher;
   }
 
-  List<WatchEvent> events() {
+  List<EncodedEvent> events() {
     return events;
   }
 
@@ -37,7 +37,7 @@ final class WatchEventBatch {
   long eventBytes() {
     boolean withPrevKv = watcher.recipient().withPrevKv();
     long bytes = 0;
-    for (WatchEvent event : events) {
+    for (EncodedEvent event : events) {
       bytes += event.elementSize(withPrevKv);
     }
     return bytes;

@@ -27,7 +27,7 @@ public sealed interface WatchMessage {
   /// A batch of events for one watcher. A revision is never split across batches.
   ///
   /// @param revision the response header revision, at least that of the last event
-  record Events(Recipient recipient, long revision, List<WatchEvent> events)
+  record Events(Recipient recipient, long revision, List<EncodedEvent> events)
       implements WatchMessage {}
 
   /// A watcher's events at one revision, which the sink reads in chunks as it sends them. Until it

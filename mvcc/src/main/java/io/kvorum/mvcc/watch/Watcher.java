@@ -83,14 +83,14 @@ final class Watcher {
   }
 
   /// Returns `event` as this watcher receives it; see [#recipientAt]. Thread-safe.
-  WatchEvent visiblePart(WatchEvent event, long revision) {
+  EncodedEvent visiblePart(EncodedEvent event, long revision) {
     return revision == revisionWithoutPrevKvs && recipient.withPrevKv()
         ? event.withoutPrevious()
         : event;
   }
 
   /// Returns whether `event` at `revision` should be sent to this watcher.
-  boolean matches(WatchEvent event, long revision) {
+  boolean matches(EncodedEvent event, long revision) {
     return revision >= minRevision && matches(event.kind());
   }
 

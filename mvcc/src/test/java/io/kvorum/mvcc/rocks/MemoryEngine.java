@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// A [StorageEngine] without threads or native code, for the simulator (decision 63). The rows are
+/// A [StorageEngine] without threads or native code, for the simulator (decision 24). The rows are
 /// on the heap, and a flush saves the changes since the last one in a file:
 ///
 /// ```

@@ -13,8 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Tests revisions that are too large to fit in memory (decision 20). Each event is about 200
-/// bytes.
+/// Tests revisions that are too large to fit in memory (decision 9). Each event is about 200 bytes.
 class LargeRevisionWatchTest {
   private static final int KEYS = 1_000;
   private static final int MAX_CONCURRENT_OPENS = 3;
@@ -65,7 +64,7 @@ class LargeRevisionWatchTest {
     List<Events> messages = events(sinks.getFirst());
     assertThat(messages.stream().map(Events::revision)).containsExactly(2L, 3L, 4L);
     assertThat(messages.get(1).events())
-        .isEqualTo(member.history.at(3).changes().stream().map(WatchEvent::of).toList());
+        .isEqualTo(member.history.at(3).changes().stream().map(EncodedEvent::of).toList());
     assertThat(sinks.getFirst().largestChunk()).isLessThan(50);
     assertThat(member.hub.pendingBytes()).isZero();
   }

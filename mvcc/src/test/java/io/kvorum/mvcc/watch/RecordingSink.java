@@ -19,7 +19,7 @@ final class RecordingSink implements WatchSink {
   private int capacity;
   private int maxChunkEvents;
   private WatchMessage.@Nullable ChunkedEvents sending; // null when idle
-  private List<WatchEvent> sent = new ArrayList<>();
+  private List<EncodedEvent> sent = new ArrayList<>();
 
   RecordingSink(int capacity) {
     this.capacity = capacity;
@@ -60,7 +60,7 @@ final class RecordingSink implements WatchSink {
     }
   }
 
-  private void read(WatchMessage.ChunkedEvents chunked, List<WatchEvent> events) {
+  private void read(WatchMessage.ChunkedEvents chunked, List<EncodedEvent> events) {
     Assertions.assertThat(events).isNotEmpty();
     maxChunkEvents = Math.max(maxChunkEvents, events.size());
     sent.addAll(events);

@@ -3,8 +3,8 @@ package io.kvorum.mvcc.watch;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import io.kvorum.mvcc.StoredKeyValue;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -15,7 +15,7 @@ import java.util.TreeMap;
 /// A reference history that keeps every revision in a list.
 final class SimulatedHistory implements HistorySource {
   private final List<ChangeSet> revisions = new ArrayList<>();
-  private final Map<String, KeyValue> live = new TreeMap<>();
+  private final Map<String, StoredKeyValue> live = new TreeMap<>();
   private final int maxChanges;
   private long compacted = -1;
   private int readCount;
@@ -44,16 +44,16 @@ final class SimulatedHistory implements HistorySource {
 
   /// Applies the operations as one revision. Deletes of absent keys change nothing.
   Optional<ChangeSet> write(List<Op> ops) {
-    Map<String, KeyValue> before = Map.copyOf(live);
+    Map<String, StoredKeyValue> before = Map.copyOf(live);
     List<Change> changes = new ArrayList<>();
     long revision = currentRevision() + 1;
     for (Op op : ops) {
-      Optional<KeyValue> previous = Optional.ofNullable(before.get(op.key()));
+      Optional<StoredKeyValue> previous = Optional.ofNullable(before.get(op.key()));
       ByteString key = ByteString.copyFromUtf8(op.key());
-      KeyValue old = live.get(op.key());
+      StoredKeyValue old = live.get(op.key());
       if (op.value().isPresent()) {
-        KeyValue pair =
-            new KeyValue(
+        StoredKeyValue pair =
+            new StoredKeyValue(
                 key,
                 ByteString.copyFromUtf8(op.value().get()),
                 old == null ? revision : old.createRevision(),
@@ -64,7 +64,7 @@ final class SimulatedHistory implements HistorySource {
         changes.add(new Change(Change.Kind.PUT, pair, previous));
       } else if (old != null) {
         live.remove(op.key());
-        KeyValue tombstone = new KeyValue(key, ByteString.EMPTY, 0, revision, 0, 0);
+        StoredKeyValue tombstone = new StoredKeyValue(key, ByteString.EMPTY, 0, revision, 0, 0);
         changes.add(new Change(Change.Kind.DELETE, tombstone, previous));
       }
     }

@@ -72,7 +72,7 @@ class StoreWatchTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  private List<WatchEvent> drainEvents() {
+  private List<EncodedEvent> drainEvents() {
     TaskQueue.runAll(loop, workers);
     return sink.take().stream()
         .filter(Events.class::isInstance)
@@ -97,13 +97,13 @@ class StoreWatchTest {
             }
           });
     }
-    List<WatchEvent> live = drainEvents();
+    List<EncodedEvent> live = drainEvents();
 
     // The second hub has an empty ring, so its watcher reads the store.
     hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
     stream = hub.open(sink, loop);
     stream.create(WatchHubFixture.watch("k", "l", new CreateWatchRequest.Start.At(1), PREV_KV));
-    List<WatchEvent> unsynced = drainEvents();
+    List<EncodedEvent> unsynced = drainEvents();
 
     assertThat(live).hasSizeGreaterThan(500);
     assertThat(unsynced).isEqualTo(live);
@@ -127,7 +127,7 @@ class StoreWatchTest {
 
     assertThat(messages.subList(0, 3))
         .containsExactlyInAnyOrder(new Created(0, 5), new Created(1, 5), new Compacted(0, 4));
-    List<WatchEvent> events = ((Events) messages.get(3)).events();
+    List<EncodedEvent> events = ((Events) messages.get(3)).events();
     assertThat(events).hasSize(2);
     assertThat(events.getFirst().previous()).isEqualTo(ByteString.EMPTY);
   }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import io.kvorum.mvcc.StoredKeyValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +38,7 @@ class WatchHubConcurrencyTest {
       List<ChangeSet> revisions = new ArrayList<>();
       for (int i = 0; i < count; i++) {
         ByteString key = ByteString.copyFromUtf8("k" + i % KEYS);
-        KeyValue keyValue = new KeyValue(key, key, 2, i + 2, 1, 0);
+        StoredKeyValue keyValue = new StoredKeyValue(key, key, 2, i + 2, 1, 0);
         revisions.add(
             new ChangeSet(i + 2, List.of(new Change(Change.Kind.PUT, keyValue, Optional.empty()))));
       }
@@ -68,7 +68,7 @@ class WatchHubConcurrencyTest {
 
     private final ExecutorService loop;
     private final CountDownLatch complete;
-    private final List<WatchEvent> events = new ArrayList<>();
+    private final List<EncodedEvent> events = new ArrayList<>();
     private Optional<WatchStream> stream = Optional.empty();
     private int remaining = CAPACITY;
 
@@ -136,7 +136,7 @@ class WatchHubConcurrencyTest {
       assertThat(sinks.get(i).events)
           .isEqualTo(
               history.revisions().stream()
-                  .map(changes -> WatchEvent.of(changes.changes().getFirst()))
+                  .map(changes -> EncodedEvent.of(changes.changes().getFirst()))
                   .filter(event -> event.key().toStringUtf8().equals(key))
                   .toList());
     }

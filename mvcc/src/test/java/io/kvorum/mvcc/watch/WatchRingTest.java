@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 
 class WatchRingTest {
   private static final WatchLimits.Slice SLICE = new WatchLimits.Slice(1_000, 1_000);
-  private static final WatchEvent EVENT =
-      new WatchEvent(ByteString.EMPTY, Change.Kind.DELETE, ByteString.EMPTY, ByteString.EMPTY);
+  private static final EncodedEvent EVENT =
+      new EncodedEvent(ByteString.EMPTY, Change.Kind.DELETE, ByteString.EMPTY, ByteString.EMPTY);
 
   private static RevisionBlock block(long revision, long bytes) {
     return new RevisionBlock(revision, List.of(EVENT), bytes);

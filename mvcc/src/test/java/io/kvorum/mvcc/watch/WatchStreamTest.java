@@ -43,7 +43,7 @@ class WatchStreamTest {
     return sink.take();
   }
 
-  private static String describe(WatchEvent event) {
+  private static String describe(EncodedEvent event) {
     return event.kind() + " " + event.key().toStringUtf8();
   }
 
@@ -408,7 +408,7 @@ class WatchStreamTest {
     member.put("a");
     member.publish(Op.delete("a"));
 
-    List<WatchEvent> events =
+    List<EncodedEvent> events =
         drainMessages().stream()
             .filter(Events.class::isInstance)
             .flatMap(message -> ((Events) message).events().stream())

@@ -29,7 +29,7 @@ final class WatcherModel {
 
   /// Checks that the message has exactly the next events, in whole revisions.
   void onEvents(WatchMessage.Events message) {
-    List<WatchEvent> events = message.events();
+    List<EncodedEvent> events = message.events();
     assertThat(events).isNotEmpty();
     boolean withPrevKv = create.options().contains(Option.PREV_KV);
     int received = 0;
@@ -37,9 +37,9 @@ final class WatcherModel {
       assertThat(cursor)
           .as("revisions remaining for %s", message)
           .isLessThanOrEqualTo(history.currentRevision());
-      for (WatchEvent expected : expectedAt(cursor)) {
+      for (EncodedEvent expected : expectedAt(cursor)) {
         assertThat(received).as("revision %s is not split", cursor).isLessThan(events.size());
-        WatchEvent event = events.get(received);
+        EncodedEvent event = events.get(received);
         assertThat(message.recipient().withPrevKv() ? event : event.withoutPrevious())
             .isEqualTo(
                 message.recipient().withPrevKv() && cursor != compactedAtCreation
@@ -89,11 +89,11 @@ final class WatcherModel {
     return revision;
   }
 
-  private List<WatchEvent> expectedAt(long revision) {
+  private List<EncodedEvent> expectedAt(long revision) {
     return history.at(revision).changes().stream()
         .filter(change -> create.range().contains(change.keyValue().key()))
         .filter(change -> !create.options().contains(filterFor(change.kind())))
-        .map(WatchEvent::of)
+        .map(EncodedEvent::of)
         .toList();
   }
 

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /// Stores a segment's data in stamped sectors, so that whatever an earlier segment left in a
-/// recycled file reads as zeros (raft-W6, decision 49).
+/// recycled file reads as zeros (raft-W6, decision 4).
 ///
 /// | Offset | Size | Field |
 /// |---|---|---|

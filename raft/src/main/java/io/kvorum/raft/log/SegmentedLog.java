@@ -377,7 +377,7 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
-  /// Rolls over to a new segment, which starts with a synced preamble frame (decision 4, *Cut*).
+  /// Rolls over to a new segment, which starts with a synced preamble frame (decision 4).
   private void rollSegment(long requiredBytes) throws IOException {
     write(active);
     if (active.hasUnsyncedFrames()) {

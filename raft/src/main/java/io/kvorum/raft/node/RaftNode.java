@@ -39,7 +39,7 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a member's [RaftCore] on the peer transport's event loop (decision 64).
+/// Runs a member's [RaftCore] on the peer transport's event loop (decision 3).
 ///
 /// Each step drains the inbox, feeds the inputs to the core, and performs the resulting work.
 /// Inputs drained together are written with one storage command. More inputs accumulate while the

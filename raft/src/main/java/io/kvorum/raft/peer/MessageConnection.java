@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// An established connection for peer messages. The dialing member sends on it; the accepting
-/// member does so only if it cannot dial out itself (decision 8).
+/// member does so only if it cannot dial out itself (decision 5).
 ///
 /// Delivers inbound messages to [PeerLinks] and writes outbound messages for the attached
 /// [PeerLink]. Confined to the event loop.

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /// if the peer cannot be dialed, the link falls back to the peer's inbound connection.
 ///
 /// Delivery is at most once: queued messages are dropped when the connection closes, and so are new
-/// ones until it is reestablished (decision 8). Confined to the event loop, except for [#send],
+/// ones until it is reestablished (decision 5). Confined to the event loop, except for [#send],
 /// which touches only the queue and the flags.
 final class PeerLink {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);

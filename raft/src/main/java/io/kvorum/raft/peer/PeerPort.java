@@ -23,7 +23,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// The listening sockets of the peer port. They outlive the servers that are attached to them in
-/// turn: a [StandbyServer], or the [PeerServer] of a running or repairing member. While none is
+/// turn: a [StartupPeerServer], or the [PeerServer] of a running or repairing member. While none is
 /// attached, connections are closed at once. Accepts on the `peer-accept` thread. Thread-safe.
 public final class PeerPort implements AutoCloseable {
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// Measures round-trip time by pinging a connected peer once per second. Only the reply to the
 /// latest ping is measured. Confined to the link's event loop.
 ///
-/// It also detects a connection that stays open but delivers nothing (decision 8). The timeout is
+/// It also detects a connection that stays open but delivers nothing (decision 5). The timeout is
 /// counted in pings, so that a pause of this process does not expire it. On a slow link, pings and
 /// replies can wait behind a large frame. A member that receives bytes but no ping for an interval
 /// therefore does not count that interval, and sends an unsolicited reply.

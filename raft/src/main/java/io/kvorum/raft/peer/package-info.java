@@ -1,4 +1,4 @@
-/// The peer transport: length-prefixed protobuf frames over TCP or TLS. See decision 8.
+/// The peer transport: length-prefixed protobuf frames over TCP or TLS. See decision 5.
 ///
 /// There is normally one connection per direction. If a peer cannot be dialed, messages to it are
 /// sent over the connection that it opened.

@@ -3,7 +3,7 @@ package io.kvorum.raft.recovery;
 import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 
-/// One life of a cluster, from its formation, restore or forced recovery (decision 62). Cluster IDs
+/// One life of a cluster, from its bootstrap, restore or forced recovery (decision 20). Cluster IDs
 /// are derived from flags, and so cannot tell these apart.
 ///
 /// @param origin identifies the state that the cluster started from, or 0 for an empty store

@@ -29,8 +29,8 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Checks the on-disk format against decisions 4 and 49, byte by byte. A change that fails here
-/// needs a new format version (raft-W1, raft-W2, raft-W3).
+/// Checks the on-disk format against decision 4, byte by byte. A change that fails here needs a new
+/// format version (raft-W1, raft-W2, raft-W3).
 class LogFormatTest {
   /// Computed independently of the code under test.
   private static final String SEGMENT_PREAMBLE =

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// Tests the reuse of obsolete segments (raft-W6, decision 49).
+/// Tests the reuse of obsolete segments (raft-W6, decision 4).
 class SegmentRecyclingTest {
   /// Three such entries fill a segment.
   private static final int ENTRY_BYTES = 2000;

@@ -149,7 +149,7 @@ class PeerTransportIT {
     firstEvents.await("connected 2 OUTGOING");
   }
 
-  /// Decision 15.
+  /// Decision 6.
   @Test
   void peerProcessExits_isReportedDownOnce() throws Exception {
     connectFirstToSecondAndStopIt(ofSecond -> List.of(ofSecond, ofSecond));
@@ -160,7 +160,7 @@ class PeerTransportIT {
     assertThat(firstEvents.count("gone 2")).isEqualTo(1);
   }
 
-  /// Decision 15: the peer may be listening elsewhere, or not yet listening.
+  /// Decision 6: the peer may be listening elsewhere, or not yet listening.
   @Test
   void peerNeverConnected_refusesConnection_isNotReportedDown() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, LIMITS, firstEvents);
@@ -182,7 +182,7 @@ class PeerTransportIT {
     assertThat(firstEvents.count("gone 2")).isZero();
   }
 
-  /// Decision 15: the server that listens at one of the addresses may be the peer.
+  /// Decision 6: the server that listens at one of the addresses may be the peer.
   @Test
   void peerWithReachableAddress_isNotReportedDown() throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -120,7 +120,7 @@ class UnreachablePeerIT {
     assertThat(lines.containing("cannot connect to peer")).hasSize(1);
   }
 
-  /// Decision 15: its address has always refused connections, so a refused connection is no
+  /// Decision 6: its address has always refused connections, so a refused connection is no
   /// evidence.
   @Test
   void unreachablePeer_exits_isNotReportedDown() throws Exception {

@@ -40,7 +40,7 @@ record Profile(
     /// (spec/raft.md §4.2).
     PARTIAL_CONNECTIVITY,
     /// Small groups that repeatedly shrink to one member under crashes and message loss. Exercises
-    /// member removal (raft-M10, decision 21).
+    /// member removal (raft-M10, decision 16).
     SHRINKING,
     /// Disks that lose synced sectors. Such a log must be rejected, because the member would have
     /// lost acknowledged entries (raft-W10).

@@ -19,7 +19,7 @@ import java.util.Set;
 /// has made (raft-I28). It goes by the injected faults and the disks, not by hashes or policies.
 ///
 /// A leader's snapshots can spread a divergence before anyone notices it. It is accepted only once
-/// every voter has had it, because none is then left to tell (decision 62).
+/// every voter has had it, because none is then left to tell (decision 20).
 final class RepairChecker {
   private final World world;
 

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 /// Runs the `apply` thread. Each iteration drains the inbox, applies the entries in batches, runs
 /// the queued tasks, and checks lease deadlines. If its time slice expires while it is applying
 /// entries, the thread also runs tasks and checks leases at the next yield point, between two
-/// commands or two steps of one command (decision 19).
+/// commands or two steps of one command (decision 9).
 ///
 /// Other threads submit committed entries, status changes and lease requests, and read the
 /// published [ClusterState]. Any failure stops the thread and is reported to the [ApplyListener].

@@ -1,4 +1,4 @@
-/// Users, roles, permissions and simple tokens (etcd API: Auth; decision 28).
+/// Users, roles, permissions and simple tokens (etcd API: Auth; decision 14).
 ///
 /// [RequiredAccess] derives the permissions that a request needs, and [AuthState], an immutable
 /// snapshot of users and roles, authorizes them. Writes are authorized on the apply thread by

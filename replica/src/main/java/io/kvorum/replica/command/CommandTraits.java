@@ -21,7 +21,7 @@ import java.util.Optional;
 ///
 /// Adding a command requires a field in `command.proto`, a case in each of [#createTraits],
 /// `StateMachine` and `RequiredAccess`, and a new [FeatureLevel], because members stop when they
-/// apply an unknown command (decision 13). The switches are exhaustive, so a missing case is a
+/// apply an unknown command (decision 17). The switches are exhaustive, so a missing case is a
 /// compile error.
 ///
 /// @param etcdName the command's name in etcd's metrics; empty if etcd has no such command

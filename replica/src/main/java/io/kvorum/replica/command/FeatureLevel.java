@@ -1,6 +1,6 @@
 package io.kvorum.replica.command;
 
-/// Feature levels, which version the behavior of the replicated state machine (decision 13). The
+/// Feature levels, which version the behavior of the replicated state machine (decision 17). The
 /// effect of a command may depend on the cluster's feature level, but must otherwise be the same in
 /// every build.
 public final class FeatureLevel {

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/// The durable mark on a damaged store, and the record of earlier repairs (decision 60). Both are
+/// The durable mark on a damaged store, and the record of earlier repairs (decision 19). Both are
 /// directories in `member`, so one rename ends a repair and counts it:
 ///
 /// ```

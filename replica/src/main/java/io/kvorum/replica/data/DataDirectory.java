@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// A member's data directory: its lock, its identity, and the locations of the log and the database
-/// (docs/decisions/0003-data-directory.md).
+/// (docs/decisions/0007-data-directory.md).
 ///
 /// Opening it acquires an exclusive lock, held until [#close()] or process exit. If the directory
 /// is new or an earlier bootstrap was interrupted, [#bootstrap()] is present; the caller must then
@@ -32,7 +32,7 @@ public final class DataDirectory implements AutoCloseable {
   public static final String MEMBER_DIRECTORY = "member";
 
   /// An empty file that prevents etcd from starting here. etcd deletes a log directory that has no
-  /// `*.wal` file, but refuses to start if it cannot parse the name of any such file (decision 41).
+  /// `*.wal` file, but refuses to start if it cannot parse the name of any such file (decision 7).
   public static final String ETCD_GUARD_FILE = "kvorum.wal";
 
   /// Holds etcd's files after they were adopted, in the member directory or the log directory.
@@ -41,7 +41,7 @@ public final class DataDirectory implements AutoCloseable {
   /// Holds etcd's files in the member directory while they are adopted or put back.
   public static final String ETCD_STAGING = "importing";
 
-  /// Present in a member directory that is being, or has been, handed back to etcd (decision 66).
+  /// Present in a member directory that is being, or has been, handed back to etcd (decision 29).
   public static final String REVERT_RECORD = "reverted";
 
   /// Present at the root of every ext4 file system. Always ignored.

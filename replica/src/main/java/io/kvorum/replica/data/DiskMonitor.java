@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Reports disk stalls in the log and through the health checks (decision 40).
+/// Reports disk stalls in the log and through the health checks (decision 6).
 ///
 /// The Raft node tracks disk latency and times its own log writes; this class notifies it when a
 /// state store write is blocked. It performs no I/O.

@@ -1,7 +1,7 @@
 package io.kvorum.replica.data;
 
 /// The free space of a file system, compared with the reserve that a member keeps there (decision
-/// 57).
+/// 11).
 ///
 /// @param isNearlyFull true from when less than the reserve is free until a quarter more is
 public record DiskSpace(long freeBytes, long reserveBytes, boolean isNearlyFull) {

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Tracks the free space for the data and log directories, and logs when either is nearly full
-/// (decision 57).
+/// (decision 11).
 ///
 /// [#tick] runs on the `clock` thread and performs no I/O. At most one sample is in flight, so a
 /// hung disk holds one background thread. The queries are thread-safe.

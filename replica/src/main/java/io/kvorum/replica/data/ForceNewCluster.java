@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Implements `--force-new-cluster` by modifying a stopped member's log to make it the only member
-/// of its cluster (decision 12).
+/// of its cluster (decision 20).
 ///
 /// Appends one configuration entry in a new term, records a vote for this member, and advances the
 /// commit index to that entry. The log then looks as if the member had won an election and

@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// A copy of the incarnation outside the database, which identifies a member's files while the
-/// store is closed, damaged or lost (decision 62). The member directory and the log directory each
+/// store is closed, damaged or lost (decision 20). The member directory and the log directory each
 /// have one, because they can be on different disks. It holds the origin and the ID, in
 /// hexadecimal.
 public final class IncarnationFile {

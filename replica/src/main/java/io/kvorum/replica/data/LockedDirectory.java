@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// An existing data directory that is locked but not open, while the member finds out whether it
-/// may use it (decision 58). Opening the log would advance the boot epoch, and with it destroy the
+/// may use it (decision 16). Opening the log would advance the boot epoch, and with it destroy the
 /// evidence of a rollback.
 public final class LockedDirectory implements AutoCloseable {
   private final Path memberDirectory;

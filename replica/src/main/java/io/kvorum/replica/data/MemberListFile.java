@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// A copy of the member list outside the database, with which a member finds its peers when the
-/// database is unreadable or not open yet (decisions 58 and 60). It is only a hint, because the
+/// database is unreadable or not open yet (decisions 16 and 19). It is only a hint, because the
 /// handshake verifies each peer.
 public final class MemberListFile {
   private static final Logger log = LoggerFactory.getLogger(MemberListFile.class);

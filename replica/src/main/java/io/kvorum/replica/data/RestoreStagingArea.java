@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /// The staging area for a restore. The member's files are moved into place with a single rename
-/// once complete, so a member never starts from a partial restore (decision 33).
+/// once complete, so a member never starts from a partial restore (decision 18).
 ///
 /// ```
 /// <data-dir>/restoring/LOCK       held for the duration of the restore

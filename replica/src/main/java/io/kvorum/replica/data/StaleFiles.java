@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Quarantines a member's files, which leaves its data directory empty (decision 58).
+/// Quarantines a member's files, which leaves its data directory empty (decision 16).
 ///
 /// The member directory and the log directory can be mount points, on different file systems, so
 /// each one's contents move to a subdirectory of its own, `stale-N`. That takes many renames. The

@@ -17,7 +17,7 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /// Keeps this member's [UndoWindow] within its duration and size, and gives it up before the disk
-/// fills (decision 68).
+/// fills (decision 25).
 ///
 /// Every trim costs a flush, so the window may last a sixteenth longer than its duration, and is
 /// cut to a sixteenth below its size. [#tick] runs on the `clock` thread and performs no I/O. At

@@ -1,4 +1,4 @@
-/// A member's data directory: its identity, the Raft log, the store and snapshots (decisions 3 and
+/// A member's data directory: its identity, the Raft log, the store and snapshots (decisions 7 and
 /// 10). Start at [MemberStorage], which opens all of them. [BootstrapInfo] initializes a new
 /// directory. [DiskSpaceMonitor] and [UndoWindowTrimmer] keep it within its disk.
 ///

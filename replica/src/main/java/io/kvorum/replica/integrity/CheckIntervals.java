@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /// @param scrubAfterCompaction replaces `scrub` while the latest compaction has not been scrubbed
 
 public record CheckIntervals(Duration comparison, Duration scrub, Duration scrubAfterCompaction) {
-  /// Maps etcd's opt-in checks onto the two that are always on (decision 14): each makes them run
+  /// Maps etcd's opt-in checks onto the two that are always on (decision 19): each makes them run
   /// at least as often as it would have run itself.
   ///
   /// @param periodic `--corrupt-check-time`

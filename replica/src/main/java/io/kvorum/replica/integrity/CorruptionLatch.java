@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Remembers that a verification has found a corrupt file, and stops the member once the other
-/// voters have a quorum without it (decision 59). Stopping earlier would turn damage that no
+/// voters have a quorum without it (decision 19). Stopping earlier would turn damage that no
 /// request has hit into an outage, and neither a repair nor a replacement could end it. Meanwhile,
 /// the checksums keep the member from serving wrong data.
 ///

@@ -2,7 +2,7 @@ package io.kvorum.replica.integrity;
 
 import io.kvorum.raft.recovery.HashVote.Verdict;
 
-/// Decides what a member does about a series of verdicts (decision 59).
+/// Decides what a member does about a series of verdicts (decision 19).
 ///
 /// @param splitCount the number of consecutive checks that ended in [Verdict#SPLIT]
 record DivergencePolicy(boolean autoRepair, int splitCount) {

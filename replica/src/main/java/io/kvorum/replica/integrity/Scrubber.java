@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Verifies this member's log and database on the `scrub` thread, according to a [ScrubSchedule]
-/// (decision 59).
+/// (decision 19).
 ///
 /// It reads a checkpoint, which shares the database's files but not its block cache. A corrupt file
 /// is reported to the [CorruptionLatch], and data that was altered without invalidating a checksum

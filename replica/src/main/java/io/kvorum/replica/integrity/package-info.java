@@ -1,5 +1,5 @@
 /// Detects that this member's state has diverged from that of its peers, or that its stored data is
-/// damaged (decision 59). Start at `DivergenceMonitor` and `Scrubber`.
+/// damaged (decision 19). Start at `DivergenceMonitor` and `Scrubber`.
 @NullMarked
 package io.kvorum.replica.integrity;
 

@@ -1,8 +1,8 @@
 package io.kvorum.replica.kv;
 
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult.DeferredRead;
@@ -48,7 +48,7 @@ final class CommandReads {
   }
 
   /// Adds a key-value to the inline byte count and returns whether it fits.
-  private boolean tryInline(KeyValue kv) {
+  private boolean tryInline(StoredKeyValue kv) {
     inlineBytes += (long) kv.key().size() + kv.value().size();
     return inlineBytes <= MAX_INLINE_BYTES;
   }

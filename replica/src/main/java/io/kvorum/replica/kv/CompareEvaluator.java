@@ -3,8 +3,8 @@ package io.kvorum.replica.kv;
 import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Projection;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareTarget;
 import java.util.List;
@@ -17,7 +17,7 @@ public final class CompareEvaluator {
   /// Returns whether the stored key-value satisfies the compare. If the operand does not match the
   /// target, 0 or an empty value is used. An unknown target compares as equal, and an unknown
   /// operator always succeeds.
-  public static boolean matches(Compare compare, KeyValue kv) {
+  public static boolean matches(Compare compare, StoredKeyValue kv) {
     int order =
         switch (compare.getTarget()) {
           case VERSION -> Long.compare(kv.version(), compare.getVersion());
@@ -44,7 +44,7 @@ public final class CompareEvaluator {
   /// and a value compare always fails, even with `NOT_EQUAL`.
   public static boolean matchesMissingKey(Compare compare) {
     return compare.getTarget() != CompareTarget.VALUE
-        && matches(compare, new KeyValue(compare.getKey(), ByteString.EMPTY, 0, 0, 0, 0));
+        && matches(compare, new StoredKeyValue(compare.getKey(), ByteString.EMPTY, 0, 0, 0, 0));
   }
 
   private static boolean matches(Compare compare, int order) {

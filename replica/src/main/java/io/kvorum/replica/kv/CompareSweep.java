@@ -4,10 +4,10 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.Compare.CompareTarget;
@@ -67,7 +67,7 @@ final class CompareSweep {
     static Operand of(Compare compare) {
       return of(
           compare.getTarget(),
-          new KeyValue(
+          new StoredKeyValue(
               compare.getKey(),
               compare.getValue(),
               compare.getCreateRevision(),
@@ -76,7 +76,7 @@ final class CompareSweep {
               compare.getLease()));
     }
 
-    static Operand of(CompareTarget target, KeyValue kv) {
+    static Operand of(CompareTarget target, StoredKeyValue kv) {
       return switch (target) {
         case VERSION -> new Operand(kv.version(), ByteString.EMPTY);
         case CREATE -> new Operand(kv.createRevision(), ByteString.EMPTY);
@@ -127,7 +127,7 @@ final class CompareSweep {
   private void scan(RangeCursor cursor, Deque<RangeCompare> pending, Runnable yieldHook) {
     while (!cursor.isExhausted() && !(pending.isEmpty() && active.isEmpty())) {
       yieldHook.run();
-      for (KeyValue kv : cursor.next(CHUNK_KEYS, CHUNK_BYTES)) {
+      for (StoredKeyValue kv : cursor.next(CHUNK_KEYS, CHUNK_BYTES)) {
         advanceTo(kv.key(), pending);
         active.forEach((group, buckets) -> evaluate(kv, group.target(), buckets));
       }
@@ -175,7 +175,8 @@ final class CompareSweep {
     }
   }
 
-  private void evaluate(KeyValue kv, CompareTarget target, NavigableMap<Operand, Bucket> buckets) {
+  private void evaluate(
+      StoredKeyValue kv, CompareTarget target, NavigableMap<Operand, Bucket> buckets) {
     while (!buckets.isEmpty() && failIfMismatched(buckets.firstEntry().getValue(), kv)) {
       buckets.pollFirstEntry();
     }
@@ -189,7 +190,7 @@ final class CompareSweep {
   }
 
   /// Marks the bucket's compares as failed if the key does not satisfy them.
-  private boolean failIfMismatched(@Nullable Bucket bucket, KeyValue kv) {
+  private boolean failIfMismatched(@Nullable Bucket bucket, StoredKeyValue kv) {
     if (bucket == null || CompareEvaluator.matches(bucket.representative(), kv)) {
       return false;
     }

@@ -5,10 +5,10 @@ import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.LeaseRegistry;
 import io.kvorum.mvcc.CompactResult;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.PurgeResponse;
@@ -96,12 +96,12 @@ public final class KvCommands {
     ByteString value = request.getValue();
     long lease = request.getLease();
     if (request.getIgnoreValue() || request.getIgnoreLease()) {
-      Optional<KeyValue> existing = txn.get(request.getKey(), Projection.FULL);
+      Optional<StoredKeyValue> existing = txn.get(request.getKey(), Projection.FULL);
       if (request.getIgnoreValue()) {
-        value = existing.map(KeyValue::value).orElse(ByteString.EMPTY);
+        value = existing.map(StoredKeyValue::value).orElse(ByteString.EMPTY);
       }
       if (request.getIgnoreLease()) {
-        lease = existing.map(KeyValue::lease).orElse(0L);
+        lease = existing.map(StoredKeyValue::lease).orElse(0L);
       }
     }
     PutResponse.Builder response = PutResponse.newBuilder();

@@ -12,7 +12,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import java.util.List;
 
 /// Predicts which commands may scan or change many keys. Each such command starts a new batch, so
-/// that it does not delay the responses to earlier ones (decision 19). A misprediction affects only
+/// that it does not delay the responses to earlier ones (decision 9). A misprediction affects only
 /// performance, never a response.
 ///
 /// Confined to the `apply` thread.

@@ -2,13 +2,13 @@ package io.kvorum.replica.kv;
 
 import com.google.protobuf.CodedOutputStream;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.io.IOException;
@@ -37,14 +37,14 @@ public final class RangeConverter {
   public static RangeResponse.Builder toResponse(RangeResult result) {
     RangeResponse.Builder response =
         RangeResponse.newBuilder().setMore(result.more()).setCount(result.count());
-    for (KeyValue kv : result.kvs()) {
+    for (StoredKeyValue kv : result.kvs()) {
       response.addKvs(toProto(kv));
     }
     return response;
   }
 
   /// Converts a key-value to its API message without copying its bytes.
-  public static io.kvorum.proto.mvcc.KeyValue toProto(KeyValue kv) {
+  public static io.kvorum.proto.mvcc.KeyValue toProto(StoredKeyValue kv) {
     return io.kvorum.proto.mvcc.KeyValue.newBuilder()
         .setKey(kv.key())
         .setCreateRevision(kv.createRevision())
@@ -56,7 +56,7 @@ public final class RangeConverter {
   }
 
   /// Returns the number of bytes that a key-value occupies in a `RangeResponse`.
-  public static int encodedSize(KeyValue kv) {
+  public static int encodedSize(StoredKeyValue kv) {
     return CodedOutputStream.computeMessageSize(RangeResponse.KVS_FIELD_NUMBER, toProto(kv));
   }
 
@@ -76,7 +76,7 @@ public final class RangeConverter {
   }
 
   /// Writes a key-value as an element of `RangeResponse.kvs`.
-  public static void encode(KeyValue kv, CodedOutputStream out) throws IOException {
+  public static void encode(StoredKeyValue kv, CodedOutputStream out) throws IOException {
     out.writeMessage(RangeResponse.KVS_FIELD_NUMBER, toProto(kv));
   }
 

@@ -2,11 +2,11 @@ package io.kvorum.replica.kv;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.ReadView;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// each key at most once. Not thread-safe.
 public final class TxnCompareEvaluator {
   private final TxnRequest txn;
-  private final BiFunction<ByteString, Projection, Optional<KeyValue>> lookup;
+  private final BiFunction<ByteString, Projection, Optional<StoredKeyValue>> lookup;
   private final Function<RangeQuery, RangeCursor> cursors;
   private final Runnable yieldHook;
   private @Nullable Set<Compare> failedRanges; // null until the sweep has run
@@ -36,7 +36,7 @@ public final class TxnCompareEvaluator {
   ///   can throw to cancel the evaluation
   public TxnCompareEvaluator(
       TxnRequest txn,
-      BiFunction<ByteString, Projection, Optional<KeyValue>> lookup,
+      BiFunction<ByteString, Projection, Optional<StoredKeyValue>> lookup,
       Function<RangeQuery, RangeCursor> cursors,
       Runnable yieldHook) {
     this.txn = txn;
@@ -49,7 +49,7 @@ public final class TxnCompareEvaluator {
   ///
   /// @param yieldHook see the constructor
   public static boolean evaluateAt(ReadView view, TxnRequest txn, Runnable yieldHook) {
-    BiFunction<ByteString, Projection, Optional<KeyValue>> lookup =
+    BiFunction<ByteString, Projection, Optional<StoredKeyValue>> lookup =
         (key, projection) ->
             view
                 .range(RangeQuery.all(KeyRange.single(key)).withProjection(projection))

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /// Tracks the leases that committed but unpublished entries may revoke, so that all other leases
-/// can be renewed without waiting for those entries (decision 19). Each entry is scanned at most
+/// can be renewed without waiting for those entries (decision 9). Each entry is scanned at most
 /// once.
 ///
 /// Confined to the `apply` thread.

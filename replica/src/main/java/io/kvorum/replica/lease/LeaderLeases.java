@@ -1,7 +1,7 @@
 package io.kvorum.replica.lease;
 
+import io.kvorum.lease.GrantedLease;
 import io.kvorum.lease.KeepAliveResult;
-import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.RemainingTtl;
@@ -101,7 +101,7 @@ final class LeaderLeases {
   }
 
   /// Completes the renewals that were waiting for the lease's checkpoint to be cleared.
-  void onCheckpointCleared(Lease lease) {
+  void onCheckpointCleared(GrantedLease lease) {
     deadlines.onCheckpointCleared(lease.id());
     for (PendingKeepAlive waiter : removeWaiters(awaitingClear, lease.id())) {
       waiter.callback().onSuccess(new KeepAliveResult.Renewed(lease.ttlSeconds()));
@@ -126,7 +126,7 @@ final class LeaderLeases {
   /// revoke. A failed proposal is retried when the lease is next due.
   void tick(long nowNanos) {
     failTimedOut(nowNanos);
-    List<Lease> expired = deadlines.pollExpired(nowNanos, limits.maxLeasesPerTick());
+    List<GrantedLease> expired = deadlines.pollExpired(nowNanos, limits.maxLeasesPerTick());
     if (!expired.isEmpty()) {
       proposalTracker.submit(
           Principal.MEMBER, expiryCommand(expired), applyExecutor, new NoopCallback());
@@ -163,9 +163,9 @@ final class LeaderLeases {
     }
   }
 
-  private LogCommand.Builder expiryCommand(List<Lease> expired) {
+  private LogCommand.Builder expiryCommand(List<GrantedLease> expired) {
     LeaseExpiry.Builder expiry = LeaseExpiry.newBuilder().setTerm(term);
-    for (Lease lease : expired) {
+    for (GrantedLease lease : expired) {
       expiry.addLeases(
           ExpiredLease.newBuilder()
               .setId(lease.id().value())

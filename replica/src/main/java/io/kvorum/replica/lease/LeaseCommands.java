@@ -1,6 +1,6 @@
 package io.kvorum.replica.lease;
 
-import io.kvorum.lease.Lease;
+import io.kvorum.lease.GrantedLease;
 import io.kvorum.lease.LeaseGeneration;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.LeaseRegistry;
@@ -81,10 +81,10 @@ public final class LeaseCommands {
   /// Creates a lease that another cluster has granted, or changes its TTL. Requires a suspension.
   public void adopt(long leaseId, long ttlSeconds, ApplyContext applyContext) {
     LeaseId id = new LeaseId(leaseId);
-    Lease lease =
-        Lease.create(
+    GrantedLease lease =
+        GrantedLease.create(
             id,
-            Math.clamp(ttlSeconds, MIN_TTL_SECONDS, Lease.MAX_TTL_SECONDS),
+            Math.clamp(ttlSeconds, MIN_TTL_SECONDS, GrantedLease.MAX_TTL_SECONDS),
             new LeaseGeneration(applyContext.entry().index()));
     leaseRegistry.revoke(id);
     leaseRegistry.grant(lease);
@@ -100,7 +100,7 @@ public final class LeaseCommands {
 
   public ApplyResult grant(LeaseGrantRequest request, ApplyContext applyContext) {
     LeaseId id = new LeaseId(request.getID());
-    if (request.getTTL() > Lease.MAX_TTL_SECONDS) {
+    if (request.getTTL() > GrantedLease.MAX_TTL_SECONDS) {
       return rejected(new Rejection.LeaseTtlTooLarge(request.getTTL()));
     }
     if (request.getID() == 0) {
@@ -111,7 +111,7 @@ public final class LeaseCommands {
     }
     long ttlSeconds = Math.max(request.getTTL(), MIN_TTL_SECONDS);
     LeaseGeneration generation = new LeaseGeneration(applyContext.entry().index());
-    Lease lease = Lease.create(id, ttlSeconds, generation);
+    GrantedLease lease = GrantedLease.create(id, ttlSeconds, generation);
     leaseRegistry.grant(lease);
     store(lease, applyContext);
     leader.ifPresent(
@@ -176,7 +176,7 @@ public final class LeaseCommands {
     LeaseId id = new LeaseId(checkpoint.getId());
     LeaseGeneration generation = new LeaseGeneration(checkpoint.getGeneration());
     boolean isClear = checkpoint.getRemainingMillis() == 0;
-    Optional<Lease> updated =
+    Optional<GrantedLease> updated =
         isClear
             ? leaseRegistry.clearRemainingTtl(id, generation)
             : leaseRegistry.setRemainingTtl(id, generation, checkpoint.getRemainingMillis());
@@ -213,7 +213,7 @@ public final class LeaseCommands {
     leader.ifPresent(leaderLeases -> leaderLeases.onRevoked(id));
   }
 
-  private static void store(Lease lease, ApplyContext applyContext) {
+  private static void store(GrantedLease lease, ApplyContext applyContext) {
     applyContext
         .batch()
         .putLease(
@@ -224,12 +224,12 @@ public final class LeaseCommands {
                 lease.generation().grantIndex()));
   }
 
-  private static Lease toLease(LeaseRecord record) {
+  private static GrantedLease toLease(LeaseRecord record) {
     LeaseId id = new LeaseId(record.id());
     LeaseGeneration generation = new LeaseGeneration(record.generation());
     return record.remainingMillis() == 0
-        ? Lease.create(id, record.ttlSeconds(), generation)
-        : new Lease(id, record.ttlSeconds(), generation, record.remainingMillis());
+        ? GrantedLease.create(id, record.ttlSeconds(), generation)
+        : new GrantedLease(id, record.ttlSeconds(), generation, record.remainingMillis());
   }
 
   private static ApplyResult rejected(Rejection rejection) {

@@ -1,8 +1,8 @@
 package io.kvorum.replica.lease;
 
 import io.kvorum.common.OwnerThread;
+import io.kvorum.lease.GrantedLease;
 import io.kvorum.lease.KeepAliveResult;
-import io.kvorum.lease.Lease;
 import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.ListedLease;
@@ -213,7 +213,7 @@ public final class LeaseRequestHandler {
           leader.keepAlive(lease, callback, nowNanos);
       case LeaderRequest.GetTtl(var id, var callback, var arrivalNanos) -> {
         OptionalLong remaining = leader.deadlines().remainingSeconds(id, nowNanos);
-        Optional<Lease> lease = leases.registry().find(id);
+        Optional<GrantedLease> lease = leases.registry().find(id);
         callback.onSuccess(
             remaining.isPresent() && lease.isPresent()
                 ? new TimeToLiveResult.Alive(remaining.getAsLong(), lease.get().ttlSeconds())

@@ -13,7 +13,7 @@ package io.kvorum.replica.limits;
 ///
 /// Members can be configured differently. Each accepts from its peers any entry that any member
 /// could have accepted from a client, so a member never rejects an entry because of its own setting
-/// (decision 21).
+/// (decision 5).
 ///
 /// @param requestBytes the maximum size of a client command
 public record RequestSizes(int requestBytes) {

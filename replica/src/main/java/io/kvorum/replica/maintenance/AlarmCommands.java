@@ -1,11 +1,11 @@
 package io.kvorum.replica.maintenance;
 
-import io.kvorum.proto.admin.PromoteRequest;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmResponse;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.standby.PromoteRequest;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
@@ -57,7 +57,7 @@ public final class AlarmCommands {
   }
 
   /// Raises or clears the alarm for a member's quota, unless a client has raised the same alarm
-  /// (decision 56). The response lists the alarm if the command had an effect.
+  /// (decision 11). The response lists the alarm if the command had an effect.
   public ApplyResult execute(QuotaAlarm command, ApplyContext applyContext) {
     Alarm alarm = new Alarm(new MemberId(command.getMemberId()), AlarmType.NOSPACE);
     OptionalLong raisedIndex = alarms.raisedIndex(alarm);

@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Records what this member has done without being asked, for the log, the metrics and the Doctor
-/// call (decision 56). It keeps a count and the latest action of each kind. Thread-safe.
+/// call (decision 11). It keeps a count and the latest action of each kind. Thread-safe.
 public final class AutomaticActions {
   private static final Logger log = LoggerFactory.getLogger(AutomaticActions.class);
 
@@ -26,7 +26,6 @@ public final class AutomaticActions {
     MEMBER_REPLACE,
     NOSPACE_DISARM,
     PRIORITY_TRANSFER,
-    QUOTA_COMPACTION,
     STORE_REPAIR;
 
     /// Returns the name that appears in the log and in metrics.

@@ -29,7 +29,6 @@ public final class StorageQuota {
   private final LongSupplier storedBytes;
   private final AtomicLong inFlightBytes = new AtomicLong();
   private final GrowthEstimator growth = new GrowthEstimator();
-  private volatile Runnable writeListener = () -> {};
 
   /// Creates a quota from the flag value: 0 selects the default, and a negative value disables the
   /// quota.
@@ -111,11 +110,6 @@ public final class StorageQuota {
         || storedBytes.getAsLong() + inFlightBytes.get() + costBytes < quotaBytes;
   }
 
-  /// Sets a listener that runs for every write that reserves space. It must not block.
-  public void setWriteListener(Runnable listener) {
-    writeListener = listener;
-  }
-
   /// Reserves space for a write if it fits. The caller must [#release] it once the write completes.
   public boolean tryReserve(long costBytes) {
     long reservedBytes = inFlightBytes.addAndGet(costBytes);
@@ -123,7 +117,6 @@ public final class StorageQuota {
       release(costBytes);
       return false;
     }
-    writeListener.run();
     return true;
   }
 

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Upgrades the cluster version and feature level (spec/operations.md §5.11, decision 13). The
+/// Upgrades the cluster version and feature level (spec/operations.md §5.11, decision 17). The
 /// leader does so once every member reports support for them, so the cluster is not upgraded while
 /// a member is down or too old to respond.
 ///

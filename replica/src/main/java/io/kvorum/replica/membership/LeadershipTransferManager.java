@@ -95,7 +95,7 @@ public final class LeadershipTransferManager {
   }
 
   /// Like [#transferTo], on behalf of an operator, whose choice overrides leader priorities for a
-  /// while (decision 70).
+  /// while (decision 6).
   public CompletableFuture<Outcome> moveLeader(MemberId target) {
     RaftStatus status = raft.status();
     if (status.role() == RoleKind.LEADER && !target.equals(self)) {

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Shuts down a member that has been removed from the cluster. The member keeps running until the
-/// others can make progress without it, for up to one minute (decision 21).
+/// others can make progress without it, for up to one minute (decision 16).
 ///
 /// Thread-safe.
 public final class MemberRemovalHandler {

@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.kvorum.proto.admin.MemberRef;
+import io.kvorum.proto.health.MemberRef;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proto.peer.CallResponse.RejectionReason;
 import io.kvorum.replica.proto.storage.Member;

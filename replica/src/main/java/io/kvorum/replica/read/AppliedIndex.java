@@ -10,7 +10,7 @@ import java.util.PriorityQueue;
 /// to reach their read index.
 ///
 /// Lease requests only wait for the *lookahead index*: the last committed entry that the applier
-/// has scanned for lease revocations, so a slow command does not block keep-alives (decision 19).
+/// has scanned for lease revocations, so a slow command does not block keep-alives (decision 9).
 ///
 /// Only the `apply` thread advances the indexes; any thread can read them. Callbacks never run
 /// under the lock.

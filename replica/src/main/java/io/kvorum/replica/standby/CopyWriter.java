@@ -4,11 +4,12 @@ import com.google.protobuf.ByteString;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.KeyOrder;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.StoreRebase;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.replica.auth.AuthCommands;
 import io.kvorum.replica.command.ApplyContext;
+import io.kvorum.replica.kv.StagedEvents;
 import io.kvorum.replica.lease.LeaseCommands;
 import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.StandbyRecord;
@@ -116,7 +117,7 @@ record CopyWriter(
       rebase.restoreDelete(kv.getKey(), kv.getModRevision());
     } else {
       rebase.restore(
-          new KeyValue(
+          new StoredKeyValue(
               kv.getKey(),
               kv.getValue(),
               kv.getCreateRevision(),

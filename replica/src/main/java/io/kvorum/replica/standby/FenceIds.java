@@ -1,5 +1,7 @@
 package io.kvorum.replica.standby;
 
+import io.kvorum.proto.etcd.AlarmType;
+import io.kvorum.replica.state.Alarms;
 import java.util.random.RandomGenerator;
 
 /// The member IDs of the CORRUPT alarms with which standbys fence their sources. In hexadecimal,
@@ -16,5 +18,11 @@ public final class FenceIds {
 
   public static boolean isFence(long memberId) {
     return memberId >>> RANDOM_BITS == PREFIX;
+  }
+
+  /// Returns whether a standby has fenced the cluster, and so may have taken its place.
+  public static boolean isFenced(Alarms alarms) {
+    return alarms.ofType(AlarmType.CORRUPT).stream()
+        .anyMatch(alarm -> isFence(alarm.getMemberID()));
   }
 }

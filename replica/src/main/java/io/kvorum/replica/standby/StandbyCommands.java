@@ -1,20 +1,21 @@
 package io.kvorum.replica.standby;
 
-import static io.kvorum.proto.admin.StandbyStatus.Phase.DRAINED;
-import static io.kvorum.proto.admin.StandbyStatus.Phase.FENCING;
-import static io.kvorum.proto.admin.StandbyStatus.Phase.FOLLOWING;
-import static io.kvorum.proto.admin.StandbyStatus.Phase.PROMOTED;
-import static io.kvorum.proto.admin.StandbyStatus.Phase.STOPPED;
+import static io.kvorum.proto.standby.StandbyStatus.Phase.DRAINED;
+import static io.kvorum.proto.standby.StandbyStatus.Phase.FENCING;
+import static io.kvorum.proto.standby.StandbyStatus.Phase.FOLLOWING;
+import static io.kvorum.proto.standby.StandbyStatus.Phase.PROMOTED;
+import static io.kvorum.proto.standby.StandbyStatus.Phase.STOPPED;
 
 import io.kvorum.mvcc.StoreRebase;
-import io.kvorum.proto.admin.PromoteRequest;
-import io.kvorum.proto.admin.StandbyStatus.Phase;
+import io.kvorum.proto.standby.PromoteRequest;
+import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.replica.auth.AuthCommands;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.StandbyError;
+import io.kvorum.replica.kv.StagedEvents;
 import io.kvorum.replica.lease.LeaseCommands;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.StandbyStep;

@@ -1,4 +1,4 @@
-/// The replicated side of a standby (decision 67). The apply thread owns all of its state.
+/// The replicated side of a standby (decision 28). The apply thread owns all of its state.
 ///
 /// [io.kvorum.replica.standby.StandbyCommands] has the phases, and
 /// [io.kvorum.replica.standby.RevisionReplayer] applies the source's revisions. The commands come

@@ -79,7 +79,7 @@ public final class Alarms {
   }
 
   /// Returns the log index at which a member last raised this alarm for its quota. Empty if the
-  /// alarm is not active, or if it must stay until a client clears it (decision 56).
+  /// alarm is not active, or if it must stay until a client clears it (decision 11).
   public OptionalLong raisedIndex(Alarm alarm) {
     return active.getOrDefault(alarm, OptionalLong.empty());
   }

@@ -3,7 +3,7 @@ package io.kvorum.replica.state;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.ApplyBatch;
-import io.kvorum.proto.admin.StandbyStatus;
+import io.kvorum.proto.standby.StandbyStatus;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;

@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The state hashes of the entries that this member has applied to its current database, summarized
-/// so that members can compare them without agreeing on an index first (decision 59).
+/// so that members can compare them without agreeing on an index first (decision 19).
 ///
 /// The log is divided into aligned ranges of 1, 2, 4, 8... entries, and the hashes of the latest
 /// two complete ranges of each length are kept. After entry 13:

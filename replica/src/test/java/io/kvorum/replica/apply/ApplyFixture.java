@@ -7,12 +7,12 @@ import com.google.protobuf.MessageLite;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
@@ -258,7 +258,7 @@ public final class ApplyFixture implements AutoCloseable {
     applyAll();
   }
 
-  public Optional<KeyValue> get(String key) {
+  public Optional<StoredKeyValue> get(String key) {
     try (ReadTxn txn = store.read()) {
       return txn.range(RangeQuery.all(KeyRange.single(bytes(key))), 0).kvs().stream().findFirst();
     }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/// Tests the preconditions of `--force-new-cluster` (decision 12).
+/// Tests the preconditions of `--force-new-cluster` (decision 20).
 class ForceNewClusterTest {
   @Test
   void joinedMemberWithoutData_forced_isRejected() {

@@ -4,7 +4,7 @@ import static io.kvorum.replica.apply.ApplyFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.LeaseId;
-import io.kvorum.mvcc.KeyValue;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
@@ -46,7 +46,7 @@ class KvCommandsTest {
     long revision = fixture.put("a", "x");
 
     assertThat(revision).isEqualTo(2);
-    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 2, 1, 0));
+    assertThat(fixture.get("a")).contains(new StoredKeyValue(bytes("a"), bytes("x"), 2, 2, 1, 0));
   }
 
   @Test
@@ -55,7 +55,7 @@ class KvCommandsTest {
 
     fixture.put("a", "x");
 
-    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
+    assertThat(fixture.get("a")).contains(new StoredKeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
   }
 
   /// Case 15.
@@ -100,7 +100,7 @@ class KvCommandsTest {
     fixture.execute(
         LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
 
-    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
+    assertThat(fixture.get("a")).contains(new StoredKeyValue(bytes("a"), bytes("x"), 2, 3, 2, 0));
   }
 
   @Test
@@ -110,7 +110,7 @@ class KvCommandsTest {
 
     fixture.execute(put(putRequest("a").setValue(bytes("y")).setIgnoreLease(true)));
 
-    assertThat(fixture.get("a")).contains(new KeyValue(bytes("a"), bytes("y"), 2, 3, 2, 7));
+    assertThat(fixture.get("a")).contains(new StoredKeyValue(bytes("a"), bytes("y"), 2, 3, 2, 7));
     assertThat(fixture.store.attachedKeys(7)).containsExactly(bytes("a"));
   }
 

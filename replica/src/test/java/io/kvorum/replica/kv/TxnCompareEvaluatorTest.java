@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.KeyRange;
-import io.kvorum.mvcc.KeyValue;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.Compare.CompareResult;
@@ -124,7 +124,7 @@ class TxnCompareEvaluatorTest {
 
   private boolean naive(Compare compare) {
     KeyRange range = KeyRange.of(compare.getKey(), compare.getRangeEnd());
-    List<KeyValue> stored = state.range(RangeQuery.all(range), 0).kvs();
+    List<StoredKeyValue> stored = state.range(RangeQuery.all(range), 0).kvs();
     return stored.isEmpty()
         ? CompareEvaluator.matchesMissingKey(compare)
         : stored.stream().allMatch(kv -> CompareEvaluator.matches(compare, kv));

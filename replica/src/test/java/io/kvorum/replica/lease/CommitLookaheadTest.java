@@ -3,7 +3,7 @@ package io.kvorum.replica.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.lease.Lease;
+import io.kvorum.lease.GrantedLease;
 import io.kvorum.lease.LeaseGeneration;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.LeaseRegistry;
@@ -25,8 +25,8 @@ class CommitLookaheadTest {
   private final CommitLookahead lookahead = new CommitLookahead(leaseRegistry);
 
   CommitLookaheadTest() {
-    leaseRegistry.grant(Lease.create(LEASE_7, 60, new LeaseGeneration(1)));
-    leaseRegistry.grant(Lease.create(LEASE_8, 60, new LeaseGeneration(2)));
+    leaseRegistry.grant(GrantedLease.create(LEASE_7, 60, new LeaseGeneration(1)));
+    leaseRegistry.grant(GrantedLease.create(LEASE_8, 60, new LeaseGeneration(2)));
   }
 
   @Test

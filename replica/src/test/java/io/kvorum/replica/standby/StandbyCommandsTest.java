@@ -3,12 +3,12 @@ package io.kvorum.replica.standby;
 import static io.kvorum.replica.apply.ApplyFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.proto.admin.PromoteRequest;
-import io.kvorum.proto.admin.PromoteRequest.Action;
-import io.kvorum.proto.admin.StandbyStatus.Phase;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.proto.standby.PromoteRequest;
+import io.kvorum.proto.standby.PromoteRequest.Action;
+import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.StandbyError;

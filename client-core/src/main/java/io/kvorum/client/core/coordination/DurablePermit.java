@@ -3,9 +3,9 @@ package io.kvorum.client.core.coordination;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
@@ -48,7 +48,7 @@ public final class DurablePermit implements PermitHandle {
   /// Returns the key of the permit that a [holder][Contender#heldBy] already has. If it has none,
   /// deletes the keys that it has left waiting, so that an earlier [#detach] can no longer succeed.
   public static CompletableFuture<Optional<QueuedKey>> find(RpcClient client, Contender holder) {
-    KeyRange keys = QueuedKey.queueRange(holder.keyParent());
+    RequestRange keys = QueuedKey.queueRange(holder.keyParent());
     Txn txn =
         Txn.when(Guard.lease(keys, CompareResult.NOT_EQUAL, NO_LEASE))
             .then(Delete.of(keys), Get.of(keys))

@@ -1,7 +1,7 @@
 package io.kvorum.client.core.coordination;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.etcd.RangeResponse;
@@ -88,6 +88,6 @@ public final class LeaderObserver {
   private WatchSpec watchForChange(RangeResponse response) {
     return response.getKvsCount() == 0
         ? WatchSpec.of(QueuedKey.queueRange(name)).withoutDeletes()
-        : WatchSpec.of(KeyRange.key(response.getKvs(0).getKey()));
+        : WatchSpec.of(RequestRange.key(response.getKvs(0).getKey()));
   }
 }

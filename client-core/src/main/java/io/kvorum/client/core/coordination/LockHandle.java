@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.RpcException.Outcome;
 import io.kvorum.client.core.Txn;
@@ -186,7 +186,7 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
             .toArray(Guard[]::new);
     predecessors = List.of();
     sequencer.submit(
-        store -> store.txn(Txn.when(unchanged).then(Delete.of(KeyRange.key(key)))),
+        store -> store.txn(Txn.when(unchanged).then(Delete.of(RequestRange.key(key)))),
         response -> {
           if (response.getSucceeded()) {
             released = true;
@@ -280,7 +280,7 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
 
   /// Spares a key that has become a [DurablePermit].
   private void deleteKey() {
-    KeyRange range = KeyRange.key(key);
+    RequestRange range = RequestRange.key(key);
     Guard isAttached = Guard.lease(range, CompareResult.EQUAL, session.lease());
     QueuedKey queuedKey = currentKey;
     Txn condition =
@@ -296,7 +296,7 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
   private void onKeyDeleted(ResponseHeader header) {
     if (mayHavePendingEnqueue) {
       WatchSpec request =
-          WatchSpec.of(KeyRange.key(key)).withoutDeletes().from(header.getRevision() + 1);
+          WatchSpec.of(RequestRange.key(key)).withoutDeletes().from(header.getRevision() + 1);
       sequencer.submit(
           coordinationStore -> coordinationStore.awaitChange(List.of(request)),
           revision -> deleteKey(),

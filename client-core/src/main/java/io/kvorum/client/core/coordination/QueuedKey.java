@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.KeyRange;
 import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
+import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.etcd.Compare.CompareResult;
@@ -44,8 +44,8 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   }
 
   /// Returns the key range of a queue.
-  public static KeyRange queueRange(ByteString name) {
-    return KeyRange.prefix(name.concat(SLASH));
+  public static RequestRange queueRange(ByteString name) {
+    return RequestRange.prefix(name.concat(SLASH));
   }
 
   /// Returns the key that etcd uses for a lease. A lease has one key per queue.
@@ -62,8 +62,8 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   ///
   /// @param ifExists operations to run if the key already exists
   public static Txn enqueueTxn(ByteString key, ByteString value, long lease, Op... ifExists) {
-    Get current = Get.of(KeyRange.key(key));
-    return Txn.when(Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, 0))
+    Get current = Get.of(RequestRange.key(key));
+    return Txn.when(Guard.createRevision(RequestRange.key(key), CompareResult.EQUAL, 0))
         .then(Put.of(key, value).lease(lease), current)
         .otherwise(ifExists)
         .otherwise(current);
@@ -76,7 +76,7 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     Txn enqueue = enqueueTxn(key, value, lease);
     Guard isEmpty = Guard.createRevision(queueRange(name), CompareResult.EQUAL, 0);
     Guard valuesMatch = Guard.value(queueRange(name), CompareResult.EQUAL, value);
-    Get current = Get.of(KeyRange.key(key));
+    Get current = Get.of(RequestRange.key(key));
     return Txn.when(isEmpty)
         .then(enqueue, current)
         .otherwise(Txn.when(valuesMatch).then(enqueue), current);
@@ -162,15 +162,15 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
       return;
     }
     int permits = contender.maxHolders();
-    List<KeyRange> watched;
+    List<RequestRange> watched;
     if (queue.size() <= permits) {
       listener.onAcquired(header);
-      watched = List.of(KeyRange.key(key));
+      watched = List.of(RequestRange.key(key));
     } else {
       listener.onWaiting(queue.subList(1, queue.size()));
       watched =
           permits <= MAX_WATCHED_PREDECESSORS
-              ? queue.stream().map(kv -> KeyRange.key(kv.getKey())).toList()
+              ? queue.stream().map(kv -> RequestRange.key(kv.getKey())).toList()
               : List.of(queueRange(name));
     }
     // A predecessor might have been just another waiter, so recheck after every deletion.
@@ -187,7 +187,7 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
 
   /// Returns a guard that holds while this key exists.
   public Guard guard() {
-    return Guard.createRevision(KeyRange.key(key), CompareResult.EQUAL, createRevision);
+    return Guard.createRevision(RequestRange.key(key), CompareResult.EQUAL, createRevision);
   }
 
   /// Builds a transaction that updates the value if the key still exists.
@@ -199,6 +199,6 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
 
   /// Builds a transaction that deletes this key, but never a recreated key with the same name.
   public Txn deleteTxn() {
-    return Txn.when(guard()).then(Delete.of(KeyRange.key(key)));
+    return Txn.when(guard()).then(Delete.of(RequestRange.key(key)));
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.client.core.coordination;
 
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.kvorum.client.core.ClientWatcher;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
@@ -10,7 +11,6 @@ import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchCompactedException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.client.core.Watcher;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.Event;
@@ -74,9 +74,10 @@ final class RemoteCoordinationStore implements CoordinationStore {
             }
           }
         };
-    List<Watcher> watchers =
+    List<ClientWatcher> watchers =
         watches.stream().map(spec -> client.watch().watch(spec, listener)).toList();
-    var unused = firstChange.whenComplete((revision, failure) -> watchers.forEach(Watcher::close));
+    var unused =
+        firstChange.whenComplete((revision, failure) -> watchers.forEach(ClientWatcher::close));
     return firstChange;
   }
 

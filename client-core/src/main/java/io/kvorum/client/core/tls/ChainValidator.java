@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Validates certificate chains according to the rules of Go's `crypto/x509`, which etcd uses
-/// (decision 44).
+/// (decision 14).
 ///
 /// The JDK builds and validates the path (RFC 5280). It treats a root as just a name and a key, so
 /// this class also checks the root's validity period and constraints. In addition, it rejects the

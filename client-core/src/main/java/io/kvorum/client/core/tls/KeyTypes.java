@@ -9,7 +9,7 @@ import java.security.interfaces.RSAPublicKey;
 import java.security.spec.ECParameterSpec;
 import java.util.List;
 
-/// Checks that a key type is supported in TLS handshakes (decision 44).
+/// Checks that a key type is supported in TLS handshakes (decision 14).
 public final class KeyTypes {
   private static final int MIN_RSA_BITS = 1_024;
 

@@ -87,7 +87,7 @@ public final class ReloadingTlsContext {
       installedContents = read();
       lastReadContents = installedContents;
       install(installedContents);
-      // BoringSSL rejects some certificates that etcd's clients accept (decision 44).
+      // BoringSSL rejects some certificates that etcd's clients accept (decision 14).
       context =
           GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
               .trustManager(trustManager(keyStores))

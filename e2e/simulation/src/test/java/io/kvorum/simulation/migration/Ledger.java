@@ -2,8 +2,8 @@ package io.kvorum.simulation.migration;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.proto.admin.StandbyStatus;
 import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.proto.standby.StandbyStatus;
 import io.kvorum.simulation.migration.Platform.Job;
 import java.util.ArrayList;
 import java.util.Comparator;

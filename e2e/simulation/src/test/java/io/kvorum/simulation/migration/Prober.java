@@ -5,8 +5,8 @@ import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.Txn;
 import io.kvorum.proto.admin.DoctorResponse;
-import io.kvorum.proto.admin.Finding.Severity;
-import io.kvorum.proto.admin.StandbyStatus;
+import io.kvorum.proto.health.Finding.Severity;
+import io.kvorum.proto.standby.StandbyStatus;
 import java.util.Optional;
 import java.util.Set;
 

@@ -6,7 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.kvorum.embedded.Fault;
 import io.kvorum.embedded.Member;
 import io.kvorum.server.ServerHooks;
-import io.kvorum.server.net.ClientPort;
+import io.kvorum.server.transport.net.ClientPort;
 import io.netty.channel.Channel;
 import java.time.Duration;
 import java.util.Comparator;

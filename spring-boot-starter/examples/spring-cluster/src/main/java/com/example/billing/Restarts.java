@@ -2,7 +2,7 @@ package com.example.billing;
 
 import io.kvorum.client.DistributedSemaphore;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.spring.LocalMember;
+import io.kvorum.spring.InstanceMember;
 import java.time.Duration;
 import java.util.Optional;
 import org.springframework.beans.factory.annotation.Value;
@@ -18,14 +18,14 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 class Restarts {
   private final DistributedSemaphore down;
-  private final Optional<LocalMember> member;
+  private final Optional<InstanceMember> member;
   private final String instance;
   private volatile boolean isRequested;
   private volatile boolean hasRejoined;
 
   Restarts(
       KvorumClient client,
-      Optional<LocalMember> member,
+      Optional<InstanceMember> member,
       @Value("${kvorum.instance-name}") String instance) {
     this.down = client.semaphore("restarts", 1);
     this.member = member;
@@ -42,7 +42,7 @@ class Restarts {
   @Scheduled(fixedDelayString = "1s")
   void advance() {
     if (!hasRejoined) {
-      if (member.map(LocalMember::isRunning).orElse(true)) {
+      if (member.map(InstanceMember::isRunning).orElse(true)) {
         down.releaseDurable(instance);
         hasRejoined = true;
       }

@@ -1,0 +1,368 @@
+package io.kvorum.cli.standby;
+
+import static io.kvorum.cli.command.Rpcs.await;
+
+import io.grpc.Status;
+import io.kvorum.cli.command.ChildProcess;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.InputLines;
+import io.kvorum.cli.command.Rpcs;
+import io.kvorum.client.core.AdminClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.standby.PromoteRequest;
+import io.kvorum.proto.standby.PromoteRequest.Action;
+import io.kvorum.proto.standby.StandbyStatus;
+import io.kvorum.proto.standby.StandbyStatus.Phase;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Promotes a standby (decision 28). All progress is recorded in the standby, so the command can be
+/// killed and run again. It logs to stderr, and prints a single line to stdout for scripts.
+@Command(
+    name = "promote",
+    description =
+        "Make a standby the primary: fence its source, catch up, and start accepting writes.")
+public final class PromoteCommand implements Callable<Integer> {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(2);
+
+  /// For how long the source must be unreachable before it counts as gone.
+  private static final Duration MIN_DOWNTIME = Duration.ofSeconds(10);
+
+  /// Exceeds the time that a standby needs to notice that its source is gone.
+  private static final Duration DISCONNECT_TIMEOUT = Duration.ofSeconds(15);
+
+  /// How long `--discard-late-changes` waits for a confirmed commit.
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final String STILL_FENCED =
+      ". The source stays fenced until you run this command again, or with --abort";
+
+  private static final String IF_STOPPED =
+      ". If the source has been stopped, --discard-late-changes commits without it. That loses"
+          + " writes if its alarm was ever disarmed, and must not be used if another standby was promoted";
+
+  private final CommandContext context;
+
+  @Option(
+      names = "--cutover",
+      paramLabel = "<command>",
+      description =
+          "Shell command that takes the source out of the clients' reach. It runs while writes are"
+              + " paused. Without it, you are asked to do that by hand.")
+  private @Nullable String cutover;
+
+  @Option(
+      names = "--drain-timeout",
+      paramLabel = "<duration>",
+      description =
+          "Abort if the standby has not caught up this long after the fence (default: 30s).")
+  private Duration drainTimeout = Duration.ofSeconds(30);
+
+  @Option(
+      names = "--discard-late-changes",
+      description =
+          "Commit even if the source cannot be checked after the cutover. This loses any changes"
+              + " to its users since the fence, and any writes if its alarm was disarmed.")
+  private boolean discardLateChanges;
+
+  @Option(names = "--dry-run", description = "Only verify that the standby is ready.")
+  private boolean dryRun;
+
+  @Option(names = "--abort", description = "Lift the fence of an unfinished promotion.")
+  private boolean abort;
+
+  @Option(
+      names = "--accept-users",
+      description =
+          "Only resume copying the source's users and roles, after you have reviewed them.")
+  private boolean acceptUsers;
+
+  @Option(names = "--force", description = "Promote without the source, which must be gone.")
+  private boolean force;
+
+  @Option(
+      names = "--bump-revision",
+      paramLabel = "<amount>",
+      description = "With --force, the amount to add to the revision (default: 1000000000).")
+  private long revisionBump = 1_000_000_000;
+
+  public PromoteCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (Stream.of(cutover != null, dryRun, abort, acceptUsers, force).filter(isSet -> isSet).count()
+        > 1) {
+      throw CommandException.badArguments(
+          "--cutover, --dry-run, --abort, --accept-users and --force are mutually exclusive");
+    }
+    AdminClient admin = context.client().admin();
+    StandbyStatus status = await(admin.standby()).getStatus();
+    if (status.getPhase() == Phase.NONE) {
+      throw new CommandException("the cluster is not a standby");
+    } else if (status.getPhase() == Phase.PROMOTED) {
+      if (abort) {
+        throw new CommandException("the promotion has been committed, and cannot be aborted");
+      }
+      context.println("promoted revision=" + status.getRevision());
+    } else if (abort) {
+      abort(admin);
+      context.println("aborted");
+    } else if (acceptUsers) {
+      await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ACCEPT_USERS).build()));
+      context.println("accepted");
+    } else if (force) {
+      context.println("promoted revision=" + force(admin).getRevision());
+    } else if (dryRun) {
+      context.println("verified revision=" + verify(admin, status).getVerifiedRevision());
+    } else {
+      context.println("promoted revision=" + promote(admin, status).getRevision());
+    }
+    return 0;
+  }
+
+  private StandbyStatus promote(AdminClient admin, StandbyStatus initial)
+      throws InterruptedException {
+    if (cutover == null && !context.host().isTerminal().getAsBoolean()) {
+      throw CommandException.badArguments(
+          "--cutover is required: a fenced source still serves reads and renews leases, so clients must lose access to it");
+    }
+    boolean isResumed = isPromoting(initial);
+    long attempt =
+        (isResumed && discardLateChanges ? initial : verify(admin, initial)).getAttempt();
+    context.warn(
+        isResumed && attempt == initial.getAttempt()
+            ? "resuming the promotion"
+            : "fencing the source; writes are paused from here on");
+    Optional<StandbyStatus> drained = advance(admin, attempt, Action.FENCE, drainTimeout);
+    if (drained.isEmpty()) {
+      if (isResumed) { // clients may already have been moved
+        throw new CommandException("the standby has not caught up" + STILL_FENCED);
+      }
+      abort(admin);
+      throw new CommandException(
+          "the standby did not catch up in time, so the promotion was aborted");
+    }
+    context.warn(
+        "the standby has all %d revisions of the source".formatted(drained.get().getRevision()));
+    if (drained.get().getPhase() != Phase.PROMOTED) {
+      cutOver();
+    }
+    return commit(admin, attempt);
+  }
+
+  private StandbyStatus commit(AdminClient admin, long attempt) throws InterruptedException {
+    Optional<StandbyStatus> promoted =
+        advance(
+            admin,
+            attempt,
+            Action.COMMIT,
+            discardLateChanges ? CONFIRMATION_TIMEOUT : drainTimeout);
+    if (promoted.isEmpty() && discardLateChanges) {
+      context.warn("discarding any changes that the source has accepted since it was drained");
+      promoted = advance(admin, attempt, Action.COMMIT_UNCONFIRMED, drainTimeout);
+    }
+    return promoted.orElseThrow(
+        () ->
+            new CommandException(
+                "the commit is unconfirmed, so do not disarm the source's alarm. Run this command again"
+                    + " once the standby can reach the source"
+                    + IF_STOPPED));
+  }
+
+  private static boolean isPromoting(StandbyStatus status) {
+    return status.getPhase() == Phase.FENCING || status.getPhase() == Phase.DRAINED;
+  }
+
+  private StandbyStatus verify(AdminClient admin, StandbyStatus initial)
+      throws InterruptedException {
+    checkNotStopped(initial);
+    context.warn("comparing all keys with the source");
+    await(admin.promote(PromoteRequest.newBuilder().setAction(Action.VERIFY).build()));
+    Optional<StandbyStatus> verified;
+    String error;
+    do { // a large store takes long, so only a standby that cannot follow times out
+      verified =
+          poll(
+              admin,
+              drainTimeout,
+              status -> {
+                checkNotStopped(status);
+                return !status.getVerificationPending() || status.getPhase() == Phase.PROMOTED;
+              },
+              progress -> {});
+      error =
+          verified
+              .map(StandbyStatus::getVerificationError)
+              .orElseGet(() -> progress(admin).getProblem());
+    } while (verified.isEmpty() && error.isEmpty());
+    if (!error.isEmpty()) {
+      boolean isStuck =
+          verified.isEmpty()
+              && progress(admin).getUnreachable()
+              && await(admin.standby()).getStatus().getPhase() == Phase.DRAINED;
+      throw new CommandException(
+          "the standby is not ready: " + error + (isStuck ? IF_STOPPED : ""));
+    }
+    return verified.orElseThrow();
+  }
+
+  private static StandbyStatus.Progress progress(AdminClient admin) {
+    return await(admin.doctor()).getStandby().getProgress();
+  }
+
+  /// Repeats the request to fence or commit until the standby has carried it out. Returns empty
+  /// after the timeout.
+  private Optional<StandbyStatus> advance(
+      AdminClient admin, long attempt, Action action, Duration timeout)
+      throws InterruptedException {
+    Phase from = action == Action.FENCE ? Phase.FOLLOWING : Phase.DRAINED;
+    PromoteRequest request =
+        PromoteRequest.newBuilder().setAction(action).setAttempt(attempt).build();
+    return poll(
+        admin,
+        timeout,
+        status -> {
+          checkNotStopped(status);
+          if (status.getAttempt() != attempt) {
+            throw new CommandException(
+                "the promotion has ended, because it was aborted or the source's fence has not held. The"
+                    + " source may be accepting writes; undo any cutover, or run this command again");
+          }
+          if (status.getPhase() == from) {
+            await(admin.promote(request));
+            return false;
+          }
+          return status.getPhase() == Phase.DRAINED || status.getPhase() == Phase.PROMOTED;
+        },
+        progress -> {
+          if (action == Action.COMMIT
+              && !discardLateChanges
+              && !progress.getPromotionError().isEmpty()) {
+            throw new CommandException(
+                progress.getPromotionError() + ". The source is still fenced");
+          }
+        });
+  }
+
+  private void cutOver() {
+    if (cutover != null) {
+      int status = ChildProcess.run(List.of("sh", "-c", cutover), Map.of());
+      if (status != 0) {
+        throw new CommandException(
+            "the cutover command exited with status " + status + STILL_FENCED);
+      }
+      return;
+    }
+    context.warn("Take the source out of the clients' reach now, and then type 'yes'.");
+    try {
+      if (!InputLines.read(context.host().in()).equals("yes")) {
+        throw new CommandException("not confirmed" + STILL_FENCED);
+      }
+    } catch (IOException e) {
+      throw new CommandException(e);
+    }
+  }
+
+  private void abort(AdminClient admin) throws InterruptedException {
+    context.warn("aborting");
+    await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ABORT).build()));
+    if (poll(admin, drainTimeout, status -> !status.getSourceFenced(), progress -> {}).isEmpty()) {
+      throw new CommandException(
+          "the promotion was aborted, but the standby has not lifted the fence yet. Unless another standby has been promoted, you can run `etcdctl alarm disarm` on the source");
+    }
+  }
+
+  private StandbyStatus force(AdminClient admin) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    long aliveNanos = startNanos;
+    while (System.nanoTime() - aliveNanos < MIN_DOWNTIME.toNanos()) {
+      StandbyStatus current = await(admin.doctor()).getStandby();
+      if (current.getPhase() == Phase.STOPPED) {
+        break;
+      } else if (!current.getProgress().getUnreachable()) {
+        aliveNanos = System.nanoTime();
+      }
+      if (aliveNanos - startNanos > DISCONNECT_TIMEOUT.toNanos()) {
+        String problem = current.getProgress().getProblem();
+        throw new CommandException(
+            problem.isEmpty()
+                ? "the source still responds; stop it, or promote without --force"
+                : "the source is not known to be gone: " + problem);
+      }
+      Thread.sleep(POLL_INTERVAL.multipliedBy(10));
+    }
+    var request = PromoteRequest.newBuilder().setAction(Action.FORCE).setRevisionBump(revisionBump);
+    StandbyStatus status = await(admin.promote(request.build())).getStatus();
+    context.warn(
+        """
+        The source was NOT fenced. If it returns, it accepts writes, so keep it away from clients.
+        Any writes after revision %d are lost. The history is compacted, so that clients relist.\
+        """
+            .formatted(status.getRevision() - revisionBump));
+    return status;
+  }
+
+  private static void checkNotStopped(StandbyStatus status) {
+    if (status.getPhase() == Phase.STOPPED) {
+      throw new CommandException("the standby has stopped following: " + status.getStopReason());
+    }
+  }
+
+  /// Returns the first status that satisfies `isDone`, or empty after the timeout. It rides out
+  /// elections and restarts, and reports what keeps the standby from making progress.
+  private Optional<StandbyStatus> poll(
+      AdminClient admin,
+      Duration timeout,
+      Predicate<StandbyStatus> isDone,
+      Consumer<StandbyStatus.Progress> onProgress)
+      throws InterruptedException {
+    long startNanos = System.nanoTime();
+    long reportedNanos = startNanos;
+    String reported = "";
+    while (System.nanoTime() - startNanos < timeout.toNanos()) {
+      String problem = reported;
+      try {
+        StandbyStatus status = await(admin.standby()).getStatus();
+        if (isDone.test(status)) {
+          return Optional.of(status);
+        }
+        if (System.nanoTime() - reportedNanos > REPORT_INTERVAL.toNanos()) {
+          StandbyStatus.Progress progress = progress(admin);
+          onProgress.accept(progress);
+          problem =
+              progress.getProblem().isEmpty()
+                  ? progress.getPromotionError()
+                  : progress.getProblem();
+          reportedNanos = System.nanoTime();
+        }
+      } catch (RpcException e) {
+        if (e.code() == Status.Code.PERMISSION_DENIED || e.code() == Status.Code.UNAUTHENTICATED) {
+          throw e;
+        }
+        if (e.code() != Status.Code.FAILED_PRECONDITION) { // or the phase has just changed
+          problem = Rpcs.describe(e);
+        }
+      }
+      if (!problem.isEmpty() && !problem.equals(reported)) {
+        context.warn("waiting: " + problem);
+      }
+      reported = problem;
+      Thread.sleep(POLL_INTERVAL);
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,105 @@
+package io.kvorum.cli.features;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.kvorum.mvcc.MvccStore;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Checks the boundaries of the features (decision 30). Maven keeps the server from depending on
+/// them.
+class FeatureArchitectureTest {
+  private static final ClassFileImporter IMPORTER =
+      new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(location -> !location.contains("-tests.jar"));
+  private static final List<String> PACKAGES =
+      Features.ALL.stream().map(it -> it.getClass().getPackageName()).toList();
+  private static final JavaClasses CLASSES = IMPORTER.importPackages(PACKAGES);
+
+  @Test
+  void features_compiled_doNotDependOnEachOther() {
+    slices().matching("io.kvorum.(*)..").should().notDependOnEachOther().check(CLASSES);
+  }
+
+  @Test
+  void packages_compiled_formNoCycle() {
+    slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
+  }
+
+  @Test
+  void features_compiled_useNeitherTheAssemblyNorTheLibrariesBelowIt() {
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.kvorum.server", "io.netty..", "org.rocksdb..", "io.opentelemetry..")
+        .check(CLASSES);
+  }
+
+  /// This is checked here, because the features and the program are among the users.
+  @Test
+  void internalServerTypes_compiled_arePublicOnlyIfAnotherPackageUsesThem() {
+    List<String> packages = new ArrayList<>(PACKAGES);
+    packages.addAll(List.of("io.kvorum.server", "io.kvorum.cli"));
+
+    assertThat(IMPORTER.importPackages(packages).stream().filter(JavaClass::isTopLevelClass))
+        .filteredOn(type -> type.getPackageName().startsWith("io.kvorum.server."))
+        .filteredOn(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
+        .isNotEmpty()
+        .filteredOn(type -> !isUsedElsewhere(type))
+        .isEmpty();
+  }
+
+  private static boolean isUsedElsewhere(JavaClass type) {
+    return type.getPackage().getClassDependenciesToThisPackage().stream()
+        .anyMatch(use -> belongToAnyOf(type.reflect()).test(use.getTargetClass()));
+  }
+
+  /// The embedded server has none of these libraries.
+  @Test
+  void largeLibraries_compiled_areUsedOnlyByTheFullArchiveProvider() {
+    String provider = "io.kvorum.archive.provider";
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(provider)
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            provider, "software.amazon..", "com.exceptionfactory..", "com.github.luben..")
+        .check(CLASSES);
+  }
+
+  @Test
+  void features_compiled_doNotModifyProcessWideState() {
+    noClasses()
+        .should()
+        .callMethod(System.class, "setProperty", String.class, String.class)
+        .orShould()
+        .callMethod(Runtime.class, "addShutdownHook", Thread.class)
+        .check(CLASSES);
+  }
+
+  /// Code that reads keys for a client must declare them and be authorized. The excluded packages
+  /// return nothing that they read, `doctor` shows what `HistorySourceMonitor` finds only to
+  /// `root`, and the `Backup` classes read a file that the operator has supplied.
+  @Test
+  void keys_readByServices_onlyThroughAccessControl() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("io.kvorum.adoption", "io.kvorum.archive", "io.kvorum.standby")
+        .and()
+        .haveNameNotMatching(".*[.](HistorySourceMonitor|BackupComparison|BackupInspector)")
+        .should()
+        .callMethod(MvccStore.class, "read")
+        .check(CLASSES);
+  }
+}

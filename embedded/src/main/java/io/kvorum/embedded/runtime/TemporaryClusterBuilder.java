@@ -1,0 +1,149 @@
+package io.kvorum.embedded.runtime;
+
+import static io.kvorum.embedded.runtime.MemberSettings.checkArgument;
+import static io.kvorum.embedded.runtime.MemberSettings.checkScheme;
+import static io.kvorum.embedded.runtime.MemberSettings.checkState;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.common.FileOperations;
+import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.runtime.fault.FaultInjector;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/// The runtime's entry point for a temporary cluster.
+public final class TemporaryClusterBuilder implements Kvorum.Builder {
+  private static final int MAX_MEMBERS = 7;
+  private static final int BCRYPT_COST = 4;
+
+  /// The first election, an election after a crash, and a leader's shutdown each take a few
+  /// heartbeats. The election timeout keeps its default, so a slow machine does not cause
+  /// elections.
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(20);
+
+  /// The default budgets assume that the member has the machine to itself.
+  private static final long BUDGET_BYTES = 32L << 20;
+
+  private final MemberSettings settings = new MemberSettings();
+  private int size = 1;
+  private boolean hasTls;
+
+  /// Called reflectively, across the class loader boundary.
+  public TemporaryClusterBuilder() {}
+
+  @Override
+  public Kvorum.Builder members(int count) {
+    checkArgument(
+        count >= 1 && count <= MAX_MEMBERS,
+        "a cluster must have from 1 to " + MAX_MEMBERS + " members, not " + count);
+    size = count;
+    return this;
+  }
+
+  @Override
+  public Kvorum.Builder tls() {
+    hasTls = true;
+    return this;
+  }
+
+  @Override
+  public Kvorum.Builder name(String name) {
+    settings.setName(name);
+    return this;
+  }
+
+  @Override
+  public Kvorum.Builder clientUrl(URI url) {
+    settings.setClientUrl(url);
+    return this;
+  }
+
+  @Override
+  public Kvorum.Builder rootPassword(String password) {
+    settings.setRootPassword(password);
+    return this;
+  }
+
+  @Override
+  public Kvorum.Builder set(String name, String value) {
+    settings.setFlag(name, value);
+    return this;
+  }
+
+  @Override
+  public Kvorum.Builder onFailure(Consumer<Throwable> listener) {
+    settings.setFailureListener(listener);
+    return this;
+  }
+
+  @Override
+  public Kvorum start() {
+    checkState(size == 1 || settings.clientUrl.isEmpty(), "clientUrl() requires a single member");
+    String scheme = hasTls ? "https" : "http";
+    URI clientUrl = settings.clientUrl(scheme);
+    checkScheme(clientUrl, scheme);
+    return ClusterLauncher.launch(settings, launcher -> assemble(launcher, clientUrl));
+  }
+
+  private Kvorum assemble(ClusterLauncher launcher, URI clientUrl) throws IOException {
+    Path directory = Files.createTempDirectory("kvorum-");
+    launcher.resources().add(() -> FileOperations.deleteTree(directory));
+    List<MemberSpec> specs = new ArrayList<>();
+    for (int i = 1; i <= size; i++) {
+      specs.add(
+          new MemberSpec(
+              size == 1 ? settings.name : settings.name + "-" + i,
+              directory.resolve("member-" + i),
+              launcher.reserve(clientUrl, Optional.empty()),
+              launcher.reserve(URI.create("http://127.0.0.1:0"), Optional.empty())));
+    }
+    Optional<GeneratedCertificate> certificate =
+        hasTls
+            ? Optional.of(GeneratedCertificate.generate(directory, specs.getFirst().clientUrl()))
+            : Optional.empty();
+    Map<String, String> flags = flags(specs, certificate);
+    Optional<ByteString> rootPasswordHash = launcher.hashRootPassword(BCRYPT_COST);
+    FaultInjector faults = new FaultInjector();
+
+    ClusterAdmin admin =
+        launcher.start(
+            specs.stream()
+                .map(spec -> launcher.newMember(spec, flags, Optional.of(faults.newMember())))
+                .toList());
+    rootPasswordHash.ifPresent(admin::enableAuth);
+    TemporaryCluster temporary = new TemporaryCluster(admin, faults, rootPasswordHash);
+    return new EmbeddedCluster(admin, temporary, certificate, launcher.resources());
+  }
+
+  private static Map<String, String> flags(
+      List<MemberSpec> specs, Optional<GeneratedCertificate> certificate) {
+    Map<String, String> flags = new TreeMap<>();
+    flags.put(
+        "initial-cluster",
+        specs.stream()
+            .map(spec -> spec.name() + "=" + spec.peerUrl())
+            .collect(Collectors.joining(",")));
+    flags.put("unsafe-no-fsync", "true");
+    flags.put("heartbeat-interval", String.valueOf(HEARTBEAT_INTERVAL.toMillis()));
+    flags.put("bcrypt-cost", String.valueOf(BCRYPT_COST));
+    for (String budget : List.of("storage", "read", "network")) {
+      flags.put("kvorum-" + budget + "-memory-bytes", String.valueOf(BUDGET_BYTES));
+    }
+    certificate.ifPresent(
+        files -> {
+          flags.put("cert-file", files.certificate().toString());
+          flags.put("key-file", files.key().toString());
+        });
+    return flags;
+  }
+}

@@ -1,0 +1,85 @@
+package io.kvorum.admin;
+
+import static io.kvorum.server.member.config.SettingType.BOOL;
+
+import io.grpc.BindableService;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerStreamTracer;
+import io.kvorum.admin.clients.LoadRecorder;
+import io.kvorum.admin.console.ConsoleEndpoint;
+import io.kvorum.server.feature.Feature;
+import io.kvorum.server.feature.MemberContext;
+import io.kvorum.server.feature.MemberExtension;
+import io.kvorum.server.feature.ServerExtension;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.transport.http.StaticSite;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/// Adds the admin API and the web console.
+public final class AdminFeature implements Feature {
+  private static final Setting<Boolean> CONSOLE =
+      Settings.forFeature(
+          "console", BOOL, "true", "Serve the web console at `/ui/`. Requires the JSON gateway.");
+
+  @Override
+  public List<Setting<?>> settings() {
+    return List.of(CONSOLE);
+  }
+
+  @Override
+  public List<RpcTable.Service> rpcs() {
+    return List.of(AdminRpcs.rows());
+  }
+
+  @Override
+  public ServerExtension configure(SettingValues settings) {
+    return new Server(
+        new LoadRecorder(System::nanoTime),
+        settings.get(CONSOLE) && settings.get(Settings.ENABLE_GRPC_GATEWAY));
+  }
+
+  private record Server(LoadRecorder load, boolean hasConsole) implements ServerExtension {
+    @Override
+    public List<ServerStreamTracer.Factory> tracers() {
+      return List.of(load);
+    }
+
+    @Override
+    public List<StaticSite> sites(Executor executor) {
+      return hasConsole ? List.of(new ConsoleEndpoint(executor)) : List.of();
+    }
+
+    @Override
+    public MemberExtension attach(MemberContext member) {
+      var service = new AdminService(member, load);
+      member
+          .meters()
+          .gauge(
+              "kvorum_undo_window_bytes",
+              "Size of the compacted history that is kept for undo, which the quota does not count.",
+              () -> member.storage().store().undoWindow().bytes());
+      return new MemberExtension() {
+        @Override
+        public List<BindableService> services() {
+          return List.of(service);
+        }
+
+        @Override
+        public List<ServerInterceptor> interceptors() {
+          return List.of(load);
+        }
+
+        @Override
+        public void start() {
+          if (hasConsole) {
+            ConsoleEndpoint.logUrl(member.config());
+          }
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package io.kvorum.admin.clients;
+
+import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
+import io.kvorum.server.pipeline.admission.ConnectionActivity;
+
+/// Identifies a client across its connections, however short-lived they are.
+///
+/// @param principal empty if the client is not authenticated
+record ClientKey(String host, String principal, String userAgent) {
+  static final int MAX_PRINCIPAL_LENGTH = 128;
+
+  /// Must be called on the connection's event loop.
+  static ClientKey of(ConnectionActivity connection, ClientId client) {
+    String principal = client.principal();
+    return new ClientKey(
+        connection.host(),
+        principal.substring(0, Math.min(principal.length(), MAX_PRINCIPAL_LENGTH)),
+        connection.userAgent());
+  }
+}

@@ -1,0 +1,122 @@
+package io.kvorum.admin.doctor;
+
+import io.kvorum.admin.inspect.HistoryBreakdown;
+import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.health.Finding;
+import io.kvorum.proto.health.Finding.Severity;
+import io.kvorum.proto.health.MemberHealth;
+import io.kvorum.proto.standby.StandbyStatus;
+import io.kvorum.proto.standby.StandbyStatus.Phase;
+import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
+import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.health.Findings;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Runs all checks on the members' reports. A pure function.
+final class Diagnosis {
+  private Diagnosis() {}
+
+  /// Returns a response without its header, time and leader changes. Findings of equal severity are
+  /// ordered so that causes come before their effects.
+  ///
+  /// @param historySource empty if the history is small, or if the caller may not see every key
+  static DoctorResponse of(
+      ClusterReport cluster,
+      Optional<HistoryBreakdown.Source> historySource,
+      List<DiagnosticCheck> featureChecks) {
+    QuorumCheck quorum = new QuorumCheck(cluster);
+    List<Findings> checks =
+        new ArrayList<>(
+            List.of(
+                quorum.findings(),
+                MemberChecks.reachability(cluster),
+                MemberChecks.disks(cluster),
+                MemberChecks.leader(cluster),
+                MemberChecks.priority(cluster),
+                MemberChecks.lag(cluster),
+                ClockCheck.clocks(cluster),
+                StorageChecks.alarms(cluster),
+                StorageChecks.quota(cluster),
+                StorageChecks.history(cluster, historySource),
+                StorageChecks.compaction(cluster),
+                StorageChecks.undo(cluster),
+                ActionCheck.actions(cluster)));
+    featureChecks.forEach(check -> checks.add(check.diagnose(cluster)));
+    checks.add(SecurityChecks.certificates(cluster));
+    checks.add(SecurityChecks.tls(cluster));
+    checks.add(SecurityChecks.auth(cluster));
+    List<Finding> findings =
+        checks.stream()
+            .flatMap(check -> check.toList().stream())
+            .sorted(Comparator.comparingInt(Finding::getSeverityValue).reversed())
+            .toList();
+    Severity severity = findings.getFirst().getSeverity();
+    DoctorResponse.Builder response = DoctorResponse.newBuilder();
+    standby(cluster).ifPresent(response::setStandby);
+    archivedRevision(cluster).ifPresent(response::setArchivedRevision);
+    return response
+        .setSeverity(severity)
+        .setVerdict(verdict(severity, quorum))
+        .addAllFindings(findings)
+        .setFailureTolerance(quorum.failureTolerance())
+        .addAllMembers(cluster.members().stream().map(member -> health(cluster, member)).toList())
+        .build();
+  }
+
+  private static String verdict(Severity severity, QuorumCheck quorum) {
+    if (quorum.failureTolerance() < 0) {
+      return quorum.summary();
+    }
+    String overall =
+        switch (severity) {
+          case OK, INFO -> "The cluster is healthy.";
+          case WARNING -> "The cluster needs attention.";
+          case CRITICAL, UNRECOGNIZED -> "The cluster needs immediate attention.";
+        };
+    return overall + " " + quorum.summary();
+  }
+
+  private static MemberHealth health(ClusterReport cluster, MemberResponse<HealthReport> part) {
+    Member member = part.member();
+    return part.response()
+        .map(report -> report.getHealth().toBuilder().setLagEntries(cluster.lagEntries(report)))
+        .orElseGet(() -> MemberHealth.newBuilder().setMember(cluster.ref(member.getId())))
+        .setLearner(member.getLearner())
+        .addAllClientUrls(member.getClientUrlsList())
+        .build();
+  }
+
+  /// Returns the leader's status, or else the most recent one, if the cluster is a standby.
+  private static Optional<StandbyStatus> standby(ClusterReport cluster) {
+    return cluster.reports().stream()
+        .filter(report -> report.getStandby().hasProgress())
+        .max(Comparator.comparingLong(report -> report.getRaft().getTerm()))
+        .or(cluster::mostRecent)
+        .map(HealthReport::getStandby)
+        .filter(status -> status.getPhase() != Phase.NONE && status.getPhase() != Phase.PROMOTED);
+  }
+
+  /// Returns the revision that all writers have reached, if the changes are archived.
+  private static OptionalLong archivedRevision(ClusterReport cluster) {
+    List<HealthReport.Backups> archiving =
+        cluster.reports().stream()
+            .map(HealthReport::getBackups)
+            .filter(it -> it.getIntervalMillis() > 0)
+            .toList();
+    return archiving.isEmpty()
+        ? OptionalLong.empty()
+        : OptionalLong.of(
+            archiving.stream()
+                .filter(it -> it.hasArchiveAgeMillis())
+                .mapToLong(it -> it.getArchivedRevision())
+                .min()
+                .orElse(0));
+  }
+}

@@ -1,0 +1,139 @@
+package io.kvorum.admin.doctor;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.admin.LeaderChange;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.server.feature.MemberContext;
+import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.HealthRecorder;
+import io.kvorum.server.health.HealthReporter;
+import io.kvorum.server.pipeline.GrpcErrors;
+import io.kvorum.server.pipeline.Reply;
+import io.kvorum.server.pipeline.ServiceContext;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Serves the Doctor call on the call's event loop. It never waits for the log, the disk or a read
+/// pool, so it works when the rest of the member does not.
+public final class Doctor {
+  private static final Logger log = LoggerFactory.getLogger(Doctor.class);
+
+  private final MemberContext member;
+  private final ServiceContext context;
+  private final HealthReporter reporter;
+  private final HistorySourceMonitor history;
+  private final InstantSource clock;
+  private final LoadHistory load = new LoadHistory();
+  private volatile boolean hasClockDrift;
+
+  /// Starts observing `member`.
+  public Doctor(MemberContext member, InstantSource clock) {
+    this.member = member;
+    this.context = member.pipeline();
+    this.reporter = member.health().reporter();
+    this.history =
+        new HistorySourceMonitor(
+            context.store(), context.quota().quotaBytes(), context.pools().background());
+    this.clock = clock;
+    member.health().addListener(this::onPoll);
+    member.schedule(Duration.ofSeconds(1), now -> history.tick());
+  }
+
+  private void onPoll(ClusterReport cluster, long nowNanos) {
+    load.record(cluster.reports(), nowNanos, clock.millis());
+    hasClockDrift = ClockCheck.hasDrift(cluster, member.storage().self().value());
+  }
+
+  /// Returns whether this member's clock disagreed with those of its peers at the latest poll.
+  public boolean hasClockDrift() {
+    return hasClockDrift;
+  }
+
+  /// Checks the caller's credentials against the local auth state, then examines the cluster.
+  public void examine(DoctorRequest request, StreamObserver<DoctorResponse> observer) {
+    Reply<DoctorResponse> reply = Reply.to(observer);
+    AuthState state = context.access().state();
+    if (state.isEnabled() && !request.getName().isEmpty()) {
+      Principal user = new Principal.User(request.getName(), state.revision());
+      boolean isRoot =
+          state.authorize(user, RequiredAccess.ROOT, (lease, condition) -> false).isEmpty();
+      member
+          .clients()
+          .auth()
+          .verifyPassword(
+              request.getName(),
+              request.getPassword(),
+              reply,
+              () -> respond(request, reply, isRoot));
+    } else {
+      boolean isRoot = context.access().authorize(state, RequiredAccess.ROOT).isEmpty();
+      context
+          .access()
+          .authorize(state, RequiredAccess.ANY_USER)
+          .ifPresentOrElse(
+              error -> reply.fail(GrpcErrors.toStatus(error)),
+              () -> respond(request, reply, isRoot));
+    }
+  }
+
+  private void respond(DoctorRequest request, Reply<DoctorResponse> reply, boolean isRoot) {
+    Executor loop = Context.current().fixedContextExecutor(context.loops().current());
+    var unused =
+        reporter
+            .collect()
+            .thenApplyAsync(cluster -> buildResponse(request, cluster, isRoot), loop)
+            .whenCompleteAsync(
+                (response, failure) -> {
+                  if (failure == null) {
+                    reply.send(response);
+                  } else {
+                    log.atError().setCause(failure).log("failed to diagnose the cluster");
+                    reply.fail(Status.INTERNAL.withDescription("kvorum: the diagnosis failed"));
+                  }
+                },
+                loop);
+  }
+
+  private DoctorResponse buildResponse(
+      DoctorRequest request, ClusterReport cluster, boolean isRoot) {
+    long nowMillis = clock.millis();
+    return Diagnosis.of(
+            cluster, history.source().filter(source -> isRoot), member.diagnosticChecks())
+        .toBuilder()
+        .setHeader(context.headers().at(context.store().currentRevision()))
+        .addAllLeaderChanges(leaderChanges(cluster, nowMillis))
+        .addAllSamples(
+            request.hasSamplesAfterMillis()
+                ? load.after(request.getSamplesAfterMillis())
+                : List.of())
+        .setTimeMillis(nowMillis)
+        .setIncarnation(context.clusterState().get().incarnation().toString())
+        .build();
+  }
+
+  /// Returns the latest changes of leadership that this member has seen, newest first.
+  private List<LeaderChange> leaderChanges(ClusterReport cluster, long nowMillis) {
+    HealthRecorder recorder = reporter.recorder();
+    List<LeaderChange> changes = new ArrayList<>();
+    for (HealthRecorder.Leadership leadership : recorder.leaderships()) {
+      LeaderChange.Builder change =
+          LeaderChange.newBuilder()
+              .setTimeMillis(nowMillis - recorder.millisSince(leadership.startNanos()))
+              .setTerm(leadership.term());
+      leadership.leader().ifPresent(leader -> change.setLeader(cluster.ref(leader.value())));
+      changes.add(change.build());
+    }
+    return changes;
+  }
+}

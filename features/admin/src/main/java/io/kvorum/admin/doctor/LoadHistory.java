@@ -1,0 +1,116 @@
+package io.kvorum.admin.doctor;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.proto.admin.LoadSample;
+import io.kvorum.proto.health.MemberHealth;
+import io.kvorum.replica.proto.peer.HealthReport;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// The cluster's load in the last hour, derived from the counters in the members' health reports
+/// (spec/admin.md §6). Thread-safe.
+final class LoadHistory {
+  static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /// An hour. The oldest sample makes room for a new one.
+  static final int MAX_SAMPLES = 720;
+
+  @GuardedBy("this")
+  private final Deque<LoadSample> samples = new ArrayDeque<>();
+
+  @GuardedBy("this")
+  private List<HealthReport> previous = List.of();
+
+  @GuardedBy("this")
+  private long previousNanos;
+
+  /// Takes a sample if one is due.
+  synchronized void record(List<HealthReport> reports, long nowNanos, long wallClockMillis) {
+    if (!previous.isEmpty()) {
+      long elapsedNanos = nowNanos - previousNanos;
+      if (elapsedNanos < INTERVAL.toNanos()) {
+        return;
+      }
+      // The samples stay in order if the clock is set back.
+      samples.removeIf(sample -> sample.getTimeMillis() >= wallClockMillis);
+      if (samples.size() == MAX_SAMPLES) {
+        samples.removeFirst();
+      }
+      samples.addLast(
+          compare(previous, reports, elapsedNanos).setTimeMillis(wallClockMillis).build());
+    }
+    previous = reports;
+    previousNanos = nowNanos;
+  }
+
+  /// Returns the samples that are later than a time, oldest first.
+  synchronized List<LoadSample> after(long timeMillis) {
+    return samples.stream().filter(sample -> sample.getTimeMillis() > timeMillis).toList();
+  }
+
+  private static LoadSample.Builder compare(
+      List<HealthReport> earlier, List<HealthReport> later, long elapsedNanos) {
+    LoadSample.Builder sample = LoadSample.newBuilder();
+    NavigableMap<Long, Long> reads = new TreeMap<>();
+    NavigableMap<Long, Long> writes = new TreeMap<>();
+    long requests = 0;
+    for (HealthReport now : later) {
+      sample.setSizeBytes(Math.max(sample.getSizeBytes(), now.getHealth().getSizeBytes()));
+      for (HealthReport then : earlier) {
+        if (isSameProcess(then.getHealth(), now.getHealth())) {
+          requests += now.getHealth().getRequests() - then.getHealth().getRequests();
+          addIncrease(reads, then.getReadLatenciesMap(), now.getReadLatenciesMap());
+          addIncrease(writes, then.getWriteLatenciesMap(), now.getWriteLatenciesMap());
+        }
+      }
+    }
+    latency(reads).ifPresent(sample::setReads);
+    latency(writes).ifPresent(sample::setWrites);
+    return sample.setRequests(requests).setWindowMillis(Duration.ofNanos(elapsedNanos).toMillis());
+  }
+
+  /// A member's counters start over when it restarts.
+  private static boolean isSameProcess(MemberHealth then, MemberHealth now) {
+    return then.getMember().getId() == now.getMember().getId()
+        && then.getUptimeMillis() <= now.getUptimeMillis()
+        && then.getRequests() <= now.getRequests();
+  }
+
+  private static void addIncrease(Map<Long, Long> sum, Map<Long, Long> then, Map<Long, Long> now) {
+    now.forEach(
+        (bound, count) ->
+            sum.merge(bound, Math.max(0, count - then.getOrDefault(bound, 0L)), Long::sum));
+  }
+
+  private static Optional<LoadSample.Latency> latency(NavigableMap<Long, Long> buckets) {
+    long total = buckets.values().stream().mapToLong(Long::longValue).sum();
+    return total == 0
+        ? Optional.empty()
+        : Optional.of(
+            LoadSample.Latency.newBuilder()
+                .setP50Micros(microsAt(buckets, 0.5 * total))
+                .setP99Micros(microsAt(buckets, 0.99 * total))
+                .build());
+  }
+
+  /// Interpolates within a bucket, like Prometheus' `histogram_quantile`.
+  private static long microsAt(NavigableMap<Long, Long> buckets, double rank) {
+    long lowerBound = 0;
+    long countBelow = 0;
+    for (Map.Entry<Long, Long> bucket : buckets.entrySet()) {
+      if (countBelow + bucket.getValue() >= rank) {
+        double fraction = (rank - countBelow) / bucket.getValue();
+        return lowerBound + Math.round(fraction * (bucket.getKey() - lowerBound));
+      }
+      lowerBound = bucket.getKey();
+      countBelow += bucket.getValue();
+    }
+    return lowerBound;
+  }
+}

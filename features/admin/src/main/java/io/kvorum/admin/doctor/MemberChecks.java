@@ -1,0 +1,265 @@
+package io.kvorum.admin.doctor;
+
+import static io.kvorum.server.health.ClusterReport.name;
+import static io.kvorum.server.health.Phrases.count;
+import static io.kvorum.server.health.Phrases.duration;
+import static io.kvorum.server.health.Phrases.latency;
+import static io.kvorum.server.health.Phrases.size;
+import static io.kvorum.server.health.Phrases.subjects;
+
+import io.kvorum.proto.health.Finding.Severity;
+import io.kvorum.proto.health.MemberHealth.Role;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
+import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.Findings;
+import io.kvorum.server.health.Phrases;
+import io.kvorum.server.health.ProgressSampler;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Checks that each member responds, has a working disk, follows a leader, and keeps up with it.
+final class MemberChecks {
+  /// At this median, a client that waits for each write makes at most ten per second.
+  private static final long SLOW_SYNC_MICROS = 100_000;
+
+  /// Fewer syncs are not evidence of a slow disk.
+  private static final int MIN_SYNCS = 5;
+
+  /// An election takes longer than this many timeouts only if something is wrong.
+  private static final int MAX_ELECTION_TIMEOUTS = 5;
+
+  private MemberChecks() {}
+
+  static Findings reachability(ClusterReport cluster) {
+    Findings findings = new Findings("members");
+    for (HealthReport report : cluster.reports()) {
+      if (!List.of("", "serving").contains(report.getHealth().getState())) {
+        findings.add(
+            Severity.WARNING,
+            "Member %s does not serve clients, because it is %s."
+                .formatted(ClusterReport.name(report), report.getHealth().getStateDescription()),
+            "If this lasts, see the other findings and its log.");
+      }
+    }
+    for (Member member : cluster.unreachable()) {
+      String subject =
+          (member.getLearner() ? "Learner " : "Member ") + cluster.name(member.getId());
+      String urls = String.join(", ", member.getPeerUrlsList());
+      String removal = "`kvorum ctl member remove " + new MemberId(member.getId()) + "`";
+      if (cluster.isRepairing(member)) {
+        findings.add(
+            Severity.WARNING,
+            subject + " has a damaged store, and does not serve until it has been repaired.",
+            "It repairs itself with a snapshot. If that takes long, its log and its /readyz"
+                + " endpoint say what it is waiting for.");
+      } else if (member.getReplacement()) {
+        findings.add(
+            Severity.WARNING,
+            "%s has replaced a voting member, but does not respond to %s at %s."
+                .formatted(subject, cluster.observer(), urls),
+            "Check its process, its log, and the network. No other voting member can be replaced"
+                + " until it is promoted, or removed with "
+                + removal
+                + ".");
+      } else if (member.getName().isEmpty()) {
+        findings.add(
+            Severity.WARNING,
+            "%s was added with %s, but has never started.".formatted(subject, urls),
+            "Start it, or remove it with %s.".formatted(removal));
+      } else {
+        findings.add(
+            Severity.WARNING,
+            "%s does not respond to %s at %s.".formatted(subject, cluster.observer(), urls),
+            "Check its process, its log, and the network. If it has lost its data and the others have a"
+                + " quorum, remove it with "
+                + removal
+                + " and add a new member with `kvorum server --join URL`.");
+      }
+    }
+    for (MemberResponse<HealthReport> response : cluster.members()) {
+      Member member = response.member();
+      if (member.getReplacement() && !cluster.unreachable().contains(member)) {
+        findings.add(
+            Severity.INFO,
+            "Learner %s has replaced a voting member.".formatted(cluster.name(member.getId())),
+            "The leader promotes it once it has caught up and has been healthy for ten seconds.");
+      }
+    }
+    findings.addOkIfEmpty("Every member responds.");
+    return findings;
+  }
+
+  static Findings disks(ClusterReport cluster) {
+    Findings findings = new Findings("disk");
+    cluster.reports().forEach(report -> checkDisk(report, findings));
+    cluster.reports().forEach(report -> checkSpace(report, findings));
+    if (cluster.reports().stream().anyMatch(report -> report.getDisk().getRejectsGrowth())) {
+      findings.add(
+          Severity.CRITICAL,
+          "Puts are rejected, because the voting members that have disk space are not a quorum.",
+          "Free space on the nearly full disks, or delete keys in batches and then run `kvorum ctl"
+              + " compaction 0s`. Restart members that are down. Puts resume automatically.");
+    }
+    List<String> unsynced =
+        cluster.reports().stream()
+            .filter(report -> report.getDisk().getSyncDisabled())
+            .map(ClusterReport::name)
+            .toList();
+    if (!unsynced.isEmpty()) {
+      findings.add(
+          Severity.INFO,
+          subjects(unsynced, "does", "do")
+              + " not sync the log, so a power failure can lose acknowledged writes.",
+          "Outside of tests, remove --unsafe-no-fsync.");
+    }
+    long slowestMicros = cluster.max(report -> report.getHealth().getDiskLatencyMicros());
+    findings.addOkIfEmpty("The slowest disk syncs the log in " + latency(slowestMicros) + ".");
+    return findings;
+  }
+
+  private static void checkDisk(HealthReport report, Findings findings) {
+    HealthReport.Disk disk = report.getDisk();
+    long medianMicros = report.getHealth().getDiskLatencyMicros();
+    if (disk.getStalledMillis() > 0) {
+      findings.add(
+          Severity.CRITICAL,
+          "The disk of %s is stalled: a write has been waiting for %s."
+              .formatted(name(report), duration(disk.getStalledMillis())),
+          "Check the device and the kernel log. The member recovers when its disk does. If it does"
+              + " not, replace the member.");
+    } else if (disk.getRecentSyncs() >= MIN_SYNCS && medianMicros >= SLOW_SYNC_MICROS) {
+      findings.add(
+          Severity.WARNING,
+          "The disk of %s is slow: the median of its last %s is %s, and should be under 10 ms."
+              .formatted(name(report), count(disk.getRecentSyncs(), "sync"), latency(medianMicros)),
+          "Move other workloads off that disk, or put --data-dir or --wal-dir on a faster one.");
+    }
+  }
+
+  private static void checkSpace(HealthReport report, Findings findings) {
+    HealthReport.Disk disk = report.getDisk();
+    boolean isDataFull = disk.getDataSpace().getNearlyFull();
+    HealthReport.Disk.Space space = isDataFull ? disk.getDataSpace() : disk.getLogSpace();
+    if (space.getNearlyFull()) {
+      findings.add(
+          Severity.WARNING,
+          "The %s disk of %s is nearly full: %s is free, and it needs %s."
+              .formatted(
+                  isDataFull ? "data" : "log",
+                  name(report),
+                  size(space.getFreeBytes()),
+                  size(space.getRecoveryBytes())),
+          "Enlarge the disk, or remove other files from it. The member exits if it fills up.");
+    }
+  }
+
+  /// Says nothing about a missing leader if [QuorumCheck] already explains it.
+  static Findings leader(ClusterReport cluster) {
+    Findings findings = new Findings("leader");
+    List<HealthReport> voters = cluster.voters().reports();
+    Optional<HealthReport.Raft> latest =
+        voters.stream()
+            .map(HealthReport::getRaft)
+            .filter(raft -> raft.getLeaderId() != 0)
+            .max(Comparator.comparingLong(HealthReport.Raft::getTerm));
+    if (latest.isPresent()) {
+      String leader = cluster.name(latest.get().getLeaderId());
+      for (HealthReport report : cluster.reports()) {
+        if (isElectionOverdue(report)) {
+          findings.add(
+              Severity.WARNING,
+              "%s has had no leader for %s, although %s leads the cluster."
+                  .formatted(
+                      name(report), duration(report.getRaft().getLeaderlessMillis()), leader),
+              "Check the log of %s, and the network between it and %s."
+                  .formatted(name(report), leader));
+        }
+      }
+      findings.addOkIfEmpty(leader + " is the leader in term " + latest.get().getTerm() + ".");
+    } else if (voters.size() > cluster.voters().members().size() / 2) {
+      checkElection(voters, findings);
+    }
+    return findings;
+  }
+
+  private static void checkElection(List<HealthReport> voters, Findings findings) {
+    // A member that has just restarted cannot know how long the others have been waiting.
+    Optional<HealthReport> longest =
+        voters.stream()
+            .max(Comparator.comparingLong(report -> report.getRaft().getLeaderlessMillis()))
+            .filter(MemberChecks::isElectionOverdue);
+    if (longest.isPresent()) {
+      findings.add(
+          Severity.CRITICAL,
+          "The cluster has had no leader for %s, although a quorum responds. It cannot accept writes."
+              .formatted(duration(longest.get().getRaft().getLeaderlessMillis())),
+          "Check the members' logs, their disks, and the network between them. If they are far"
+              + " apart, raise --heartbeat-interval and --election-timeout.");
+    } else {
+      findings.add(
+          Severity.INFO, "The members are electing a leader.", "Check again in a few seconds.");
+    }
+  }
+
+  private static boolean isElectionOverdue(HealthReport report) {
+    HealthReport.Raft raft = report.getRaft();
+    return raft.getLeaderId() == 0
+        && raft.getLeaderlessMillis() > MAX_ELECTION_TIMEOUTS * raft.getElectionTimeoutMillis();
+  }
+
+  /// Says nothing if no leader responds, or if all voters that respond have the same priority.
+  static Findings priority(ClusterReport cluster) {
+    Findings findings = new Findings("priority");
+    List<HealthReport> voters = cluster.voters().reports();
+    Optional<HealthReport> leader =
+        voters.stream()
+            .filter(report -> report.getHealth().getRole() == Role.LEADER)
+            .max(Comparator.comparingLong(report -> report.getRaft().getTerm()));
+    if (leader.isEmpty() || voters.stream().map(MemberChecks::priorityOf).distinct().count() == 1) {
+      return findings;
+    }
+    String priorities =
+        Phrases.list(voters.stream().map(it -> priorityOf(it) + " for " + name(it)).toList());
+    if (voters.stream().anyMatch(report -> priorityOf(report) > priorityOf(leader.get()))) {
+      findings.add(
+          Severity.INFO,
+          "%s leads without the highest priority. The priorities are %s."
+              .formatted(name(leader.get()), priorities),
+          "Leadership moves once a preferred member has been healthy for ten seconds. It waits"
+              + " longer after `kvorum ctl move-leader` or a recent attempt; see the leader's log.");
+    }
+    findings.addOkIfEmpty(
+        "%s leads with the highest priority. The priorities are %s."
+            .formatted(name(leader.get()), priorities));
+    return findings;
+  }
+
+  private static int priorityOf(HealthReport report) {
+    return report.getHealth().getLeaderPriority();
+  }
+
+  /// Measures lag in time, because a healthy member under load can be thousands of entries behind.
+  static Findings lag(ClusterReport cluster) {
+    Findings findings = new Findings("lag");
+    String delay = duration(ProgressSampler.MAX_APPLY_DELAY.toMillis());
+    for (HealthReport report : cluster.reports()) {
+      if (cluster.isLagging(report)) {
+        findings.add(
+            Severity.WARNING,
+            "%s is more than %s behind, with %s to apply. Its reads are slow or stale."
+                .formatted(
+                    name(report), delay, count(cluster.lagEntries(report), "committed command")),
+            "A member that has just started catches up by itself. Otherwise, check its disk, CPU,"
+                + " and network, and find the source of the load with `kvorum ctl top`.");
+      }
+    }
+    if (cluster.reports().size() > 1) {
+      findings.addOkIfEmpty("No member that responds is more than " + delay + " behind.");
+    }
+    return findings;
+  }
+}

@@ -1,0 +1,130 @@
+package io.kvorum.admin.doctor;
+
+import static io.kvorum.server.health.Phrases.count;
+import static io.kvorum.server.health.Phrases.subjects;
+
+import io.kvorum.proto.health.Finding.Severity;
+import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.Findings;
+import io.kvorum.server.health.QuorumStatus;
+import io.kvorum.server.member.lifecycle.Remedies;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Describes the [QuorumStatus].
+final class QuorumCheck {
+  private static final String LAST_RESORT =
+      "and check /readyz on any that run but do not connect. Only " + Remedies.RECOVER_QUORUM + ".";
+
+  private final String observer;
+  private final int voters;
+  private final QuorumStatus quorum;
+  private final List<String> unreachable;
+  private final List<String> stalled;
+
+  QuorumCheck(ClusterReport cluster) {
+    this.observer = cluster.observer();
+    this.quorum = cluster.quorum();
+    this.voters = quorum.voters();
+    this.unreachable =
+        quorum.voting().unreachable().stream().map(member -> cluster.name(member.getId())).toList();
+    this.stalled = quorum.stalled().stream().map(ClusterReport::name).toList();
+  }
+
+  private int available() {
+    return quorum.available().size();
+  }
+
+  int failureTolerance() {
+    return quorum.failureTolerance();
+  }
+
+  /// Returns the result in one sentence.
+  String summary() {
+    return switch (quorum.state()) {
+      case HELD ->
+          failureTolerance() == 0
+              ? "It cannot tolerate the failure of %s voting member."
+                  .formatted(available() < voters ? "another" : "a")
+              : "It can tolerate the failure of %s."
+                  .formatted(
+                      count(
+                          failureTolerance(),
+                          available() < voters ? "more voting member" : "voting member"));
+      case HELD_BY_LEADER ->
+          "It still has a leader, but " + observer + " cannot reach a majority of the members.";
+      case UNKNOWN ->
+          observer
+              + " cannot reach a quorum: either the cluster is down, or "
+              + observer
+              + " is cut off from it.";
+      case LOST -> "The cluster has lost its quorum and cannot accept writes.";
+    };
+  }
+
+  Findings findings() {
+    Findings findings = new Findings("quorum");
+    String availability = describeAvailability();
+    switch (quorum.state()) {
+      case HELD -> addTolerance(findings, availability);
+      case HELD_BY_LEADER ->
+          findings.add(
+              Severity.WARNING,
+              availability + " The leader has not stepped down, so it may still reach a quorum.",
+              "Run `kvorum ctl doctor` again, and on the leader. If the leader reaches all members,"
+                  + " check the network between them and "
+                  + observer
+                  + ".");
+      case UNKNOWN ->
+          findings.add(
+              Severity.CRITICAL,
+              availability
+                  + " If they are running, they may be serving clients without "
+                  + observer
+                  + ".",
+              "Run `kvorum ctl doctor` with the --endpoints of another member. If that member has a"
+                  + " quorum, repair the network. Otherwise, restart the members that are down, "
+                  + LAST_RESORT);
+      case LOST ->
+          findings.add(
+              Severity.CRITICAL,
+              availability + " Writes and linearizable reads fail until a quorum is available.",
+              "Restart the members that are down, repair stalled disks and the network, "
+                  + LAST_RESORT);
+    }
+    return findings;
+  }
+
+  private void addTolerance(Findings findings, String availability) {
+    if (failureTolerance() > 0) {
+      findings.addOkIfEmpty(availability);
+    } else if (available() < voters) {
+      findings.add(
+          Severity.WARNING,
+          availability + " One more failure will stop the cluster.",
+          "Do not restart or upgrade another member until all of them are available again.");
+    } else {
+      findings.add(
+          Severity.INFO,
+          "The cluster has only " + count(voters, "voting member") + ", so any failure stops it.",
+          "For production, run three or five members. Add one with `kvorum server --join URL`.");
+    }
+  }
+
+  private String describeAvailability() {
+    List<String> causes = new ArrayList<>();
+    if (!unreachable.isEmpty()) {
+      causes.add(subjects(unreachable, "does", "do") + " not respond");
+    }
+    if (!stalled.isEmpty()) {
+      causes.add(subjects(stalled, "has a stalled disk", "have stalled disks"));
+    }
+    return available()
+        + " of "
+        + count(voters, "voting member")
+        + (available() == 1 ? " is" : " are")
+        + " available, and a quorum is "
+        + quorum.size()
+        + (causes.isEmpty() ? "." : ": " + String.join(", and ", causes) + ".");
+  }
+}

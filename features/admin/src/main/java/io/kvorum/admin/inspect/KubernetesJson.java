@@ -1,0 +1,165 @@
+package io.kvorum.admin.inspect;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.util.JsonRecyclerPools;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.proto.admin.KubernetesObject;
+import io.kvorum.proto.admin.Value;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// A Kubernetes object stored as JSON, as all custom resources are. It is shown as it is, except
+/// that masking replaces the values that hold a Secret's data.
+final class KubernetesJson {
+  /// Retains neither field names nor buffers, because their sizes are up to the writer.
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+          .recyclerPool(JsonRecyclerPools.nonRecyclingPool())
+          .build();
+
+  private static final Pattern SECRET_KIND_FIELD = Pattern.compile("\"kind\"\\s*+:\\s*+\"Secret\"");
+
+  private static final byte[] QUOTED_MASK = ("\"" + ValueFormatter.MASK + "\"").getBytes(UTF_8);
+
+  private final ByteString stored;
+  private final String text;
+  private final KubernetesObject.Builder identity = KubernetesObject.newBuilder();
+
+  /// The characters of the values to mask if the object turns out to be a Secret, since the kind
+  /// can come last. Values are never adjacent, so each run of bits is one value.
+  private final BitSet sensitive = new BitSet();
+
+  private KubernetesJson(ByteString stored, String text) {
+    this.stored = stored;
+    this.text = text;
+  }
+
+  /// Returns empty unless the value is exactly one JSON object with an `apiVersion` and a `kind`.
+  static Optional<KubernetesJson> parse(ByteString value) {
+    if (!startsObject(value) || !value.isValidUtf8()) {
+      return Optional.empty();
+    }
+    String text = value.toStringUtf8();
+    if (!text.contains("\"kind\"")) {
+      return Optional.empty();
+    }
+    KubernetesJson object = new KubernetesJson(value, text);
+    try (JsonParser parser = JSON.createParser(text.toCharArray())) {
+      var unused = parser.nextToken();
+      object.readObject(parser);
+      return parser.nextToken() == null && object.isIdentified()
+          ? Optional.of(object)
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /// Returns whether a value that does not [parse][#parse] looks like the JSON of a Secret.
+  static boolean mightBeSecret(ByteString value) {
+    return startsObject(value) && SECRET_KIND_FIELD.matcher(value.toString(ISO_8859_1)).find();
+  }
+
+  private static boolean startsObject(ByteString value) {
+    int start = 0;
+    while (start < value.size() && Character.isWhitespace(value.byteAt(start))) {
+      start++;
+    }
+    return start < value.size() && value.byteAt(start) == '{';
+  }
+
+  private boolean isIdentified() {
+    return isSecret() || !(identity.getKind().isEmpty() || identity.getApiVersion().isEmpty());
+  }
+
+  private boolean isSecret() {
+    return identity.getKind().equals(KubernetesProtobuf.SECRET_KIND);
+  }
+
+  private void readObject(JsonParser parser) throws IOException {
+    while (parser.nextValue() != JsonToken.END_OBJECT) {
+      switch (parser.currentName()) {
+        case "apiVersion" -> identity.setApiVersion(readName(parser));
+        case "kind" -> identity.setKind(readName(parser));
+        case "metadata" -> readMembers(parser, this::readMetadata);
+        case "data", "stringData" -> readMembers(parser, this::mask);
+        default -> parser.skipChildren();
+      }
+    }
+  }
+
+  private void readMetadata(JsonParser parser) throws IOException {
+    switch (parser.currentName()) {
+      case "name" -> identity.setName(readName(parser));
+      case "namespace" -> identity.setNamespace(readName(parser));
+      case "annotations" -> readMembers(parser, this::mask);
+      default -> parser.skipChildren();
+    }
+  }
+
+  private interface MemberReader {
+    /// Consumes the current value.
+    void read(JsonParser parser) throws IOException;
+  }
+
+  /// Reads each member of the current value, or masks that value if it is not an object.
+  private void readMembers(JsonParser parser, MemberReader reader) throws IOException {
+    if (!parser.isExpectedStartObjectToken()) {
+      mask(parser);
+      return;
+    }
+    while (parser.nextValue() != JsonToken.END_OBJECT) {
+      reader.read(parser);
+    }
+  }
+
+  private void mask(JsonParser parser) throws IOException {
+    int start = (int) parser.currentTokenLocation().getCharOffset();
+    parser.skipChildren().finishToken();
+    sensitive.set(start, (int) parser.currentLocation().getCharOffset());
+  }
+
+  private static String readName(JsonParser parser) throws IOException {
+    String name = parser.skipChildren().hasToken(JsonToken.VALUE_STRING) ? parser.getText() : "";
+    return KubernetesProtobuf.name(ByteString.copyFromUtf8(name));
+  }
+
+  /// Returns the object. The content is incomplete only if it exceeds `wantedBytes`.
+  Value.Builder toValue(boolean revealsSecrets, int wantedBytes) {
+    boolean masks = isSecret() && !revealsSecrets;
+    ByteString content = masks ? maskedText(wantedBytes) : stored;
+    return Value.newBuilder()
+        .setFormat(Utf8Text.isText(content) ? Value.Format.TEXT : Value.Format.BINARY)
+        .setContent(content)
+        .setMasked(masks)
+        .setKubernetes(identity);
+  }
+
+  /// A mask can be longer than the value that it replaces.
+  private ByteString maskedText(int wantedBytes) {
+    ByteArrayOutputStream masked = new ByteArrayOutputStream();
+    int position = 0;
+    while (position < text.length() && masked.size() <= wantedBytes) {
+      if (sensitive.get(position)) {
+        masked.writeBytes(QUOTED_MASK);
+        position = sensitive.nextClearBit(position);
+      } else {
+        int next = sensitive.nextSetBit(position);
+        int end = next < 0 ? text.length() : next;
+        masked.writeBytes(text.substring(position, end).getBytes(UTF_8));
+        position = end;
+      }
+    }
+    return UnsafeByteOperations.unsafeWrap(masked.toByteArray());
+  }
+}

@@ -1,0 +1,250 @@
+package io.kvorum.admin.inspect;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.StoredVersion;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.proto.admin.RevisionInfo;
+import io.kvorum.proto.admin.RevisionSelector;
+import io.kvorum.proto.admin.RevisionTime;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.stream.LongStream;
+
+/// Converts between the revisions of a pinned state and their times (spec/admin.md §1).
+final class RevisionResolver {
+  /// Bounds the revisions that are read one by one, before the latest decrease in time.
+  private static final long MAX_UNORDERED_REVISIONS = 100_000;
+
+  private final ReadTxn txn;
+  private final long startMillis;
+  private final long nowMillis;
+  private final boolean hasClockDrift;
+
+  /// The times before the latest decrease, newest first. Read once, however many times a call
+  /// resolves.
+  private long[] unorderedTimes = {};
+
+  /// @param startMillis when this member started
+  /// @param nowMillis the time that ages are measured from
+  /// @param hasClockDrift whether this member's clock disagrees with those of its peers
+  RevisionResolver(ReadTxn txn, long startMillis, long nowMillis, boolean hasClockDrift) {
+    this.txn = txn;
+    this.startMillis = startMillis;
+    this.nowMillis = nowMillis;
+    this.hasClockDrift = hasClockDrift;
+  }
+
+  /// Returns the oldest revision that can be read.
+  long oldest() {
+    return Math.min(Math.max(1, txn.retainedRevision()), txn.currentRevision());
+  }
+
+  /// Returns the selected revision, or the current one if the selector is empty.
+  ///
+  /// @throws StatusRuntimeException if that revision is not available
+  long resolve(RevisionSelector selector) {
+    return switch (selector.getSelectorCase()) {
+      case SELECTOR_NOT_SET -> txn.currentRevision();
+      case REVISION -> checkAvailable(selector.getRevision());
+      case TIME_MILLIS -> revisionAt(selector.getTimeMillis());
+      case AGE_MILLIS -> revisionAgo(selector.getAgeMillis());
+    };
+  }
+
+  /// Returns `revision`.
+  ///
+  /// @throws StatusRuntimeException if it is not available
+  long checkAvailable(long revision) {
+    if (revision < oldest() || revision > txn.currentRevision()) {
+      throw unavailable(revision);
+    }
+    return revision;
+  }
+
+  private long revisionAgo(long ageMillis) {
+    if (ageMillis < 0) {
+      throw StoreScan.invalid("the age is negative");
+    }
+    if (hasClockDrift) {
+      throw unreliable(
+          nowMillis - ageMillis, "this member's clock differs from those of its peers");
+    }
+    return revisionAt(nowMillis - ageMillis);
+  }
+
+  /// Searches for the last revision that is not later than a time. The revisions without a time
+  /// come first (mvcc-T1). They were created or restored at an unknown time before this member
+  /// started. From then on, the last of them was current until its successor. Revision 1, the empty
+  /// store, also stands for all times before the cluster existed.
+  private long revisionAt(long wantedMillis) {
+    long timeMillis = Math.max(0, wantedMillis);
+    long firstOrdered = Math.max(oldest(), txn.timeDecreaseRevision());
+    long revision = searchOrdered(firstOrdered, timeMillis);
+    if (revision < firstOrdered && firstOrdered > oldest()) {
+      revision = searchUnordered(firstOrdered, timeMillis);
+    }
+    boolean isUnknown = revision > 1 && timeMillis < startMillis && metadata(revision).isEmpty();
+    if (revision < oldest() || isUnknown) {
+      throw outOfRange("no revision is known for " + Instant.ofEpochMilli(timeMillis));
+    }
+    if (revision < txn.currentRevision() && isInTheFuture(timeOf(revision + 1))) {
+      throw unreliable(timeMillis, describe(revision + 1) + " is in the future");
+    }
+    long firstChecked = firstChecked(firstOrdered);
+    for (long earlier = Math.min(revision, firstOrdered) - 1; earlier >= firstChecked; earlier--) {
+      long earlierMillis = unorderedTimeOf(earlier);
+      if (earlierMillis > timeMillis && !isInTheFuture(earlierMillis)) {
+        throw outOfOrder(timeMillis, earlier, revision);
+      }
+    }
+    return revision;
+  }
+
+  /// Searches the revisions from `first` on, whose times do not decrease. Returns `first - 1` if
+  /// they are all later.
+  private long searchOrdered(long first, long timeMillis) {
+    long low = first - 1;
+    long high = txn.currentRevision();
+    while (low < high) {
+      long middle = high - (high - low) / 2;
+      if (timeOf(middle) <= timeMillis) {
+        low = middle;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return low;
+  }
+
+  /// Searches backward from `firstOrdered`, which is later than the time. Returns the revision
+  /// before the oldest if they are all later.
+  private long searchUnordered(long firstOrdered, long timeMillis) {
+    long earliest = firstOrdered; // the successor with the earliest time
+    long earliestMillis = timeOf(earliest);
+    long firstChecked = firstChecked(firstOrdered);
+    for (long revision = firstOrdered - 1; revision >= firstChecked; revision--) {
+      long millis = unorderedTimeOf(revision);
+      if (millis <= timeMillis) {
+        if (earliest != revision + 1) {
+          throw outOfOrder(timeMillis, revision + 1, earliest);
+        }
+        return revision;
+      }
+      if (millis <= earliestMillis) {
+        earliest = revision;
+        earliestMillis = millis;
+      }
+    }
+    if (firstChecked > oldest()) {
+      throw outOfOrder(timeMillis, firstOrdered - 1, firstOrdered);
+    }
+    return firstChecked - 1;
+  }
+
+  private long firstChecked(long firstOrdered) {
+    return Math.max(oldest(), firstOrdered - MAX_UNORDERED_REVISIONS);
+  }
+
+  private long unorderedTimeOf(long revision) {
+    long last = txn.timeDecreaseRevision() - 1;
+    int index = Math.toIntExact(last - revision);
+    if (index >= unorderedTimes.length) {
+      long count = Math.max(index + 1L, last + 1 - firstChecked(last + 1));
+      unorderedTimes = LongStream.range(0, count).map(back -> timeOf(last - back)).toArray();
+    }
+    return unorderedTimes[index];
+  }
+
+  private long timeOf(long revision) {
+    return metadata(revision).map(RevisionMetadata::timeMillis).orElse(0L);
+  }
+
+  private boolean isInTheFuture(long timeMillis) {
+    return timeMillis > nowMillis + RevisionMetadata.MAX_SKEW_MILLIS;
+  }
+
+  private StatusRuntimeException outOfOrder(long timeMillis, long first, long second) {
+    return unreliable(timeMillis, describe(first) + " precedes " + describe(second));
+  }
+
+  private static StatusRuntimeException unreliable(long timeMillis, String reason) {
+    return Status.FAILED_PRECONDITION
+        .withDescription(
+            "kvorum: %s cannot be resolved reliably, because %s; use a revision number, and check the clocks with `kvorum ctl doctor`"
+                .formatted(Instant.ofEpochMilli(timeMillis), reason))
+        .asRuntimeException();
+  }
+
+  /// Returns a revision with its time, which any user may see.
+  RevisionTime time(long revision) {
+    return RevisionTime.newBuilder()
+        .setRevision(revision)
+        .setTimeMillis(info(revision).getTimeMillis())
+        .build();
+  }
+
+  /// Returns a revision with its time, principal and cause, as far as they are known.
+  RevisionInfo info(long revision) {
+    return info(revision, metadata(revision));
+  }
+
+  /// Describes the revision of a change. A put knows its own, even once that has been compacted.
+  static RevisionInfo info(StoredVersion change) {
+    return info(change.modRevision(), change.origin());
+  }
+
+  private static RevisionInfo info(long revision, Optional<RevisionMetadata> origin) {
+    RevisionInfo.Builder info = RevisionInfo.newBuilder().setRevision(revision);
+    origin.ifPresent(
+        metadata ->
+            info.setTimeMillis(metadata.timeMillis())
+                .setPrincipal(metadata.user())
+                .setCause(
+                    switch (metadata.cause()) {
+                      case REQUEST -> RevisionInfo.Cause.REQUEST;
+                      case INTERNAL -> RevisionInfo.Cause.INTERNAL;
+                      case LEASE_EXPIRY -> RevisionInfo.Cause.LEASE_EXPIRY;
+                    }));
+    return info.build();
+  }
+
+  private Optional<RevisionMetadata> metadata(long revision) {
+    try {
+      return txn.metadata(revision);
+    } catch (RevisionOutOfRangeException e) {
+      return Optional.empty();
+    }
+  }
+
+  /// Returns the error for a revision that is compacted or in the future.
+  StatusRuntimeException unavailable(long revision) {
+    String reason =
+        revision < 1 || revision > txn.currentRevision()
+            ? " does not exist"
+            : " has been compacted";
+    return outOfRange("revision " + revision + reason);
+  }
+
+  private StatusRuntimeException outOfRange(String problem) {
+    return Status.OUT_OF_RANGE
+        .withDescription(
+            "kvorum: "
+                + problem
+                + "; the history reaches from "
+                + describe(oldest())
+                + " to "
+                + describe(txn.currentRevision()))
+        .asRuntimeException();
+  }
+
+  private String describe(long revision) {
+    return "revision "
+        + revision
+        + metadata(revision)
+            .map(known -> " (" + Instant.ofEpochMilli(known.timeMillis()) + ")")
+            .orElse(revision > 1 ? " (time unknown)" : "");
+  }
+}

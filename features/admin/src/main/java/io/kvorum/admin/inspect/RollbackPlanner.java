@@ -1,0 +1,168 @@
+package io.kvorum.admin.inspect;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.admin.inspect.Selection.Interval;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.StoredVersion;
+import io.kvorum.mvcc.VersionChain;
+import io.kvorum.proto.admin.RollbackAction;
+import io.kvorum.proto.admin.RollbackAction.Kind;
+import io.kvorum.proto.admin.RollbackAction.Result;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.etcd.Compare;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.auth.RequiredAccess.AccessType;
+import io.kvorum.replica.auth.RequiredAccess.KeyAccess;
+import io.kvorum.server.pipeline.AccessControl;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Decides what a rollback does to each key (spec/admin.md §4.4). It predicts the checks that the
+/// applier makes, so a transaction fails only if the store changes in the meantime.
+final class RollbackPlanner {
+  private static final int MAX_CACHED_LEASES = 256;
+
+  private final AccessControl access;
+  private final RollbackRequest request;
+  private final Selection selection;
+  private final Interval interval;
+
+  /// Whether the caller may attach keys to a lease. Finding out reads all of the lease's keys.
+  private final Map<Long, Boolean> leasePermissions = new HashMap<>();
+
+  /// What to do to one key. Valid only during the step that planned it.
+  ///
+  /// @param changes the revisions that it undoes
+  /// @param target the version to put, or empty to delete the key
+  /// @param guardRevision the mod revision that the key must still have; 0 if it must be absent
+  record Plan(
+      RollbackAction action,
+      Interval changes,
+      Optional<StoredVersion> target,
+      long guardRevision,
+      long lease) {
+    /// Adds the guard and the write to a transaction. This loads the value.
+    void addTo(TxnRequest.Builder txn) {
+      addWrite(txn, action.getKey(), guardRevision, target.map(this::toPut));
+    }
+
+    private PutRequest.Builder toPut(StoredVersion version) {
+      return PutRequest.newBuilder().setValue(version.load().value()).setLease(lease);
+    }
+  }
+
+  /// Adds a guard on the key's mod revision, and a put of the key or else its delete.
+  static void addWrite(
+      TxnRequest.Builder txn,
+      ByteString key,
+      long guardRevision,
+      Optional<PutRequest.Builder> put) {
+    txn.addCompareBuilder()
+        .setKey(key)
+        .setTarget(Compare.CompareTarget.MOD)
+        .setResult(Compare.CompareResult.EQUAL)
+        .setModRevision(guardRevision);
+    if (put.isPresent()) {
+      txn.addSuccessBuilder().setRequestPut(put.get().setKey(key));
+    } else {
+      txn.addSuccessBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+    }
+  }
+
+  /// @param interval the revisions to undo
+  RollbackPlanner(
+      AccessControl access, RollbackRequest request, Selection selection, Interval interval) {
+    this.access = access;
+    this.request = request;
+    this.selection = selection;
+    this.interval = interval;
+  }
+
+  long targetRevision() {
+    return interval.after();
+  }
+
+  /// Returns the plan for a key, or empty if there is nothing to undo.
+  Optional<Plan> plan(VersionChain key, ReadTxn txn) {
+    return selection.changesOf(key, interval).flatMap(changes -> plan(key, changes, txn));
+  }
+
+  /// Plans again, for the same revisions as before.
+  Optional<Plan> plan(VersionChain key, Interval changes, ReadTxn txn) {
+    Optional<StoredVersion> target = key.at(changes.after());
+    Optional<StoredVersion> base = key.at(changes.last());
+    boolean hasChanged = modRevision(key.lastChange()) > changes.last();
+    if (ChangedKeys.isSame(target, base)
+        || (hasChanged && ChangedKeys.isSame(target, key.current()))) {
+      return Optional.empty();
+    }
+
+    long lease = lease(target) != 0 && txn.hasLease(lease(target)) ? lease(target) : 0;
+    Result result;
+    if (skipsLeased(request, key.key(), lease(target), lease(base) != 0)) {
+      result = Result.SKIPPED_LEASED;
+    } else if (!mayWrite(key.key(), txn) || (lease != 0 && !mayAttachTo(lease, txn))) {
+      result = Result.SKIPPED_DENIED;
+    } else if (!hasChanged) {
+      result = Result.APPLIED;
+    } else {
+      boolean isByAnother = modRevision(key.lastChangeAt(interval.last())) > changes.last();
+      result = isByAnother || request.getSkipChanged() ? Result.SKIPPED_CHANGED : Result.CONFLICT;
+    }
+    RollbackAction.Builder action =
+        RollbackAction.newBuilder().setKey(key.key()).setKind(kind(target, base)).setResult(result);
+    key.lastChange().map(RevisionResolver::info).ifPresent(action::setLastChange);
+    return Optional.of(new Plan(action.build(), changes, target, modRevision(base), lease));
+  }
+
+  /// A lock's key is always skipped. Its owner does not know of it, so nobody would release it.
+  static boolean skipsLeased(
+      RollbackRequest request, ByteString key, long targetLease, boolean isLeasedNow) {
+    return request.getIncludeLeased()
+        ? targetLease != 0 && LockScan.queueOf(key, targetLease).isPresent()
+        : targetLease != 0 || isLeasedNow;
+  }
+
+  static Kind kind(Optional<?> target, Optional<?> base) {
+    return target.isEmpty() ? Kind.DELETE : base.isEmpty() ? Kind.RESTORE : Kind.REVERT;
+  }
+
+  /// Must be called after a transaction is rejected, because the cached permissions may be stale.
+  void clearCache() {
+    leasePermissions.clear();
+  }
+
+  private static long modRevision(Optional<StoredVersion> version) {
+    return version.map(StoredVersion::modRevision).orElse(0L);
+  }
+
+  private static long lease(Optional<StoredVersion> version) {
+    return version.map(StoredVersion::lease).orElse(0L);
+  }
+
+  /// The guard is a read, so a write needs both permissions.
+  private boolean mayWrite(ByteString key, ReadTxn txn) {
+    KeyRange range = KeyRange.single(key);
+    List<KeyAccess> accesses =
+        List.of(
+            new KeyAccess.InRange(AccessType.READ, range),
+            new KeyAccess.InRange(AccessType.WRITE, range));
+    return access.authorize(txn, new RequiredAccess.Keys(accesses)).isEmpty();
+  }
+
+  private boolean mayAttachTo(long lease, ReadTxn txn) {
+    if (leasePermissions.size() == MAX_CACHED_LEASES) {
+      clearCache();
+    }
+    RequiredAccess required =
+        new RequiredAccess.Leases(AccessType.WRITE, List.of(new LeaseId(lease)));
+    return leasePermissions.computeIfAbsent(lease, id -> access.authorize(txn, required).isEmpty());
+  }
+}

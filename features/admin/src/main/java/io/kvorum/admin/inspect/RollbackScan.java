@@ -1,0 +1,257 @@
+package io.kvorum.admin.inspect;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.admin.inspect.RollbackPlanner.Plan;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.StoredVersion;
+import io.kvorum.mvcc.VersionReader;
+import io.kvorum.proto.admin.RevisionSelector;
+import io.kvorum.proto.admin.RevisionSelector.SelectorCase;
+import io.kvorum.proto.admin.RollbackAction;
+import io.kvorum.proto.admin.RollbackAction.Result;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.RollbackSummary.State;
+import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.pipeline.GrpcErrors;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.pipeline.WriteExecutor.Outcome;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Returns keys to an earlier revision with guarded transactions (spec/admin.md §4.4). Every step
+/// holds that revision in the undo window.
+///
+/// ```
+/// find keys ──a transaction is full, or no keys remain──▶ prepare ──▶ commit ──▶ report
+///     ▲                                                      ▲          │          │
+///     │                                                      └─ a race ─┘          │
+///     └────────────────────────────────────────────────────────────────────────────┘
+/// ```
+///
+/// Each transaction is prepared from the latest state. If it then loses a race with a write, a
+/// lease expiry or a change of permissions, it has no effect, and preparing it again reveals the
+/// cause. The outcome of a transaction is sent before anything else can fail, so the totals are
+/// always accurate.
+final class RollbackScan implements StoreScan<RollbackResponse> {
+  private static final Step<RollbackResponse> NO_RESPONSE = new Step<>(Optional.empty(), false);
+
+  private final RollbackRequest request;
+  private final Selection selection;
+  private final ServiceContext context;
+  private final ChangedKeys keys = new ChangedKeys();
+  private final RollbackQueue queue;
+  private final Map<ByteString, Selection.Interval> queuedChanges = new HashMap<>();
+  private final RollbackReport report;
+
+  private @Nullable RollbackPlanner planner; // null until the first step
+  private @Nullable Batch prepared; // set between a step and its commit
+  private long stepKeyBytes;
+
+  /// A transaction, and the actions to report if it succeeds.
+  private record Batch(TxnRequest txn, List<RollbackAction> actions) {}
+
+  /// @throws io.grpc.StatusRuntimeException if the request is invalid
+  RollbackScan(RollbackRequest request, ServiceContext context, RollbackQueue queue) {
+    if (request.getTo().getSelectorCase() == SelectorCase.SELECTOR_NOT_SET) {
+      throw StoreScan.invalid("the revision to return to is not provided");
+    }
+    StoreScan.checkLimit(request.getReportLimit());
+    this.request = request;
+    this.selection = new Selection(request.getSelector());
+    this.context = context;
+    this.queue = queue;
+    this.report = new RollbackReport(request.getReportLimit());
+  }
+
+  @Override
+  public KeyRange range() {
+    return selection.span();
+  }
+
+  /// Also covers the transaction, which is in memory until the response is sent.
+  @Override
+  public long maxResponseBytes() {
+    return StoreScan.super.maxResponseBytes() + queue.nextBatchBytes();
+  }
+
+  @Override
+  public long retainedBytes() {
+    return keys.heapBytes()
+        + queue.heapBytes()
+        + (prepared == null ? 0 : prepared.txn().getSerializedSize());
+  }
+
+  @Override
+  public Step<RollbackResponse> next(View view) {
+    if (planner == null) {
+      planner = newPlanner(view.resolver());
+    }
+    context.store().undoWindow().hold(planner.targetRevision());
+    if (planner.targetRevision() < view.resolver().oldest()) {
+      return report.send(State.COMPACTED, view.header());
+    }
+    try {
+      return keys.isDone() || queue.hasFullBatch()
+          ? prepare(planner, view)
+          : findKeys(planner, view);
+    } catch (RevisionOutOfRangeException e) {
+      return report.send(State.COMPACTED, view.header());
+    }
+  }
+
+  private RollbackPlanner newPlanner(RevisionResolver resolver) {
+    long target = resolver.resolve(request.getTo());
+    RevisionSelector.Builder baseSelector = RevisionSelector.newBuilder();
+    if (request.getBaseRevision() != 0) {
+      baseSelector.setRevision(request.getBaseRevision());
+    }
+    long base = resolver.resolve(baseSelector.build());
+    if (base < target) {
+      throw StoreScan.invalid("the base revision precedes the revision to return to");
+    }
+    report.setRevisions(resolver.time(target), base);
+    return new RollbackPlanner(
+        context.access(), request, selection, new Selection.Interval(target, base));
+  }
+
+  private Step<RollbackResponse> findKeys(RollbackPlanner planner, View view) {
+    stepKeyBytes = 0;
+    keys.advance(
+        view.restrictedTo(selection.ranges()),
+        planner.targetRevision(),
+        key -> {
+          planner.plan(key, view.txn()).ifPresent(this::enqueueOrSkip);
+          stepKeyBytes += key.key().size();
+          return stepKeyBytes < TARGET_RESPONSE_BYTES && selection.continuesStep();
+        });
+    return report.send(State.RUNNING, view.header());
+  }
+
+  /// A conflict is queued like a write, so that it cannot decide whether the rollback is atomic.
+  private void enqueueOrSkip(Plan plan) {
+    Result result = plan.action().getResult();
+    if (result == Result.APPLIED || result == Result.CONFLICT) {
+      queuedChanges.put(plan.action().getKey(), plan.changes());
+      queue.add(plan.action().getKey(), plan.target().map(StoredVersion::valueSize).orElse(0));
+    } else {
+      report.add(plan.action());
+    }
+  }
+
+  private Step<RollbackResponse> prepare(RollbackPlanner planner, View view) {
+    VersionReader versions = view.txn().versions();
+    List<Plan> plans = new ArrayList<>();
+    for (ByteString key : queue.peek()) {
+      planner
+          .plan(versions.chain(key), requireNonNull(queuedChanges.get(key)), view.txn())
+          .ifPresent(plans::add);
+    }
+    List<RollbackAction> actions = plans.stream().map(Plan::action).toList();
+    if (!queue.isSplit()
+        && actions.stream().anyMatch(action -> action.getResult() == Result.CONFLICT)) {
+      actions.stream().filter(action -> action.getResult() != Result.APPLIED).forEach(report::add);
+      report.markAtomic();
+      return report.send(State.ABORTED, view.header());
+    }
+    List<Plan> writes =
+        plans.stream().filter(plan -> plan.action().getResult() == Result.APPLIED).toList();
+    if (writes.isEmpty() || request.getDryRun()) {
+      return finishBatch(actions, view.header());
+    }
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    writes.forEach(plan -> plan.addTo(txn));
+    prepared = new Batch(txn.build(), actions);
+    return NO_RESPONSE;
+  }
+
+  @Override
+  public void commit(
+      Step<RollbackResponse> step,
+      Consumer<Step<RollbackResponse>> onSuccess,
+      Consumer<Status> onFailure) {
+    Batch batch = prepared;
+    prepared = null;
+    if (batch == null) {
+      onSuccess.accept(step);
+      return;
+    }
+    context
+        .writes()
+        .submitWithinQuota(
+            LogCommand.newBuilder().setTxn(batch.txn()).setSizeChecked(true),
+            StorageQuota.cost(batch.txn()),
+            outcome -> {
+              switch (outcome) {
+                case Outcome.Completed(ApplyResult.Applied applied) ->
+                    onSuccess.accept(onApplied(batch, applied));
+                case Outcome.Completed(ApplyResult.Rejected(var rejection)) -> {
+                  if (isRace(rejection)) {
+                    onSuccess.accept(retry());
+                  } else {
+                    onFailure.accept(GrpcErrors.toStatus(rejection));
+                  }
+                }
+                case Outcome.Failed(var failure) -> onFailure.accept(toStatus(failure, batch));
+              }
+            });
+  }
+
+  private Step<RollbackResponse> onApplied(Batch batch, ApplyResult.Applied applied) {
+    if (!((TxnResponse) applied.response()).getSucceeded()) {
+      return retry();
+    }
+    report.addWrittenRevision(applied.revision());
+    return finishBatch(batch.actions(), context.headers().at(applied.revision()));
+  }
+
+  private static boolean isRace(Rejection rejection) {
+    return rejection instanceof Rejection.LeaseNotFound
+        || rejection.equals(new Rejection.Auth(AuthError.PERMISSION_DENIED))
+        || rejection.equals(new Rejection.Auth(AuthError.OLD_REVISION));
+  }
+
+  private Step<RollbackResponse> retry() {
+    if (planner != null) {
+      planner.clearCache();
+    }
+    return NO_RESPONSE;
+  }
+
+  private Step<RollbackResponse> finishBatch(List<RollbackAction> actions, ResponseHeader header) {
+    actions.forEach(report::add);
+    queue.peek().forEach(queuedChanges::remove);
+    queue.pop();
+    if (!queue.isSplit()) {
+      report.markAtomic();
+    }
+    return report.send(keys.isDone() && queue.isEmpty() ? State.COMPLETE : State.RUNNING, header);
+  }
+
+  private static Status toStatus(ProposalFailure failure, Batch batch) {
+    return switch (failure) {
+      case ProposalFailure.NotApplied notApplied -> GrpcErrors.toStatus(failure);
+      case ProposalFailure.Indeterminate indeterminate ->
+          Status.UNAVAILABLE.withDescription(
+              "kvorum: it is unknown whether %d more keys were rolled back: %s; repeat the rollback to finish it"
+                  .formatted(batch.txn().getSuccessCount(), failure.description()));
+    };
+  }
+}

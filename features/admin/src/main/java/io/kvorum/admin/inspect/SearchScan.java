@@ -1,0 +1,130 @@
+package io.kvorum.admin.inspect;
+
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.StoredVersion;
+import io.kvorum.proto.admin.Excerpt;
+import io.kvorum.proto.admin.SearchMatch;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.SearchRequest.Scope;
+import io.kvorum.proto.admin.SearchResponse;
+import io.kvorum.proto.admin.ValueOptions;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the keys whose name or value matches a pattern (spec/admin.md §3.4).
+final class SearchScan implements StoreScan<SearchResponse> {
+  /// The cost of matching depends on the pattern, so a step is limited by time as well as by size.
+  private static final Duration STEP_TIME = Duration.ofMillis(10);
+
+  /// A smaller value takes at most a few MiB to search, however much decoding expands it.
+  private static final int LARGE_VALUE_BYTES = 16 << 10;
+
+  /// Searching a large value takes several copies of its text, and the number of threads depends on
+  /// the processors rather than on the heap. Static, because the members in a JVM share its heap.
+  private static final Semaphore LARGE_VALUE_PERMITS =
+      new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (128 << 20), 1, 1024), true);
+
+  private final SearchRequest request;
+  private final LongSupplier nanoClock;
+  private final ValueFormatter formatter;
+  private final ChangedKeys keys = new ChangedKeys();
+
+  private @Nullable SearchPattern pattern; // compiled by the first step, off the event loop
+  private long revision;
+  private long matchCount;
+  private long responseBytes;
+
+  /// @throws io.grpc.StatusRuntimeException if the request is invalid
+  SearchScan(SearchRequest request, LongSupplier nanoClock) {
+    if (request.getScope() == Scope.UNRECOGNIZED) {
+      throw StoreScan.invalid("the scope is unknown");
+    }
+    StoreScan.checkLimit(request.getLimit());
+    this.request = request;
+    this.nanoClock = nanoClock;
+    this.formatter =
+        new ValueFormatter(
+            ValueOptions.newBuilder().setRevealSecrets(request.getRevealSecrets()).build());
+  }
+
+  @Override
+  public KeyRange range() {
+    return KeyRange.prefix(request.getPrefix());
+  }
+
+  @Override
+  public long retainedBytes() {
+    return SearchPattern.heapBytes(request) + keys.heapBytes();
+  }
+
+  @Override
+  public Step<SearchResponse> next(View view) {
+    if (pattern == null) {
+      pattern = new SearchPattern(request, nanoClock);
+      revision = view.resolver().resolve(request.getAt());
+    }
+    SearchPattern compiled = pattern;
+    SearchResponse.Builder response =
+        SearchResponse.newBuilder().setHeader(view.header()).setRevision(revision);
+    responseBytes = 0;
+    long startNanos = nanoClock.getAsLong();
+    keys.advance(
+        view,
+        0,
+        key -> {
+          key.at(revision)
+              .flatMap(version -> match(compiled, version))
+              .ifPresent(match -> add(match, response));
+          return !response.getMore()
+              && responseBytes < TARGET_RESPONSE_BYTES
+              && nanoClock.getAsLong() - startNanos < STEP_TIME.toNanos();
+        });
+    // A compaction removes deleted keys, so the step may not have visited any key that reveals it.
+    var unused = view.resolver().checkAvailable(revision);
+    boolean isLast = keys.isDone() || response.getMore();
+    return new Step<>(
+        isLast || response.getMatchesCount() > 0 ? Optional.of(response.build()) : Optional.empty(),
+        isLast);
+  }
+
+  private Optional<SearchMatch> match(SearchPattern compiled, StoredVersion version) {
+    SearchMatch.Builder match =
+        SearchMatch.newBuilder().setKey(version.key()).setModRevision(version.modRevision());
+    if (request.getScope() != Scope.VALUES_ONLY) {
+      match.setKeyMatches(compiled.find(version.key().toStringUtf8()).isPresent());
+    }
+    if (request.getScope() != Scope.KEYS_ONLY) {
+      findInValue(compiled, version).ifPresent(match::setExcerpt);
+    }
+    return match.getKeyMatches() || match.hasExcerpt()
+        ? Optional.of(match.build())
+        : Optional.empty();
+  }
+
+  private Optional<Excerpt> findInValue(SearchPattern compiled, StoredVersion version) {
+    boolean isLarge = version.valueSize() >= LARGE_VALUE_BYTES;
+    if (isLarge) {
+      LARGE_VALUE_PERMITS.acquireUninterruptibly();
+    }
+    try {
+      return compiled.find(formatter.searchableText(version.load()));
+    } finally {
+      if (isLarge) {
+        LARGE_VALUE_PERMITS.release();
+      }
+    }
+  }
+
+  private void add(SearchMatch match, SearchResponse.Builder response) {
+    if (request.getLimit() > 0 && matchCount == request.getLimit()) {
+      response.setMore(true);
+    } else {
+      matchCount++;
+      responseBytes += match.getSerializedSize();
+      response.addMatches(match);
+    }
+  }
+}

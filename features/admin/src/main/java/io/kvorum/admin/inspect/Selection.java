@@ -1,0 +1,183 @@
+package io.kvorum.admin.inspect;
+
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.StoredVersion;
+import io.kvorum.mvcc.VersionChain;
+import io.kvorum.proto.admin.KeySelector;
+import io.kvorum.replica.kv.RequestValidator.ValidationError;
+import io.kvorum.server.pipeline.GrpcErrors;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// The keys and changes that History, Diff, and Rollback work on (spec/admin.md §4.1). Not
+/// thread-safe.
+final class Selection {
+  private static final int MAX_PATTERNS = 256;
+  private static final int MAX_GLOB_BYTES = 1024;
+
+  /// Bounds the comparisons of bytes in one step, apart from its last key.
+  private static final long MAX_STEP_COST = 8 << 20;
+
+  /// Bounds the search for an author among the versions of one key, which cannot be interrupted.
+  private static final int MAX_SEARCHED_VERSIONS = 100_000;
+
+  private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
+
+  private final KeySelector selector;
+  private final List<Glob> globs;
+  private final List<KeyRange> ranges;
+  private final long globBytes;
+  private long stepCost;
+
+  /// The revisions `(after, last]`.
+  record Interval(long after, long last) {}
+
+  /// @throws io.grpc.StatusRuntimeException if the selector is invalid
+  Selection(KeySelector selector) {
+    int count =
+        selector.getKeysCount()
+            + selector.getPrefixesCount()
+            + selector.getGlobsCount()
+            + selector.getNamespacesCount();
+    if (count < 1 || count > MAX_PATTERNS) {
+      throw StoreScan.invalid(
+          "the selector must have 1 to %d keys, prefixes, globs, and namespaces"
+              .formatted(MAX_PATTERNS));
+    }
+    if (selector.getKeysList().contains(ByteString.EMPTY)) {
+      throw GrpcErrors.toStatus(ValidationError.EMPTY_KEY).asRuntimeException();
+    }
+    this.globBytes = selector.getGlobsList().stream().mapToLong(ByteString::size).sum();
+    if (globBytes > MAX_GLOB_BYTES) {
+      throw StoreScan.invalid("the globs have more than %d bytes".formatted(MAX_GLOB_BYTES));
+    }
+    for (int i = 1; i < selector.getRevisionsCount(); i++) {
+      if (selector.getRevisions(i - 1) >= selector.getRevisions(i)) {
+        throw StoreScan.invalid("the selector's revisions are not in ascending order");
+      }
+    }
+    this.selector = selector;
+    this.globs = selector.getGlobsList().stream().map(Glob::new).toList();
+    List<KeyRange> all = new ArrayList<>();
+    selector.getKeysList().forEach(key -> all.add(KeyRange.single(key)));
+    selector.getPrefixesList().forEach(prefix -> all.add(KeyRange.prefix(prefix)));
+    globs.forEach(glob -> all.add(glob.range()));
+    if (selector.getNamespacesCount() > 0) {
+      all.add(KeyRange.prefix(REGISTRY));
+    }
+    this.ranges = outermost(all);
+  }
+
+  /// Two of these ranges are either disjoint or nested, because each is a key or a prefix.
+  private static List<KeyRange> outermost(List<KeyRange> all) {
+    all.sort(Comparator.comparing(KeyRange::start, KEY_ORDER).thenComparing(KeyRange::isSingleKey));
+    List<KeyRange> outermost = new ArrayList<>();
+    for (KeyRange range : all) {
+      if (outermost.isEmpty() || !outermost.getLast().contains(range.start())) {
+        outermost.add(range);
+      }
+    }
+    return List.copyOf(outermost);
+  }
+
+  /// Returns disjoint ranges, in key order, that have all selected keys and possibly others.
+  List<KeyRange> ranges() {
+    return ranges;
+  }
+
+  /// Returns the smallest range that covers the [#ranges].
+  KeyRange span() {
+    return new KeyRange(ranges.getFirst().start(), ranges.getLast().end());
+  }
+
+  boolean onlyDeleted() {
+    return selector.getOnlyDeleted();
+  }
+
+  /// Returns whether a step may match another key. If not, the next call is part of the next step.
+  boolean continuesStep() {
+    boolean continues = stepCost < MAX_STEP_COST;
+    stepCost = continues ? stepCost : 0;
+    return continues;
+  }
+
+  boolean contains(ByteString key) {
+    stepCost += globBytes * key.size();
+    return selector.getKeysList().contains(key)
+        || selector.getPrefixesList().stream().anyMatch(key::startsWith)
+        || globs.stream().anyMatch(glob -> glob.matches(key))
+        || (selector.getNamespacesCount() > 0
+            && namespaceOf(key).filter(selector.getNamespacesList()::contains).isPresent());
+  }
+
+  /// Returns the Kubernetes namespace that a key is, or is in. The resource takes two segments for
+  /// services, and for an API group, which has a dot in its name.
+  private static Optional<String> namespaceOf(ByteString key) {
+    if (!key.startsWith(REGISTRY)) {
+      return Optional.empty();
+    }
+    String[] path = key.substring(REGISTRY.size()).toStringUtf8().split("/", 5);
+    if (path.length == 2 && path[0].equals("namespaces")) {
+      return Optional.of(path[1]);
+    }
+    int resourceSegments = path[0].equals("services") || path[0].contains(".") ? 2 : 1;
+    return path.length == resourceSegments + 2
+        ? Optional.of(path[resourceSegments])
+        : Optional.empty();
+  }
+
+  boolean contains(StoredVersion change) {
+    return contains(change.key()) && !(onlyDeleted() && change.isLive()) && isSelected(change);
+  }
+
+  /// Returns the part of `interval` in which a key's selected changes were made, if the key is
+  /// selected. With an author or revisions, that is the last run of consecutive selected changes.
+  Optional<Interval> changesOf(VersionChain key, Interval interval) {
+    if (!contains(key.key())) {
+      return Optional.empty();
+    }
+    Optional<Interval> changes =
+        selector.getAuthor().isEmpty() && selector.getRevisionsCount() == 0
+            ? Optional.of(interval)
+            : lastRun(key, interval);
+    return changes.filter(run -> !onlyDeleted() || key.at(run.last()).isEmpty());
+  }
+
+  private Optional<Interval> lastRun(VersionChain key, Interval interval) {
+    Optional<Interval> run = Optional.empty();
+    int versions = 0;
+    for (Optional<StoredVersion> change = key.lastChangeAt(interval.last());
+        change.isPresent() && change.get().modRevision() > interval.after();
+        change = change.get().previous()) {
+      if (++versions > MAX_SEARCHED_VERSIONS) {
+        throw Status.FAILED_PRECONDITION
+            .withDescription(
+                "kvorum: a key has too many changes to search for the author; select fewer keys or revisions")
+            .asRuntimeException();
+      }
+      long revision = change.get().modRevision();
+      if (isSelected(change.get())) {
+        run = Optional.of(new Interval(revision - 1, run.map(Interval::last).orElse(revision)));
+      } else if (run.isPresent()) {
+        break;
+      }
+    }
+    return run;
+  }
+
+  private boolean isSelected(StoredVersion change) {
+    if (selector.getRevisionsCount() > 0
+        && Collections.binarySearch(selector.getRevisionsList(), change.modRevision()) < 0) {
+      return false;
+    }
+    return selector.getAuthor().isEmpty()
+        || change.origin().filter(origin -> origin.user().equals(selector.getAuthor())).isPresent();
+  }
+}

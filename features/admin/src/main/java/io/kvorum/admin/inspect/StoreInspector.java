@@ -1,0 +1,232 @@
+package io.kvorum.admin.inspect;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.rocks.InsufficientSpaceException;
+import io.kvorum.proto.admin.DiffRequest;
+import io.kvorum.proto.admin.DiffResponse;
+import io.kvorum.proto.admin.HistoryRequest;
+import io.kvorum.proto.admin.HistoryResponse;
+import io.kvorum.proto.admin.HistoryUsageRequest;
+import io.kvorum.proto.admin.HistoryUsageResponse;
+import io.kvorum.proto.admin.LeasesRequest;
+import io.kvorum.proto.admin.LeasesResponse;
+import io.kvorum.proto.admin.ListRequest;
+import io.kvorum.proto.admin.ListResponse;
+import io.kvorum.proto.admin.LocksRequest;
+import io.kvorum.proto.admin.LocksResponse;
+import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.PurgeResponse;
+import io.kvorum.proto.admin.RevisionsRequest;
+import io.kvorum.proto.admin.RevisionsResponse;
+import io.kvorum.proto.admin.RollbackRequest;
+import io.kvorum.proto.admin.RollbackResponse;
+import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.proto.admin.SearchResponse;
+import io.kvorum.proto.admin.ShowRequest;
+import io.kvorum.proto.admin.ShowResponse;
+import io.kvorum.proto.admin.StoreUsage;
+import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.pipeline.GrpcErrors;
+import io.kvorum.server.pipeline.Reply;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.pipeline.UnexpectedFailures;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// Validates the admin calls that work on keys, and starts a [StoreScan] for each. Its methods must
+/// be called from the call's handler.
+public final class StoreInspector {
+  private static final int MAX_SELECTORS = 256;
+
+  private final ServiceContext context;
+  private final InstantSource clock;
+  private final BooleanSupplier hasClockDrift;
+  private final long startMillis;
+  private final RequestSizes sizes;
+  private final int maxTxnOperations;
+
+  /// @param sizes limits the transactions of a rollback, as does `maxTxnOperations`
+  public StoreInspector(
+      ServiceContext context,
+      InstantSource clock,
+      BooleanSupplier hasClockDrift,
+      RequestSizes sizes,
+      int maxTxnOperations) {
+    this.context = context;
+    this.clock = clock;
+    this.hasClockDrift = hasClockDrift;
+    this.startMillis = clock.millis();
+    this.sizes = sizes;
+    this.maxTxnOperations = maxTxnOperations;
+  }
+
+  /// Reads no keys, and so is not a scan.
+  public void revisions(RevisionsRequest request, StreamObserver<RevisionsResponse> observer) {
+    Reply<RevisionsResponse> reply = Reply.to(observer);
+    if (request.getSelectorsCount() > MAX_SELECTORS) {
+      reply.fail(
+          Status.INVALID_ARGUMENT.withDescription(
+              "kvorum: there are more than " + MAX_SELECTORS + " selectors"));
+      return;
+    }
+    context
+        .reads()
+        .runLinearizable(
+            reply,
+            () -> {
+              try {
+                context.pools().bulkReads().execute(() -> resolve(request, reply));
+              } catch (RejectedExecutionException e) {
+                reply.fail(GrpcErrors.STOPPED);
+              }
+            });
+  }
+
+  private void resolve(RevisionsRequest request, Reply<RevisionsResponse> reply) {
+    if (reply.isCancelled()) {
+      return;
+    }
+    RevisionsResponse.Builder response = RevisionsResponse.newBuilder();
+    try (ReadTxn txn = context.access().pinUnchecked()) {
+      RevisionResolver resolver = resolver(txn);
+      response
+          .setHeader(context.headers().at(txn.currentRevision()))
+          .setOldest(resolver.time(resolver.oldest()))
+          .setCompactRevision(Math.max(0, txn.compactedRevision()))
+          .setCurrent(resolver.time(txn.currentRevision()));
+      request
+          .getSelectorsList()
+          .forEach(selector -> response.addRevisions(resolver.time(resolver.resolve(selector))));
+    } catch (StatusRuntimeException e) {
+      reply.fail(e.getStatus());
+      return;
+    } catch (RuntimeException e) {
+      reply.fail(UnexpectedFailures.toStatus(e));
+      return;
+    }
+    reply.send(response.build());
+  }
+
+  public void show(ShowRequest request, StreamObserver<ShowResponse> observer) {
+    start(() -> new ShowScan(request), observer);
+  }
+
+  public void list(ListRequest request, StreamObserver<ListResponse> observer) {
+    start(() -> new ListScan(request, this::storeUsage), observer);
+  }
+
+  /// Returns empty unless the caller has the root role, because the sizes cover all keys.
+  private Optional<StoreUsage> storeUsage(ReadTxn txn) {
+    if (context.access().authorize(txn, RequiredAccess.ROOT).isPresent()) {
+      return Optional.empty();
+    }
+    StoreUsage.Builder usage =
+        StoreUsage.newBuilder()
+            .setLiveBytes(txn.sizeBytes() - txn.historyBytes())
+            .setHistoryBytes(txn.historyBytes())
+            .setUndoWindowBytes(context.store().undoWindow().bytes())
+            .setQuotaBytes(Math.max(0, context.quota().quotaBytes()));
+    context.quota().timeUntilFull().ifPresent(time -> usage.setSecondsUntilQuota(time.toSeconds()));
+    return Optional.of(usage.build());
+  }
+
+  public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
+    start(() -> new SearchScan(request, context.nanoClock()), observer);
+  }
+
+  public void leases(LeasesRequest request, StreamObserver<LeasesResponse> observer) {
+    start(() -> new LeaseScan(request), observer);
+  }
+
+  public void locks(LocksRequest request, StreamObserver<LocksResponse> observer) {
+    start(() -> new LockScan(request), observer);
+  }
+
+  public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
+    start(() -> new HistoryScan(request), observer);
+  }
+
+  public void diff(DiffRequest request, StreamObserver<DiffResponse> observer) {
+    start(() -> new DiffScan(request), observer);
+  }
+
+  public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
+    RollbackQueue queue = new RollbackQueue(maxTxnOperations, sizes.requestBytes());
+    start(() -> new RollbackScan(request, context, queue), observer);
+  }
+
+  public void historyUsage(
+      HistoryUsageRequest request, StreamObserver<HistoryUsageResponse> observer) {
+    start(() -> new HistoryUsageScan(request), observer);
+  }
+
+  /// Goes through the log, and so is not a scan.
+  public void purge(PurgeRequest request, StreamObserver<PurgeResponse> observer) {
+    Reply<PurgeResponse> reply = Reply.to(observer);
+    if (request.getRevision() < 1) {
+      reply.fail(StoreScan.invalid("the revision is not positive").getStatus());
+      return;
+    }
+    // A copy has no unknown fields, which would enter the log.
+    var known = PurgeRequest.newBuilder().setRevision(request.getRevision());
+    context
+        .writes()
+        .proposeAndHandle(
+            LogCommand.newBuilder().setPurge(known),
+            reply,
+            (applied, header) -> {
+              PurgeResponse response = PurgeResponse.newBuilder().setHeader(header).build();
+              if (request.getErase()) {
+                erase(response, reply);
+              } else {
+                reply.send(response);
+              }
+            });
+  }
+
+  /// Defragment would not do: it responds at once, and joins a rewrite that may be too far along.
+  private void erase(PurgeResponse response, Reply<PurgeResponse> reply) {
+    Runnable rewrite =
+        () -> {
+          try {
+            context.store().defragment();
+            reply.send(response);
+          } catch (InsufficientSpaceException e) {
+            reply.fail(Status.RESOURCE_EXHAUSTED.withDescription("kvorum: " + e.getMessage()));
+          } catch (RuntimeException e) {
+            reply.fail(UnexpectedFailures.toStatus(e));
+          }
+        };
+    try {
+      context.pools().background().execute(rewrite);
+    } catch (RejectedExecutionException e) {
+      reply.fail(GrpcErrors.STOPPED);
+    }
+  }
+
+  private <T> void start(Supplier<StoreScan<T>> factory, StreamObserver<T> observer) {
+    try {
+      start(factory.get(), observer);
+    } catch (StatusRuntimeException e) {
+      observer.onError(e);
+    }
+  }
+
+  <T> void start(StoreScan<T> scan, StreamObserver<T> observer) {
+    var call = (ServerCallStreamObserver<T>) observer;
+    new ScanStream<>(context, this::resolver, scan, call, sizes.requestBytes()).start();
+  }
+
+  private RevisionResolver resolver(ReadTxn txn) {
+    return new RevisionResolver(txn, startMillis, clock.millis(), hasClockDrift.getAsBoolean());
+  }
+}

@@ -1,0 +1,92 @@
+package io.kvorum.admin.inspect;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.rocks.KeyUsage;
+import io.kvorum.proto.etcd.ResponseHeader;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// A long read, divided into steps that each take a few milliseconds. It keeps only its position
+/// between steps, which run one at a time, but not on the same thread.
+///
+/// @param <T> the response type
+interface StoreScan<T> {
+  /// A step ends once its response reaches this size.
+  int TARGET_RESPONSE_BYTES = 256 << 10;
+
+  /// The keys that the scan covers. Never empty.
+  KeyRange range();
+
+  /// The memory to reserve for a response, whose last item can exceed the target size.
+  default long maxResponseBytes() {
+    return 2L * TARGET_RESPONSE_BYTES;
+  }
+
+  /// The heap that the scan currently keeps between steps. Its peak is charged to the client. It
+  /// must include every stored key that the scan holds, because one can be as large as a request.
+  default long retainedBytes() {
+    return 0;
+  }
+
+  /// Runs the next step.
+  ///
+  /// @throws io.grpc.StatusRuntimeException to fail the call
+  /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if the revision is not available
+  Step<T> next(View view);
+
+  /// Finishes a step on the call's event loop, after its state has been released. A scan that
+  /// writes overrides this to wait for the outcome. Must invoke exactly one of the callbacks, on
+  /// that loop.
+  default void commit(Step<T> step, Consumer<Step<T>> onSuccess, Consumer<Status> onFailure) {
+    onSuccess.accept(step);
+  }
+
+  /// Validates the `limit` field of a request.
+  static void checkLimit(long limit) {
+    if (limit < 0) {
+      throw invalid("the limit is negative");
+    }
+  }
+
+  /// Returns the error for an invalid request.
+  static StatusRuntimeException invalid(String problem) {
+    return Status.INVALID_ARGUMENT.withDescription("kvorum: " + problem).asRuntimeException();
+  }
+
+  /// The state that one step reads. It is valid only during that step.
+  ///
+  /// @param readable the parts of the scan's range that the caller may currently read, in key order
+  record View(
+      ReadTxn txn, List<KeyRange> readable, ResponseHeader header, RevisionResolver resolver) {
+    boolean isReadable(ByteString key) {
+      return readable.stream().anyMatch(part -> part.contains(key));
+    }
+
+    /// Returns a view in which only the keys of these ranges are readable.
+    ///
+    /// @param ranges disjoint, and in key order
+    View restrictedTo(List<KeyRange> ranges) {
+      List<KeyRange> parts =
+          ranges.stream()
+              .flatMap(range -> readable.stream().map(range::intersect))
+              .filter(part -> !part.isEmpty())
+              .toList();
+      return new View(txn, parts, header, resolver);
+    }
+
+    /// Returns the number and size of the readable keys at the current revision.
+    KeyUsage readableUsage() {
+      return readable.stream().map(txn::usage).reduce(KeyUsage.ZERO, KeyUsage::plus);
+    }
+  }
+
+  /// The result of a step.
+  ///
+  /// @param response empty if the step found nothing to send
+  record Step<T>(Optional<T> response, boolean isLast) {}
+}

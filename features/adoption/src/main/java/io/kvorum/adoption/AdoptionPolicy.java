@@ -1,0 +1,268 @@
+package io.kvorum.adoption;
+
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.proto.peer.AdoptionDecision;
+import io.kvorum.replica.proto.peer.AdoptionReport;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Decides the next step of a member that has started on etcd's files. A pure function.
+///
+/// ```
+/// source    report --> convert --> compare --> (others have disabled etcd) --> disable, install
+/// others    report --> convert --> compare --> disable etcd --> (source has decided) --> install
+/// ```
+///
+/// The source is the voter with the most up-to-date log. A report can become outdated, because etcd
+/// can be started again, but not once its member has disabled it. The source decides only on such
+/// reports, so there is at most one decision, and its log has every committed entry.
+final class AdoptionPolicy {
+  private static final Comparator<AdoptionReport> BY_APPLIED_INDEX =
+      Comparator.comparingLong(AdoptionReport::getAppliedIndex)
+          .thenComparing(report -> new MemberId(report.getMemberId()));
+  private static final Comparator<AdoptionReport> BY_LOG =
+      Comparator.comparing(AdoptionPolicy::lastEntry).thenComparing(BY_APPLIED_INDEX);
+
+  private static final String RESTART_ETCD = "start etcd again on all members";
+
+  /// What responds at a peer URL.
+  sealed interface Peer {
+    record Waiting(AdoptionReport report) implements Peer {}
+
+    record Decided(AdoptionDecision decision) implements Peer {}
+
+    record Etcd() implements Peer {}
+
+    /// A Kvorum member that did not start on etcd's files.
+    record Unrelated() implements Peer {}
+  }
+
+  sealed interface Step {
+    /// The reason says what is missing, and what an operator can do about it.
+    record Wait(String reason) implements Step {}
+
+    /// The revisions are those of all voters, at which their keys are compared.
+    record Convert(Membership membership, Set<Long> revisions) implements Step {}
+
+    record DisableEtcd() implements Step {}
+
+    record Install(AdoptionDecision decision) implements Step {}
+  }
+
+  private AdoptionPolicy() {}
+
+  /// @param peers by URL, without those that did not respond
+  static Step decide(AdoptionReport self, SortedMap<String, Peer> peers) {
+    SortedMap<Long, AdoptionReport> reports = new TreeMap<>();
+    for (Peer peer : peers.values()) {
+      if (peer instanceof Peer.Decided(var decision)
+          && decision.getSource().getClusterId() == self.getClusterId()) {
+        return follow(self, decision);
+      }
+      if (peer instanceof Peer.Waiting(var report)
+          && report.getClusterId() == self.getClusterId()) {
+        reports.put(report.getMemberId(), report);
+      }
+    }
+    reports.put(self.getMemberId(), self);
+
+    AdoptionReport latest = Collections.max(reports.values(), BY_APPLIED_INDEX);
+    Membership membership = latest.getMembership();
+    if (find(membership, self.getMemberId()).isEmpty()) {
+      return notAMember();
+    }
+    List<String> obstacles = new ArrayList<>();
+    List<AdoptionReport> voters = new ArrayList<>();
+    for (Member member : membership.getMembersList()) {
+      AdoptionReport report = reports.get(member.getId());
+      if (report == null) {
+        describeAbsence(member, peers).ifPresent(obstacles::add);
+      } else if (!member.getLearner()) {
+        voters.add(report);
+      }
+    }
+    if (!obstacles.isEmpty() || voters.isEmpty()) {
+      obstacles.add(
+          "start Kvorum on every member's etcd directory, or, unless another member has completed or forced its switch, start etcd here again");
+      return new Step.Wait(String.join("; ", obstacles));
+    }
+
+    AdoptionReport source = Collections.max(voters, BY_LOG);
+    if (source.getMembershipChangeIndex() > latest.getAppliedIndex()) {
+      return new Step.Wait(
+          "etcd was stopped during a membership change; " + RESTART_ETCD + ", and let it finish");
+    }
+    if (haveDiverged(voters, source)) {
+      return new Step.Wait(
+          "the revisions of etcd's members contradict each other; "
+              + RESTART_ETCD
+              + ", compare them with 'etcdctl endpoint hashkv', and replace the one that differs");
+    }
+    Optional<Step> comparison = compareKeys(self, membership, voters);
+    if (comparison.isPresent()) {
+      return comparison.get();
+    }
+    return source.getMemberId() == self.getMemberId()
+        ? lead(self, membership, voters, reports)
+        : awaitSource(self, source, membership);
+  }
+
+  /// Adopts this member's own log, whatever the others have.
+  static AdoptionDecision decideAlone(AdoptionReport self) {
+    return decision(self, self.getMembership(), List.of(self));
+  }
+
+  /// A learner is waited for only while it runs etcd, which would go on serving stale reads.
+  private static Optional<String> describeAbsence(Member member, Map<String, Peer> peers) {
+    Optional<Peer> peer =
+        member.getPeerUrlsList().stream().map(peers::get).filter(Objects::nonNull).findFirst();
+    if (peer.orElse(null) instanceof Peer.Etcd) {
+      return Optional.of(describe(member) + " is still running etcd");
+    }
+    if (member.getLearner()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        describe(member)
+            + (peer.isEmpty() ? " does not respond" : " runs Kvorum on another data directory"));
+  }
+
+  /// The revision is a function of the applied index, and never decreases.
+  private static boolean haveDiverged(Collection<AdoptionReport> voters, AdoptionReport source) {
+    List<AdoptionReport> states = new ArrayList<>(voters);
+    if (source.getConvertedRevision() > 0) {
+      states.add(
+          source.toBuilder()
+              .setAppliedIndex(source.getLastIndex())
+              .setRevision(source.getConvertedRevision())
+              .build());
+    }
+    for (AdoptionReport first : states) {
+      for (AdoptionReport second : states) {
+        if (first.getAppliedIndex() <= second.getAppliedIndex()
+            && first.getRevision() > second.getRevision()) {
+          return true;
+        }
+      }
+    }
+    return states.stream().anyMatch(state -> state.getAppliedIndex() > source.getLastIndex());
+  }
+
+  /// Returns the next step, or empty if the voters agree at every revision that two of them have.
+  private static Optional<Step> compareKeys(
+      AdoptionReport self, Membership membership, List<AdoptionReport> voters) {
+    Set<Long> revisions = new TreeSet<>(voters.stream().map(AdoptionReport::getRevision).toList());
+    List<AdoptionReport> pending =
+        voters.stream()
+            .filter(voter -> !voter.getKeyHashesMap().keySet().containsAll(revisions))
+            .toList();
+    if (!pending.isEmpty()) {
+      return Optional.of(
+          pending.contains(self)
+              ? new Step.Convert(membership, revisions)
+              : new Step.Wait(
+                  describe(membership, pending.getFirst()) + " is converting its data"));
+    }
+    for (long revision : revisions) {
+      Map<Long, List<String>> byHash = new TreeMap<>();
+      for (AdoptionReport voter : voters) {
+        byHash
+            .computeIfAbsent(voter.getKeyHashesOrThrow(revision), hash -> new ArrayList<>())
+            .add(describe(membership, voter));
+      }
+      byHash.remove(0L);
+      if (byHash.size() > 1) {
+        return Optional.of(
+            new Step.Wait(
+                "at revision %d, the keys of these groups contradict each other: %s; %s, and replace the one that differs"
+                    .formatted(revision, byHash.values(), RESTART_ETCD)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Step lead(
+      AdoptionReport self,
+      Membership membership,
+      List<AdoptionReport> voters,
+      Map<Long, AdoptionReport> reports) {
+    for (Member member : membership.getMembersList()) {
+      AdoptionReport report = reports.get(member.getId());
+      if (member.getId() != self.getMemberId() && report != null && !report.getEtcdDisabled()) {
+        return new Step.Wait(describe(member) + " has yet to rename etcd's files");
+      }
+    }
+    return new Step.Install(decision(self, membership, voters));
+  }
+
+  private static AdoptionDecision decision(
+      AdoptionReport source, Membership membership, List<AdoptionReport> voters) {
+    AdoptionDecision.Builder decision =
+        AdoptionDecision.newBuilder()
+            .setSource(source.toBuilder().clearMembership())
+            .setMembership(membership);
+    voters.forEach(voter -> decision.addVoters(voter.toBuilder().clearMembership()));
+    return decision.build();
+  }
+
+  private static Step awaitSource(
+      AdoptionReport self, AdoptionReport source, Membership membership) {
+    return self.getEtcdDisabled()
+        ? new Step.Wait(describe(membership, source) + " is waiting for the others")
+        : new Step.DisableEtcd();
+  }
+
+  private static Step follow(AdoptionReport self, AdoptionDecision decision) {
+    Optional<Member> member = find(decision.getMembership(), self.getMemberId());
+    if (member.isEmpty()) {
+      return notAMember();
+    }
+    boolean isCovered =
+        member.get().getLearner()
+            ? self.getAppliedIndex() <= decision.getSource().getLastIndex()
+            : decision.getVotersList().stream()
+                .anyMatch(
+                    voter ->
+                        voter.getMemberId() == self.getMemberId()
+                            && lastEntry(voter).equals(lastEntry(self)));
+    if (!isCovered || decision.getSource().getMemberId() == self.getMemberId()) {
+      return new Step.Wait(
+          "another member has already switched, and this directory has since been used by etcd or"
+              + " rolled back; either side can have writes that the other lacks, so copy all directories, keep the side that clients have used last, and replace the other members; if Kvorum has never served, revert those instead");
+    }
+    return new Step.Install(decision);
+  }
+
+  private static Step notAMember() {
+    return new Step.Wait("the cluster does not list this member; move its data directory away");
+  }
+
+  private static Optional<Member> find(Membership membership, long id) {
+    return membership.getMembersList().stream().filter(member -> member.getId() == id).findFirst();
+  }
+
+  private static EntryId lastEntry(AdoptionReport report) {
+    return new EntryId(report.getLastTerm(), report.getLastIndex());
+  }
+
+  private static String describe(Member member) {
+    return "member %x at %s".formatted(member.getId(), String.join(",", member.getPeerUrlsList()));
+  }
+
+  private static String describe(Membership membership, AdoptionReport voter) {
+    return describe(find(membership, voter.getMemberId()).orElseThrow());
+  }
+}

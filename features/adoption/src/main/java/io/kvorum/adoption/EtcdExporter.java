@@ -1,0 +1,57 @@
+package io.kvorum.adoption;
+
+import io.kvorum.adoption.proto.EtcdRoles;
+import io.kvorum.adoption.proto.WalState;
+import io.kvorum.backup.EtcdDatabase;
+import io.kvorum.common.FileOperations;
+import io.kvorum.raft.EntryId;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.proto.peer.RevertRecord;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.replica.proto.storage.Membership;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.UUID;
+
+/// Writes the files of an etcd member that has just installed a backup as a snapshot.
+final class EtcdExporter {
+  /// The number of records in the WAL, until etcd appends to it.
+  static final int WAL_RECORDS = 5;
+
+  private EtcdExporter() {}
+
+  /// Durably writes the files, of which the WAL is the last. There must be no WAL yet.
+  static void export(EtcdDatabase backup, RevertRecord member, EtcdDirectory files)
+      throws IOException {
+    EntryId last = backup.appliedEntry();
+    Membership membership = backup.membership();
+    EtcdRoles.Builder roles = EtcdRoles.newBuilder();
+    for (Member each : membership.getMembersList()) {
+      if (each.getLearner()) {
+        roles.addLearners(each.getId());
+      } else {
+        roles.addVoters(each.getId());
+      }
+    }
+
+    Path snap = files.snap();
+    files.clearSnap();
+    EtcdDirectory.createDirectory(snap);
+    backup.copyWithoutVersion(snap.resolve("db.part"));
+    FileOperations.rename(snap.resolve("db.part"), snap.resolve("db"));
+    new V2Snapshot(snap, last).write(membership, roles.build());
+
+    WalEncoder wal = new WalEncoder(new MemberId(member.getMemberId()), clusterId(member, last));
+    wal.addSnapshot(last, roles.build());
+    wal.addState(WalState.newBuilder().setTerm(last.term()).setCommitIndex(last.index()));
+    EtcdDirectory.write(files.wal().resolve(EtcdWal.FIRST_FILE), wal.bytes());
+  }
+
+  /// Derives the ID from the backup, so that members with different backups reject each other.
+  private static long clusterId(RevertRecord member, EntryId last) {
+    ByteBuffer input = ByteBuffer.allocate(3 * Long.BYTES);
+    input.putLong(member.getClusterId()).putLong(last.term()).putLong(last.index());
+    return UUID.nameUUIDFromBytes(input.array()).getMostSignificantBits();
+  }
+}

@@ -1,0 +1,125 @@
+package io.kvorum.archive;
+
+import io.kvorum.common.DiskBudget;
+import io.kvorum.replica.proto.command.MemberAttributes;
+import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.server.feature.MemberContext;
+import io.kvorum.server.feature.MemberExtension;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Runs a member's [Archiver]. A member without an archive only reports whether its peers have one.
+final class ArchiveExtension implements MemberExtension {
+  private static final Logger log = LoggerFactory.getLogger(ArchiveExtension.class);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(100);
+  private static final long FLUSH_SECONDS = 5;
+
+  private final MemberContext member;
+  private final Optional<Archiver.Config> config;
+  private final InstantSource clock = InstantSource.system();
+  private volatile Optional<Archiver> archiver = Optional.empty();
+
+  ArchiveExtension(MemberContext member, Optional<Archiver.Config> config) {
+    this.member = member;
+    this.config = config;
+  }
+
+  @Override
+  public void addAttributes(MemberAttributes.Builder attributes) {
+    config.ifPresent(
+        it -> attributes.setArchive(it.store().toString()).setArchiveKeyId(it.keyId()));
+  }
+
+  @Override
+  public long reservedDiskBytes(long storeBytes) {
+    return config.isPresent() ? DiskBudget.backupBytes(storeBytes) : 0;
+  }
+
+  @Override
+  public void start() {
+    ArchiveMetrics.registerSettings(member.meters(), () -> settings().findMismatch().isPresent());
+    config.ifPresent(this::startArchiver);
+  }
+
+  private void startArchiver(Archiver.Config archive) {
+    MemberContext.ReplicatedLog replica = member.log();
+    var sources =
+        new Archiver.Sources(
+            member.storage().store(),
+            member.backups(),
+            member.storage().self(),
+            replica.clusterState().incarnation(),
+            replica::history,
+            this::settings,
+            () ->
+                (replica.isLeader() || !archive.isShared())
+                    && !replica.clusterState().isCopying()
+                    && settings().isKnown(),
+            replica::hasLeader,
+            replica.reads()::whenReady,
+            member.storage().tempDirectory(),
+            member.pipeline().pools().backups(),
+            clock,
+            member.pipeline().nanoClock());
+    var started = new Archiver(archive.forMember(member.config().identity().name()), sources);
+    ArchiveMetrics.register(member.meters(), started);
+    member.schedule(TICK_INTERVAL, started::tick);
+    archiver = Optional.of(started);
+  }
+
+  private ArchiveSettings settings() {
+    return new ArchiveSettings(member.log().clusterState().membership());
+  }
+
+  @Override
+  public void addHealth(HealthReport.Builder report) {
+    HealthReport.Backups.Builder backups = report.getBackupsBuilder();
+    config.ifPresent(
+        it ->
+            backups
+                .setBaseIntervalMillis(it.baseInterval().toMillis())
+                .setIntervalMillis(it.interval().toMillis()));
+    settings().findMismatch().ifPresent(backups::setSettingsMismatch);
+    archiver.ifPresent(it -> describe(it, backups));
+  }
+
+  private void describe(Archiver archiver, HealthReport.Backups.Builder backups) {
+    backups.setError(archiver.error()).setGap(archiver.recentGap().orElse(""));
+    String copy =
+        archiver.config().store().directory().map(it -> it.getFileName() + "/").orElse("");
+    Optional<Archiver.Status> status = archiver.status();
+    status.ifPresent(
+        it ->
+            backups
+                .setArchiveAgeMillis(it.ageMillis())
+                .setRestorable(it.isRestorable())
+                .setArchivedRevision(it.revision())
+                .setTimeline(copy + it.timeline()));
+    status
+        .flatMap(Archiver.Status::latestBase)
+        .ifPresent(
+            base -> backups.setBaseAgeMillis(Math.max(0, clock.millis() - base.timeMillis())));
+  }
+
+  /// Archives the last writes.
+  @Override
+  public void flush() {
+    if (!member.log().clusterState().isCopying()) {
+      archiver.ifPresent(ArchiveExtension::awaitStop);
+    }
+  }
+
+  private static void awaitStop(Archiver archiver) {
+    if (!archiver
+        .stop()
+        .thenApply(done -> true)
+        .completeOnTimeout(false, FLUSH_SECONDS, TimeUnit.SECONDS)
+        .join()) {
+      log.atWarn().log("the archive does not respond, and may lack the last writes");
+    }
+  }
+}

@@ -1,0 +1,135 @@
+package io.kvorum.archive;
+
+import static io.kvorum.server.member.config.SettingType.BOOL;
+import static io.kvorum.server.member.config.SettingType.COUNT;
+import static io.kvorum.server.member.config.SettingType.DURATION;
+import static io.kvorum.server.member.config.SettingType.LIST;
+import static io.kvorum.server.member.config.SettingType.TEXT;
+
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.server.feature.Feature;
+import io.kvorum.server.feature.MemberContext;
+import io.kvorum.server.feature.MemberExtension;
+import io.kvorum.server.feature.ServerExtension;
+import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.member.bootstrap.BootstrapGuard;
+import io.kvorum.server.member.config.ConfigException;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.config.Settings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Backs a cluster up continuously.
+///
+/// @param provider determines the kinds of `--archive` that are supported
+public record ArchiveFeature(ArchiveProvider provider) implements Feature {
+  // By mistake, the URL can contain credentials, and a recipient can be a private key.
+  private static final Setting<String> ARCHIVE =
+      Settings.forFeature(
+          "archive",
+          TEXT.secret(),
+          "",
+          "Directory or `s3://bucket/prefix` to back up to continuously.");
+  private static final Setting<List<String>> ARCHIVE_RECIPIENTS =
+      Settings.forFeature(
+          "archive-recipients", LIST.secret(), "", "Public age keys to encrypt the archive to.");
+  private static final Setting<Duration> ARCHIVE_INTERVAL =
+      Settings.forFeature(
+          "archive-interval",
+          DURATION.nonNegative(),
+          "1s",
+          "Interval between uploads of changes. 0 archives only base backups.");
+  private static final Setting<Duration> ARCHIVE_BASE_INTERVAL =
+      Settings.forFeature(
+          "archive-base-interval", DURATION.positive(), "1h0m0s", "Interval between base backups.");
+  private static final Setting<Integer> ARCHIVE_KEEP =
+      Settings.forFeature(
+          "archive-keep",
+          COUNT.positive(),
+          "24",
+          "Number of base backups to retain, with the changes since the oldest.");
+  private static final Setting<Duration> ARCHIVE_MIN_AGE =
+      Settings.forFeature(
+          "archive-min-age",
+          DURATION.nonNegative(),
+          "6h0m0s",
+          "Time for which a base backup must have existed before the objects that precede it are deleted.");
+  private static final Setting<Boolean> FORCE_BOOTSTRAP =
+      Settings.forFeature(
+          "force-bootstrap",
+          BOOL,
+          "false",
+          "Let an empty data directory form a cluster although `--archive` has backups.");
+
+  @Override
+  public List<Setting<?>> settings() {
+    return List.of(
+        ARCHIVE,
+        ARCHIVE_RECIPIENTS,
+        ARCHIVE_INTERVAL,
+        ARCHIVE_BASE_INTERVAL,
+        ARCHIVE_KEEP,
+        ARCHIVE_MIN_AGE,
+        FORCE_BOOTSTRAP);
+  }
+
+  @Override
+  public List<DiagnosticCheck> diagnosticChecks() {
+    return List.of(BackupCheck::diagnose);
+  }
+
+  @Override
+  public ServerExtension configure(SettingValues settings) {
+    Optional<Archiver.Config> archive =
+        settings.get(ARCHIVE).isEmpty() ? Optional.empty() : Optional.of(resolve(settings));
+    boolean guardsBootstrap = archive.isPresent() && !settings.get(FORCE_BOOTSTRAP);
+    return new ServerExtension() {
+      @Override
+      public List<BootstrapGuard.Probe> bootstrapProbes() {
+        return guardsBootstrap
+            ? List.of(() -> findBackups(archive.orElseThrow().store()))
+            : List.of();
+      }
+
+      @Override
+      public MemberExtension attach(MemberContext member) {
+        return new ArchiveExtension(member, archive);
+      }
+    };
+  }
+
+  private Archiver.Config resolve(SettingValues settings) {
+    try {
+      return new Archiver.Config(
+          provider.open(settings.get(ARCHIVE)),
+          provider.compression(),
+          Optional.of(settings.get(ARCHIVE_RECIPIENTS))
+              .filter(keys -> !keys.isEmpty())
+              .map(provider::encryptTo),
+          settings.get(ARCHIVE_INTERVAL),
+          settings.get(ARCHIVE_BASE_INTERVAL),
+          settings.get(ARCHIVE_KEEP),
+          settings.get(ARCHIVE_MIN_AGE));
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException("invalid --archive or --archive-recipients: " + e.getMessage());
+    }
+  }
+
+  private static Optional<BootstrapGuard.Evidence> findBackups(ObjectStore store)
+      throws IOException {
+    String override = "start once with --force-bootstrap";
+    try {
+      return Timeline.anyExists(store)
+          ? Optional.of(new BootstrapGuard.Evidence("the backups in " + store, override))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new IOException(
+          "the archive cannot tell whether the cluster has been formed before: %s; to form an empty cluster regardless, %s"
+              .formatted(ErrorMessages.of(e), override),
+          e);
+    }
+  }
+}

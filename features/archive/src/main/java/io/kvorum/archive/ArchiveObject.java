@@ -1,0 +1,201 @@
+package io.kvorum.archive;
+
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// A base or a segment, as its name describes it (spec/archive.md §1). Names sort by revision.
+public sealed interface ArchiveObject {
+  String COMPRESSED_SUFFIX = ".zst";
+
+  /// Returns the name within the timeline.
+  String name();
+
+  /// Returns the revision at the end of the object.
+  long revision();
+
+  /// Returns milliseconds since the Unix epoch, or 0 if that is unknown.
+  long timeMillis();
+
+  LogPosition position();
+
+  Content content();
+
+  /// The stored bytes.
+  ///
+  /// @param checksum their SHA-256, in hexadecimal
+  /// @param keyId the [Encryption#keyId], or empty if they are not encrypted
+  /// @param rawBytes the size before compression and encryption
+  record Content(String checksum, boolean isCompressed, String keyId, long bytes, long rawBytes) {
+    /// The end of every name, from the position on.
+    private static final String PATTERN =
+        "-t(?<term>\\d{1,18})\\.(?<start>\\d{1,18})\\.(?<crc>[0-9a-f]{8})-i(?<index>\\d{1,18})"
+            + "-(?<raw>\\d{1,15})-(?<bytes>\\d{1,15})-(?<checksum>[0-9a-f]{64})"
+            + "\\.(?:db|pb(?<zst>\\.zst)?)(?:\\.(?<key>[0-9a-f]{8})\\.age)?";
+
+    public boolean isEncrypted() {
+      return !keyId.isEmpty();
+    }
+
+    private String toSuffix(String extension) {
+      return rawBytes
+          + "-"
+          + bytes
+          + "-"
+          + checksum
+          + extension
+          + (isCompressed ? COMPRESSED_SUFFIX : "")
+          + (isEncrypted() ? "." + keyId + ".age" : "");
+    }
+
+    private static Content of(Matcher name) {
+      return new Content(
+          name.group("checksum"),
+          name.group("zst") != null,
+          Objects.toString(name.group("key"), ""),
+          number(name, "bytes"),
+          number(name, "raw"));
+    }
+  }
+
+  /// A backup.
+  ///
+  /// @param timeMillis when it was taken
+  /// @param host the name and address of the machine that took it
+  record Base(
+      long revision,
+      long timeMillis,
+      long memberId,
+      String host,
+      LogPosition position,
+      Content content)
+      implements ArchiveObject {
+    static final String DIRECTORY = "bases/";
+    private static final Pattern NAME =
+        Pattern.compile(
+            DIRECTORY
+                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<member>[0-9a-f]{1,16})-(?<host>[\\w.-]+)"
+                + Content.PATTERN);
+
+    @Override
+    public String name() {
+      return String.format(
+          Locale.ROOT,
+          "%s%019d-%d-%x-%s-%s-%s",
+          DIRECTORY,
+          revision,
+          timeMillis,
+          memberId,
+          host,
+          position,
+          content.toSuffix(".db"));
+    }
+  }
+
+  /// Where a segment begins.
+  ///
+  /// @param parent the [Segment#id] of its predecessor, or [Segment#NO_PARENT] if it starts a chain
+  /// @param index the predecessor's log index, or 0
+  /// @param timeMillis when the writer last saw the store at `revision`, or 0
+  record Start(long revision, String parent, long index, long timeMillis) {}
+
+  /// The revisions `(after, revision]`, of which there can be none.
+  ///
+  /// @param timeMillis the latest time of its revisions, or, if it is
+  ///   [metadata-only][#isMetadataOnly], when it was written
+  record Segment(long revision, long timeMillis, Start start, LogPosition position, Content content)
+      implements ArchiveObject {
+    static final String DIRECTORY = "changes/";
+    static final String NO_PARENT = "0".repeat(16);
+    private static final Pattern NAME =
+        Pattern.compile(
+            DIRECTORY
+                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<after>[0-8]\\d{18}|\\d{1,18})"
+                + "\\.(?<parent>[0-9a-f]{16})\\.(?<afterIndex>\\d{1,18})\\.(?<since>\\d{1,15})"
+                + Content.PATTERN);
+
+    @Override
+    public String name() {
+      return String.format(
+          Locale.ROOT,
+          "%s-%d-%d.%s.%d.%d-%s-%s",
+          namePrefix(revision),
+          timeMillis,
+          after(),
+          start.parent(),
+          start.index(),
+          start.timeMillis(),
+          position,
+          content.toSuffix(".pb"));
+    }
+
+    /// Returns what the names of the segments that end at `revision` start with.
+    static String namePrefix(long revision) {
+      return String.format(Locale.ROOT, "%s%019d", DIRECTORY, revision);
+    }
+
+    long after() {
+      return start.revision();
+    }
+
+    boolean startsChain() {
+      return start.parent().equals(NO_PARENT);
+    }
+
+    /// Returns whether it only adds changes of leases or users to its parent's revision.
+    boolean isMetadataOnly() {
+      return after() == revision && !startsChain();
+    }
+
+    String id() {
+      return content.checksum().substring(0, NO_PARENT.length());
+    }
+  }
+
+  /// Returns empty if the name is not that of an object.
+  static Optional<ArchiveObject> parse(String name) {
+    Matcher base = Base.NAME.matcher(name);
+    if (base.matches()) {
+      return Optional.of(
+          new Base(
+              number(base, "revision"),
+              number(base, "time"),
+              HexFormat.fromHexDigitsToLong(base.group("member")),
+              base.group("host"),
+              position(base),
+              Content.of(base)));
+    }
+    Matcher segment = Segment.NAME.matcher(name);
+    if (!segment.matches()) {
+      return Optional.empty();
+    }
+    Start start =
+        new Start(
+            number(segment, "after"),
+            segment.group("parent"),
+            number(segment, "afterIndex"),
+            number(segment, "since"));
+    return Optional.of(
+        new Segment(
+            number(segment, "revision"),
+            number(segment, "time"),
+            start,
+            position(segment),
+            Content.of(segment)));
+  }
+
+  private static LogPosition position(Matcher name) {
+    return new LogPosition(
+        number(name, "term"),
+        number(name, "start"),
+        HexFormat.fromHexDigits(name.group("crc")),
+        number(name, "index"));
+  }
+
+  private static long number(Matcher name, String group) {
+    return Long.parseLong(name.group(group));
+  }
+}

@@ -1,0 +1,134 @@
+package io.kvorum.archive;
+
+import static io.kvorum.server.health.ClusterReport.name;
+import static io.kvorum.server.health.Phrases.duration;
+
+import io.kvorum.proto.health.Finding.Severity;
+import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.Findings;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Checks the archive, or else the age of the latest backup. A member finds its archive again after
+/// a restart, but forgets downloads, and never learns of copies made by other means. The absence of
+/// a known backup is therefore only a note.
+final class BackupCheck {
+  /// The same threshold as that of the `KvorumBackupOld` alert.
+  private static final int MAX_MISSED_INTERVALS = 3;
+
+  /// How far the changes can fall behind beyond those intervals, as for `KvorumArchiveBehind`.
+  private static final Duration MAX_LAG = Duration.ofMinutes(1);
+
+  /// The limit if there is no schedule to compare with. It allows for a weekly job.
+  private static final Duration MAX_DOWNLOAD_AGE = Duration.ofDays(8);
+
+  private static final String HOW_TO_BACK_UP =
+      "Start the members with --archive to back up continuously, or run `kvorum snapshot save FILE`"
+          + " regularly.";
+
+  private BackupCheck() {}
+
+  static Findings diagnose(ClusterReport cluster) {
+    Findings findings = new Findings("backup");
+    List<HealthReport> archiving =
+        cluster.reports().stream()
+            .filter(report -> report.getBackups().getBaseIntervalMillis() > 0)
+            .toList();
+    String mismatch =
+        cluster.mostRecent().map(it -> it.getBackups().getSettingsMismatch()).orElse("");
+    if (!mismatch.isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "The members disagree about the archive: %s.".formatted(mismatch),
+          "Restart them with the same --archive and --archive-recipients.");
+    } else if (archiving.isEmpty()) {
+      checkDownloads(cluster, findings);
+      return findings;
+    }
+    archiving.forEach(report -> checkArchive(report, findings));
+    archiving.stream()
+        .filter(report -> report.getBackups().hasArchiveAgeMillis())
+        .min(Comparator.comparingLong(report -> report.getBackups().getArchiveAgeMillis()))
+        .ifPresentOrElse(
+            writer ->
+                findings.addOkIfEmpty(
+                    "%s writes the timeline %s of the archive. %s"
+                        .formatted(
+                            name(writer),
+                            writer.getBackups().getTimeline(),
+                            reach(writer.getBackups()))),
+            () ->
+                findings.add(
+                    Severity.WARNING,
+                    "No member that responds writes the archive.",
+                    "Only the leader writes to a bucket, so check that there is one, and that it has --archive."));
+    return findings;
+  }
+
+  private static void checkArchive(HealthReport report, Findings findings) {
+    HealthReport.Backups backups = report.getBackups();
+    if (!backups.getError().isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "%s %s. %s".formatted(name(report), backups.getError(), reach(backups)).strip(),
+          "Check the member's --archive-* flags, and that --archive is reachable, has room, and lets the member list, write, and delete. The member keeps trying.");
+    } else if (backups.hasArchiveAgeMillis() && !backups.getRestorable()) {
+      findings.add(
+          Severity.WARNING,
+          "%s has not found a complete backup in the archive.".formatted(name(report)),
+          "The member writes one by itself. Check again in a minute, and meanwhile run `kvorum snapshot save FILE`.");
+    } else if (isBehind(backups)) {
+      findings.add(
+          Severity.WARNING,
+          "The archive of %s is behind. %s".formatted(name(report), reach(backups)),
+          "Check the speed of the disk or network behind --archive, and take a backup now with `kvorum snapshot save FILE`.");
+    }
+    if (!backups.getGap().isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "%s has found a gap in the archive: %s.".formatted(name(report), backups.getGap()),
+          "`kvorum snapshot list` shows what can be restored. Check for lifecycle rules, and for other clusters with the same --archive. To bridge longer outages, raise --undo-window-bytes.");
+    }
+  }
+
+  private static boolean isBehind(HealthReport.Backups backups) {
+    return backups.getBaseAgeMillis() / MAX_MISSED_INTERVALS > backups.getBaseIntervalMillis()
+        || (backups.getIntervalMillis() > 0
+            && (backups.getArchiveAgeMillis() - MAX_LAG.toMillis()) / MAX_MISSED_INTERVALS
+                > backups.getIntervalMillis());
+  }
+
+  private static String reach(HealthReport.Backups backups) {
+    return backups.getRestorable()
+        ? "A restore would lose %s of writes, and the latest base backup was taken %s ago."
+            .formatted(
+                duration(backups.getArchiveAgeMillis()), duration(backups.getBaseAgeMillis()))
+        : "";
+  }
+
+  private static void checkDownloads(ClusterReport cluster, Findings findings) {
+    Optional<HealthReport> latest =
+        cluster.reports().stream()
+            .filter(report -> report.getBackups().hasDownloadAgeMillis())
+            .min(Comparator.comparingLong(report -> report.getBackups().getDownloadAgeMillis()));
+    if (latest.isEmpty()) {
+      findings.add(
+          Severity.INFO,
+          "No backup is known. No member that responds has an archive, or has served a backup since it"
+              + " started. Earlier downloads and copies of the volumes cannot be seen from here.",
+          HOW_TO_BACK_UP);
+      return;
+    }
+    long ageMillis = latest.get().getBackups().getDownloadAgeMillis();
+    String message =
+        "The latest known backup was downloaded from %s %s ago."
+            .formatted(name(latest.get()), duration(ageMillis));
+    if (ageMillis > MAX_DOWNLOAD_AGE.toMillis()) {
+      findings.add(Severity.WARNING, message, HOW_TO_BACK_UP);
+    }
+    findings.addOkIfEmpty(message);
+  }
+}

@@ -1,0 +1,150 @@
+package io.kvorum.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.replica.data.DataDirectory;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// An archive in a directory, which is created on demand. Only its owner can read the files.
+public record DirectoryStore(Path root) implements ObjectStore {
+  @Override
+  public List<Item> list(String directory, String startAfter, int limit) throws IOException {
+    NavigableMap<String, Item> items = new TreeMap<>();
+    if (FileOperations.isDirectory(root.resolve(directory))) {
+      collect(directory, startAfter, limit, items);
+    }
+    return List.copyOf(items.values());
+  }
+
+  private void collect(
+      String directory, String startAfter, int limit, NavigableMap<String, Item> items)
+      throws IOException {
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(root.resolve(directory))) {
+      for (Path entry : entries) {
+        String name = directory + entry.getFileName();
+        boolean isBefore = name.compareTo(startAfter) <= 0;
+        if ((isBefore && !startAfter.startsWith(name))
+            || (items.size() == limit && name.compareTo(items.lastKey()) > 0)) {
+          continue;
+        }
+        try {
+          if (Files.isDirectory(entry)) {
+            if (!isIgnored(entry)) {
+              collect(name + "/", startAfter, limit, items);
+            }
+          } else if (!isBefore) {
+            items.put(name, new Item(name, Files.size(entry)));
+          }
+        } catch (NoSuchFileException ignored) {
+          // The file was pruned during the scan.
+        }
+        if (items.size() > limit) {
+          items.remove(items.lastKey());
+        }
+      }
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+  }
+
+  private static boolean isIgnored(Path directory) {
+    return directory.endsWith(DataDirectory.LOST_AND_FOUND);
+  }
+
+  @Override
+  public List<String> listDirectories() throws IOException {
+    return FileOperations.isDirectory(root)
+        ? FileOperations.list(root).stream()
+            .filter(entry -> Files.isDirectory(entry) && !isIgnored(entry))
+            .map(entry -> String.valueOf(entry.getFileName()))
+            .toList()
+        : List.of();
+  }
+
+  @Override
+  public void put(String name, Path file) throws IOException {
+    Path target = root.resolve(name).toAbsolutePath();
+    Path directory = requireNonNull(target.getParent());
+    createDirectory(directory);
+    Path part = newPartFile(root);
+    try {
+      try {
+        FileOperations.rename(file, part);
+      } catch (AtomicMoveNotSupportedException e) {
+        Files.copy(file, part);
+      }
+      try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
+        channel.force(true);
+      }
+      FileOperations.rename(part, target);
+    } finally {
+      Files.deleteIfExists(part);
+    }
+    FileOperations.syncDirectory(directory);
+  }
+
+  /// Returns a name for an unfinished object. It is random, because a clone can share the
+  /// directory.
+  static Path newPartFile(Path directory) {
+    return directory.resolve(Long.toHexString(new SecureRandom().nextLong()) + ".part");
+  }
+
+  /// Deletes the unfinished objects that have not been written to since a time.
+  void deletePartFiles(Instant abandoned) throws IOException {
+    try (DirectoryStream<Path> parts = Files.newDirectoryStream(root, "*.part")) {
+      for (Path part : parts) {
+        if (Files.getLastModifiedTime(part).toInstant().isBefore(abandoned)) {
+          Files.delete(part);
+        }
+      }
+    } catch (NoSuchFileException ignored) {
+      // A part file was renamed during the scan. The next call deletes any that remain.
+    }
+  }
+
+  private static void createDirectory(Path directory) throws IOException {
+    if (!FileOperations.isDirectory(directory)) {
+      Path parent = requireNonNull(directory.getParent());
+      createDirectory(parent);
+      PrivateFiles.createDirectories(directory);
+      FileOperations.syncDirectory(parent);
+    }
+  }
+
+  @Override
+  public InputStream open(String name) throws IOException {
+    return Files.newInputStream(root.resolve(name));
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    Files.deleteIfExists(root.resolve(name));
+  }
+
+  @Override
+  public Optional<Path> directory() {
+    return Optional.of(root);
+  }
+
+  @Override
+  public String toString() {
+    return root.toString();
+  }
+}

@@ -1,0 +1,56 @@
+package io.kvorum.archive;
+
+import io.kvorum.archive.ArchiveObject.Segment;
+import io.kvorum.archive.proto.SegmentRecord;
+import io.kvorum.common.ErrorMessages;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the records of a segment (spec/archive.md §2). Not thread-safe.
+final class SegmentDecoder implements AutoCloseable {
+  private final Timeline timeline;
+  private final Segment segment;
+  private final InputStream in;
+
+  /// @param verified the decrypted object, which has matched its checksum. It is closed with this
+  SegmentDecoder(Timeline timeline, Segment segment, Compression compression, InputStream verified)
+      throws IOException {
+    this.timeline = timeline;
+    this.segment = segment;
+    this.in =
+        new BufferedInputStream(
+            segment.content().isCompressed() ? compression.decompress(verified) : verified);
+  }
+
+  /// Returns the next record, or `null` at the end.
+  @Nullable SegmentRecord next() throws ArchiveReader.DamageException {
+    try {
+      return SegmentRecord.parseDelimitedFrom(in);
+    } catch (IOException e) {
+      throw new ArchiveReader.DamageException(
+          timeline, segment, "cannot be read as a segment: " + ErrorMessages.of(e));
+    }
+  }
+
+  /// Returns the time of each remaining revision, in milliseconds, or 0 if it has none.
+  NavigableMap<Long, Long> readTimes() throws IOException {
+    NavigableMap<Long, Long> times = new TreeMap<>();
+    for (var record = next(); record != null; record = next()) {
+      if (record.getRevision().getEventsCount() > 0) {
+        times.put(
+            record.getRevision().getEvents(0).getKv().getModRevision(),
+            record.getRevision().getTimeMillis());
+      }
+    }
+    return times;
+  }
+
+  @Override
+  public void close() throws IOException {
+    in.close();
+  }
+}

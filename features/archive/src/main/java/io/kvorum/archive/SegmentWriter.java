@@ -1,0 +1,150 @@
+package io.kvorum.archive;
+
+import io.kvorum.archive.ArchiveObject.Segment;
+import io.kvorum.archive.ArchiveObject.Start;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/// Extends a timeline's chain of segments. Not thread-safe.
+final class SegmentWriter implements AutoCloseable {
+  private final TimelineWriter timeline;
+  private final MvccStore store;
+  private final InstantSource clock;
+  private boolean needsFullState;
+  private long currentMillis; // when the store last had nothing that the chain lacked
+  private Optional<Segment> last;
+  private Optional<SegmentEncoder.Metadata> metadata = Optional.empty();
+
+  /// A segment whose upload has failed, but may have arrived. It is sent again as it is, so that
+  /// the chain does not fork.
+  private Optional<Upload> pending = Optional.empty();
+
+  private record Upload(
+      ObjectOutput file, Segment segment, Optional<SegmentEncoder.Metadata> metadata) {}
+
+  /// @param last the segment to continue from, which must be part of the store's history
+  SegmentWriter(TimelineWriter timeline, Optional<Segment> last) {
+    this.timeline = timeline;
+    this.store = timeline.sources().store();
+    this.clock = timeline.sources().clock();
+    this.last = last;
+  }
+
+  Optional<Segment> last() {
+    return last;
+  }
+
+  /// Makes the next state list all leases and users, because a base can have caught one that came
+  /// and went between two states.
+  void onNewBase() {
+    needsFullState = true;
+  }
+
+  /// Uploads one segment, unless nothing has changed. If the history since the last one is gone,
+  /// the new segment has no parent.
+  ///
+  /// @return whether the archive now has everything that the store had at the start of this call
+  boolean write() throws IOException {
+    long startMillis = clock.millis();
+    boolean isComplete = upload();
+    currentMillis =
+        isComplete && timeline.sources().hasLeader().getAsBoolean() ? Math.max(0, startMillis) : 0;
+    return isComplete;
+  }
+
+  private boolean upload() throws IOException {
+    boolean isRetry = pending.isPresent();
+    if (!isRetry) {
+      try (ReadTxn txn = store.read()) {
+        if (txn.isRebasing() || !hasChanged(txn)) {
+          return !txn.isRebasing();
+        }
+        pending = Optional.of(encode(txn));
+      } catch (RevisionOutOfRangeException e) {
+        return false; // the next call starts a new chain
+      }
+    }
+    Upload upload = pending.orElseThrow();
+    try {
+      timeline.put(upload.segment(), upload.file());
+    } catch (IOException e) {
+      if (!Files.exists(upload.file().file())) {
+        close();
+      }
+      throw e;
+    }
+    close();
+    last = Optional.of(upload.segment());
+    metadata = upload.metadata().or(() -> metadata);
+    return !isRetry && upload.metadata().isPresent();
+  }
+
+  private boolean hasChanged(ReadTxn txn) {
+    if (last.isEmpty() || last.get().revision() < txn.currentRevision()) {
+      return true;
+    }
+    if (metadata.isEmpty()) {
+      return last.get().position().index() < txn.appliedIndex();
+    }
+    if (SegmentEncoder.hasChanged(txn, metadata.get())) {
+      return true;
+    }
+    metadata =
+        metadata.map(it -> new SegmentEncoder.Metadata(txn.metadataHash(), it.leases(), it.auth()));
+    return false;
+  }
+
+  private Upload encode(ReadTxn txn) throws IOException {
+    Optional<Segment> parent = last.filter(segment -> segment.revision() >= txn.retainedRevision());
+    long after = parent.map(Segment::revision).orElse(txn.currentRevision());
+    if (needsFullState) {
+      needsFullState = false;
+      metadata = Optional.empty();
+    }
+    ObjectOutput file = timeline.newSegmentFile();
+    try {
+      SegmentEncoder encoder = new SegmentEncoder(file.stream(), txn);
+      long revision = encoder.writeRevisions(timeline.sources().incarnation().toString(), after);
+      Optional<SegmentEncoder.Metadata> written =
+          revision == txn.currentRevision()
+              ? Optional.of(encoder.writeState(parent.flatMap(segment -> metadata)))
+              : Optional.empty();
+      long timeMillis =
+          parent.isPresent() && after == revision
+              ? Math.max(0, clock.millis())
+              : Math.max(encoder.latestMillis(), timeOf(txn, revision));
+      Start start =
+          parent
+              .map(it -> new Start(after, it.id(), it.position().index(), currentMillis))
+              .orElse(new Start(after, Segment.NO_PARENT, 0, 0));
+      Segment segment =
+          new Segment(
+              revision, timeMillis, start, timeline.positionOf(txn.appliedIndex()), file.finish());
+      return new Upload(file, segment, written);
+    } catch (Throwable failure) {
+      try (file) {
+        throw failure;
+      }
+    }
+  }
+
+  private static long timeOf(ReadTxn txn, long revision) {
+    return txn.metadata(revision).map(RevisionMetadata::timeMillis).orElse(0L);
+  }
+
+  /// Discards the pending upload.
+  @Override
+  public void close() throws IOException {
+    Optional<Upload> upload = pending;
+    pending = Optional.empty();
+    if (upload.isPresent()) {
+      upload.get().file().close();
+    }
+  }
+}

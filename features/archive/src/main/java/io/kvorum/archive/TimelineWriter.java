@@ -1,0 +1,222 @@
+package io.kvorum.archive;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.archive.ArchiveObject.Base;
+import io.kvorum.archive.ArchiveObject.Segment;
+import io.kvorum.archive.Timeline.Listed;
+import io.kvorum.backup.BackupVerifier;
+import io.kvorum.backup.DigestPolicy;
+import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.common.DiskBudget;
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.mvcc.CheckpointMetadata;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+
+/// A member's access to the timeline that it writes: it adds objects, and deletes those that have
+/// expired. Thread-safe.
+///
+/// @param directory the timeline's directory in the object store
+record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String directory) {
+  private static final int MAX_HOST_CHARS = 48;
+  private static final Duration MAX_PART_IDLE_TIME = Duration.ofMinutes(1);
+
+  /// Lists all bases, and the segments since the newest base that is followed by any.
+  Timeline listRecent() throws IOException {
+    List<Listed> listing = listBases();
+    int baseCount = listing.size();
+    List<Base> bases = new Timeline(directory, listing).bases();
+    long from = bases.isEmpty() ? 0 : bases.getLast().revision();
+    scan(Segment.DIRECTORY, Segment.namePrefix(from), listing::add);
+    for (int i = bases.size() - 2;
+        from > 0 && listing.size() == baseCount && config.interval().isPositive();
+        i--) {
+      from = i < 0 ? 0 : bases.get(i).revision();
+      scan(Segment.DIRECTORY, Segment.namePrefix(from), listing::add);
+    }
+    return new Timeline(directory, listing);
+  }
+
+  private List<Listed> listBases() throws IOException {
+    List<Listed> listing = new ArrayList<>();
+    scan(Base.DIRECTORY, "", listing::add);
+    return listing;
+  }
+
+  private void scan(String kind, String startAfter, ObjectStore.Visitor<Listed> visitor)
+      throws IOException {
+    String prefix = directory + "/";
+    config
+        .store()
+        .scan(
+            prefix + kind,
+            prefix + startAfter,
+            item -> {
+              var listed =
+                  Listed.parse(item.name().substring(prefix.length()), item.bytes())
+                      .map(it -> new Listed(it.object(), it.isWhole() && !item.isCold()));
+              return listed.isEmpty() || visitor.visit(listed.get());
+            });
+  }
+
+  /// The applier publishes its history just after it has committed a batch to the store.
+  LogPosition positionOf(long appliedIndex) throws InterruptedIOException {
+    while (sources.history().get().lastIndex() < appliedIndex) {
+      checkInterrupt();
+      LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+    }
+    return LogPosition.of(sources.history().get(), appliedIndex);
+  }
+
+  ObjectOutput newSegmentFile() throws IOException {
+    checkEncryption();
+    return new ObjectOutput(
+        sources.tempDirectory().resolve("segment.part"), config.compression(), config.encryption());
+  }
+
+  void put(ArchiveObject object, ObjectOutput file) throws IOException {
+    checkEncryption();
+    if (config.store().directory().isPresent()) {
+      requireSpace(
+          config.store().directory().get(),
+          DiskBudget.backgroundReserveBytes(sources.store().sizeBytes()));
+    }
+    config.store().put(directory + "/" + object.name(), file.file());
+  }
+
+  private void checkEncryption() throws IOException {
+    if (config.encryption().isEmpty() && sources.settings().get().hasRecipients()) {
+      throw new IOException("other members encrypt it, but this one has no --archive-recipients");
+    }
+  }
+
+  /// Takes a backup, and adds it as a base.
+  Base writeBase() throws IOException {
+    checkEncryption();
+    Path scratch = config.store().directory().orElse(sources.tempDirectory());
+    if (config.store() instanceof DirectoryStore files) {
+      files.deletePartFiles(sources.clock().instant().minus(MAX_PART_IDLE_TIME));
+    }
+    long reservedBytes = DiskBudget.backgroundBackupReserveBytes(sources.store().sizeBytes());
+    requireSpace(scratch, sources.store().sizeBytes() + reservedBytes);
+    try (ObjectOutput file =
+        new ObjectOutput(
+            DirectoryStore.newPartFile(scratch), Optional.empty(), config.encryption())) {
+      BaseTarget target = new BaseTarget(file.stream(), scratch, reservedBytes, sources.clock());
+      sources.backups().sendTo(target).writeTo(file.stream());
+      Base base =
+          new Base(
+              target.revision,
+              target.timeMillis,
+              sources.self().value(),
+              localHost(),
+              positionOf(target.index),
+              file.finish());
+      if (config.encryption().isEmpty()) {
+        var unused = BackupVerifier.verify(file.file(), DigestPolicy.REQUIRED);
+      }
+      put(base, file);
+      return base;
+    }
+  }
+
+  private static String localHost() {
+    try {
+      InetAddress address = InetAddress.getLocalHost();
+      String host = address.getHostName().split("\\.", -1)[0] + "_" + address.getHostAddress();
+      return host.substring(Math.max(0, host.length() - MAX_HOST_CHARS))
+          .replaceAll("[^\\w.-]", ".");
+    } catch (UnknownHostException e) {
+      return "unknown";
+    }
+  }
+
+  private static final class BaseTarget implements OnlineBackupSource.Target {
+    private final OutputStream out;
+    private final Path directory;
+    private final long reservedBytes;
+    private final InstantSource clock;
+    private long revision;
+    private long index;
+    private long timeMillis;
+
+    BaseTarget(OutputStream out, Path directory, long reservedBytes, InstantSource clock) {
+      this.out = out;
+      this.directory = directory;
+      this.reservedBytes = reservedBytes;
+      this.clock = clock;
+    }
+
+    @Override
+    public void onCheckpoint(CheckpointMetadata checkpoint) {
+      revision = checkpoint.currentRevision();
+      index = checkpoint.appliedIndex();
+      timeMillis = Math.max(0, clock.millis());
+    }
+
+    @Override
+    public void checkAborted() throws IOException {
+      if (FileOperations.usableBytes(directory) < reservedBytes) {
+        throw new IOException("no space left in " + directory);
+      }
+    }
+
+    @Override
+    public void writeChunk(ByteString chunk) throws IOException {
+      chunk.writeTo(out);
+    }
+  }
+
+  private static void requireSpace(Path scratch, long bytes) throws IOException {
+    PrivateFiles.createDirectories(scratch);
+    long shortfall = bytes - FileOperations.usableBytes(scratch);
+    if (shortfall > 0) {
+      throw new IOException("%s needs %d more bytes for a backup".formatted(scratch, shortfall));
+    }
+  }
+
+  /// Deletes the bases first, so that an interruption leaves none that lacks its segments.
+  ///
+  /// @param oldestKept the base that supersedes them
+  void prune(List<ArchiveObject> expiredBases, Base oldestKept) throws IOException {
+    for (ArchiveObject base : expiredBases) {
+      deleteIfOwn(base);
+    }
+    if (expiredBases.getFirst().revision() < oldestKept.revision()) {
+      scan(
+          Segment.DIRECTORY,
+          "",
+          segment -> {
+            boolean isExpired = segment.object().revision() < oldestKept.revision();
+            if (isExpired) {
+              deleteIfOwn(segment.object());
+            }
+            return isExpired;
+          });
+    }
+  }
+
+  private void deleteIfOwn(ArchiveObject object) throws IOException {
+    checkInterrupt();
+    if (object.position().isIn(sources.history().get())) {
+      config.store().delete(directory + "/" + object.name());
+    }
+  }
+
+  private static void checkInterrupt() throws InterruptedIOException {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new InterruptedIOException();
+    }
+  }
+}

@@ -1,0 +1,735 @@
+package io.kvorum.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
+import io.kvorum.archive.ArchiveObject.Base;
+import io.kvorum.archive.ArchiveObject.Segment;
+import io.kvorum.archive.ArchivedStore.Bucket;
+import io.kvorum.archive.ArchivedStore.Fault;
+import io.kvorum.common.FileOperations;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.LeaseRecord;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.mvcc.StoredKeyValue;
+import io.kvorum.mvcc.WriteTxn;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Archives a real store through outages and changes of leader, and restores it.
+@Tag("slow")
+class ArchiveIT implements ArchiveReader.Listener {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  @TempDir private Path directory;
+  private Bucket bucket;
+  private String selected = ""; // the name of the timeline to read, if there are several
+  private final List<ArchivedStore> opened = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  @BeforeEach
+  void createBucket() {
+    bucket = new Bucket(directory.resolve("bucket"));
+  }
+
+  @AfterEach
+  void close() {
+    opened.forEach(ArchivedStore::close);
+  }
+
+  @Override
+  public void onProgress(long bytes) {}
+
+  @Override
+  public void onWarning(String message) {
+    warnings.add(message);
+  }
+
+  private ArchivedStore open(long incarnation, Duration interval, int keep) throws IOException {
+    opened.add(
+        new ArchivedStore(
+            directory.resolve("member" + opened.size()), bucket, incarnation, interval, keep));
+    opened.getLast().run(3);
+    return opened.getLast();
+  }
+
+  private Timeline timeline() throws IOException {
+    return Timeline.listAll(bucket.files).stream()
+        .filter(it -> selected.isEmpty() || it.name().equals(selected))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private ArchiveReader reader() {
+    return new ArchiveReader(
+        bucket,
+        ArchivedStore.DEFLATE,
+        Optional.of(
+            in -> {
+              if (in.read() != 'B') {
+                throw new IOException("only the key B is at hand");
+              }
+              return in;
+            }));
+  }
+
+  private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
+    return restore(timeline().endOf(revision), read);
+  }
+
+  private <T> T restore(Timeline.Point point, Function<ReadTxn, T> read) throws IOException {
+    long revision = point.revision();
+    Path scratch = Files.createTempDirectory(directory, "restored");
+    var target =
+        new ArchiveReader.Target(
+            scratch.resolve("db"),
+            StoreOptions.defaults().withNativeBudgetBytes(64L << 20),
+            scratch,
+            false);
+    MvccStore store = reader().restore(timeline().plan(revision, point), target, this).store();
+    try (ReadTxn txn = store.read()) {
+      assertThat(txn.currentRevision()).isEqualTo(revision);
+      return read.apply(txn);
+    } finally {
+      store.closeWithoutFlush();
+      FileOperations.deleteTree(scratch);
+    }
+  }
+
+  private List<StoredKeyValue> keysAt(long revision) throws IOException {
+    return restore(revision, ArchiveIT::keys);
+  }
+
+  private static List<StoredKeyValue> keys(ReadTxn txn) {
+    return txn.range(RangeQuery.all(KeyRange.all()), 0).kvs();
+  }
+
+  private static List<StoredKeyValue> keys(ArchivedStore member) {
+    try (ReadTxn txn = member.store.read()) {
+      return keys(txn);
+    }
+  }
+
+  private static ByteString bytes(Object text) {
+    return ByteString.copyFromUtf8(text.toString());
+  }
+
+  /// Writes one revision per segment, and returns the member.
+  @CanIgnoreReturnValue
+  private ArchivedStore archiveRevisionsUpTo(long last) throws IOException {
+    ArchivedStore member = open(1, SECOND, 24);
+    while (member.put("k", "v") < last) {
+      member.run(1);
+    }
+    member.run(1);
+    return member;
+  }
+
+  private Path fileOf(ArchiveObject object) throws IOException {
+    return bucket.files.root().resolve(timeline().pathOf(object));
+  }
+
+  private Segment segmentTo(long revision) throws IOException {
+    return timeline().segments().stream()
+        .filter(it -> it.revision() == revision)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void randomHistory_withCompactionsElectionsAndOutages_restoresEveryRevision() throws IOException {
+    SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 1));
+    ArchivedStore member = open(1, SECOND, 24);
+    Map<Long, List<StoredKeyValue>> model = new HashMap<>();
+    for (int step = 0; step < 1500; step++) {
+      change(member, random);
+      model.put(member.store.currentRevision(), keys(member));
+      switch (random.nextInt(60)) {
+        case 0 -> bucket.fault = List.of(Fault.values()).get(random.nextInt(3));
+        case 1, 2 -> bucket.fault = Fault.NONE;
+        case 3 -> member.isLeader = false;
+        case 4, 5, 6 -> member.isLeader = true;
+        case 7 ->
+            member.apply(
+                batch -> {
+                  var unused = batch.compact(batch.currentRevision());
+                });
+        default -> member.run(random.nextInt(5) / 4);
+      }
+    }
+    bucket.fault = Fault.NONE;
+    member.isLeader = true;
+    member.run(10);
+
+    assertThat(member.archiver.failures()).isPositive();
+    assertThat(timeline().bases()).hasSizeGreaterThan(2);
+    assertThat(timeline().spans()).hasSize(1);
+    long last = member.store.currentRevision();
+    for (int i = 0; i < 100; i++) {
+      long revision = random.nextLong(2, last);
+      assertThat(keysAt(revision)).as("revision %d", revision).isEqualTo(model.get(revision));
+    }
+    try (ReadTxn original = member.store.read()) {
+      Function<ReadTxn, List<Object>> state =
+          txn ->
+              List.of(
+                  keys(txn),
+                  txn.authRecords(),
+                  txn.leases().stream().map(it -> it.id() + "/" + it.ttlSeconds()).toList(),
+                  txn.compactedRevision());
+      assertThat(restore(last, state)).isEqualTo(state.apply(original));
+    }
+  }
+
+  private static void change(ArchivedStore member, SplittableRandom random) {
+    long lease = random.nextInt(1, 6);
+    boolean hasLease = member.store.leases().stream().anyMatch(it -> it.id() == lease);
+    ByteString key = bytes("key" + random.nextInt(40));
+    switch (random.nextInt(12)) {
+      case 0 -> member.write("", txn -> txn.deleteRange(KeyRange.prefix(key)));
+      case 1 ->
+          member.apply(
+              batch -> {
+                if (hasLease) {
+                  WriteTxn txn = batch.beginWrite();
+                  txn.deleteAttachedKeys(lease);
+                  txn.end();
+                  batch.removeLease(lease);
+                } else {
+                  batch.putLease(
+                      new LeaseRecord(
+                          lease, random.nextInt(100, 200), 0, member.store.appliedIndex() + 1));
+                }
+              });
+      case 2 ->
+          member.write(
+              "",
+              txn -> {
+                txn.put(key, bytes(random.nextLong()), 0);
+                txn.put(bytes("other" + random.nextInt(5)), ByteString.EMPTY, 0);
+              });
+      default ->
+          member.write("", txn -> txn.put(key, bytes(random.nextLong()), hasLease ? lease : 0));
+    }
+  }
+
+  @Test
+  void revision_restored_keepsItsTimeAndAuthor_andIsFoundByTime() throws IOException {
+    ArchivedStore member = open(1, SECOND, 24);
+    Instant time = member.now();
+    long revision = member.write("alice", txn -> txn.put(bytes("k"), bytes("1"), 0));
+    member.elapsed = member.elapsed.plusMillis(10);
+    member.put("k", "2");
+    member.run(2);
+
+    assertThat(timeline().segments().getLast().after())
+        .as("both are in one segment")
+        .isLessThan(revision);
+    assertThat(reader().pointAt(timeline(), time.plusMillis(9)).revision()).isEqualTo(revision);
+    assertThat(reader().pointAt(timeline(), time.plusMillis(10)).revision())
+        .isEqualTo(revision + 1);
+    Optional<RevisionMetadata> metadata = restore(revision, txn -> txn.metadata(revision));
+    assertThat(metadata)
+        .contains(
+            new RevisionMetadata(time.toEpochMilli(), "alice", RevisionMetadata.Cause.REQUEST));
+    assertThatThrownBy(() -> reader().pointAt(timeline(), ArchivedStore.START))
+        .hasMessageContaining("starts after");
+  }
+
+  @Test
+  void userDeletedWithoutARevision_restoredToAnEarlierTime_stillExists() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.apply(batch -> batch.putAuth(bytes("alice"), bytes("user")));
+    member.run(2);
+    Instant whileSheExisted = member.now();
+    member.run(2);
+    member.apply(batch -> batch.removeAuth(bytes("alice")));
+    member.run(70);
+
+    assertThat(timeline().bases().getLast().revision()).isEqualTo(3);
+    Timeline.Point point = reader().pointAt(timeline(), whileSheExisted);
+    assertThat(point).hasToString("3+1");
+    assertThat(users(point)).containsExactly(bytes("alice"));
+    assertThat(users(new Timeline.Point(3, 0))).isEmpty();
+    assertThat(users(timeline().endOf(3))).isEmpty();
+    assertThatThrownBy(() -> users(new Timeline.Point(3, 3)))
+        .hasMessageContaining("3+2, but not 3+3");
+    Files.delete(fileOf(timeline().bases().getFirst()));
+    assertThatThrownBy(() -> users(point)).hasMessageContaining("starts after 3+1");
+  }
+
+  @Test
+  void leaseAndUserCaughtOnlyByABase_restoredLater_areGone() throws IOException {
+    ArchivedStore member = open(1, Duration.ofMinutes(10), 24);
+    member.apply(
+        batch -> {
+          batch.putLease(new LeaseRecord(7, 100, 0, 1));
+          batch.putAuth(bytes("alice"), bytes("user"));
+        });
+    long caught = member.put("k", "1");
+    member.run(70);
+    member.apply(
+        batch -> {
+          batch.removeLease(7);
+          batch.removeAuth(bytes("alice"));
+        });
+    long last = member.put("k", "2");
+    var unused = member.archiver.stop();
+    member.run(1);
+
+    assertThat(timeline().bases().getLast().revision()).isEqualTo(caught);
+    assertThat(restore(last, ReadTxn::leases)).isEmpty();
+    assertThat(users(timeline().endOf(last))).isEmpty();
+  }
+
+  private Set<ByteString> users(Timeline.Point point) throws IOException {
+    return restore(point, txn -> txn.authRecords().keySet());
+  }
+
+  @Test
+  void newWriter_findsABaseAheadOfTheSegments_continuesTheChain() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(70);
+    long base = timeline().bases().getLast().revision();
+    member.isLeader = false;
+    member.run(1);
+    for (Segment segment : timeline().segments()) {
+      if (segment.revision() >= base) {
+        Files.delete(fileOf(segment));
+      }
+    }
+
+    member.isLeader = true;
+    member.run(3);
+
+    assertThat(timeline().spans()).hasSize(1);
+    assertThat(keysAt(70)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void flush_beforeTheIntervalHasPassed_archivesTheLastWrite() throws IOException {
+    ArchivedStore member = open(1, Duration.ofSeconds(30), 24);
+    long last = member.put("k", "v");
+
+    CompletableFuture<Void> flushed = member.archiver.stop();
+    member.run(1);
+
+    assertThat(flushed).isCompleted();
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void memberCutOff_status_doesNotClaimToBeCurrent() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+
+    member.hasLeader = false;
+    member.run(10);
+
+    assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
+  }
+
+  @Test
+  void directoryDeleted_archiver_reportsItAndStartsOver() throws IOException {
+    ArchivedStore member =
+        new ArchivedStore(directory.resolve("member"), bucket.files, 1, SECOND, 24);
+    opened.add(member);
+    long last = member.put("k", "v");
+    member.run(3);
+
+    FileOperations.deleteTree(bucket.files.root());
+    member.run(65);
+
+    assertThat(member.archiver.gaps()).isOne();
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void directory_listedInPages_yieldsEveryObjectOnceAndInOrder() throws IOException {
+    List<String> names = List.of("a.2/x", "a/b/1", "a/b/2", "a/c", "a0", "b/1", "b/2");
+    for (String name : names) {
+      bucket.files.put(name, Files.createTempFile(directory, "", ""));
+    }
+
+    for (int i = 0; i < names.size(); i++) {
+      assertThat(bucket.files.list("", i == 0 ? "" : names.get(i - 1), 2))
+          .extracting(ObjectStore.Item::name)
+          .isEqualTo(names.subList(i, Math.min(i + 2, names.size())));
+    }
+  }
+
+  @Test
+  void revisionsLargerThanASegment_restored_areWhole() throws IOException {
+    ArchivedStore member = open(1, SECOND, 24);
+    ByteString value = ByteString.copyFrom(new byte[400 << 10]);
+    long first =
+        member.write(
+            "", txn -> IntStream.range(0, 90).forEach(i -> txn.put(bytes("k" + i), value, 0)));
+    long last = member.put("k", "v");
+    member.run(2);
+
+    assertThat(timeline().segments()).extracting(Segment::revision).endsWith(first, last);
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void idleStore_betweenBases_makesTwoRequestsAMinuteAndStaysFresh() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("", HOUR, HOUR);
+    member.run(3);
+    bucket.requests = 0;
+
+    member.run(600);
+
+    assertThat(bucket.requests).isEqualTo(20);
+    assertThat(member.archiver.status().orElseThrow().ageMillis()).isLessThanOrEqualTo(1000);
+  }
+
+  @Test
+  void outage_outlastsTheHistory_isReportedAsAGapAndEndsWithABase() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.fault = Fault.UNREACHABLE;
+    for (int i = 0; i < 5; i++) {
+      member.put("k", "lost");
+      member.run(2);
+    }
+    assertThat(member.archiver.error()).endsWith("unreachable");
+    assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
+    member.apply(
+        batch -> {
+          var unused = batch.compact(8);
+          batch.purge(8);
+        });
+    member.apply(batch -> {});
+    bucket.fault = Fault.NONE;
+    member.run(20);
+    long last = member.put("k", "kept");
+    member.run(2);
+
+    assertThat(member.archiver.gaps()).isOne();
+    assertThat(member.archiver.error()).isEmpty();
+    assertThat(timeline().spans()).hasSize(2);
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+    assertThatThrownBy(() -> keysAt(6))
+        .hasMessageContainingAll("never archived", "--to-revision 4");
+  }
+
+  @Test
+  void retention_exceeded_deletesOnlyWhatItsOwnNewerBasesReplace() throws IOException {
+    open(2, SECOND, 1).put("other", "incarnation");
+    opened.getLast().run(1);
+    List<ObjectStore.Item> others = bucket.list("", "", 1000);
+    ArchivedStore member = open(1, SECOND, 2);
+    for (int i = 0; i < 40; i++) {
+      member.put("k", "v");
+      member.run(5);
+    }
+
+    assertThat(bucket.list("", "", 1000)).containsAll(others);
+    assertThat(timeline().bases()).hasSize(2);
+    long oldest = timeline().bases().getFirst().revision();
+    assertThat(timeline().segments()).allMatch(it -> it.revision() >= oldest);
+    assertThat(keysAt(oldest + 1)).hasSize(1);
+  }
+
+  @Test
+  void basesCannotBeStored_retention_deletesNothing() throws IOException {
+    ArchivedStore member = open(1, Duration.ZERO, 1);
+    Base only = timeline().bases().getFirst();
+    member.put("k", "v");
+    bucket.fault = Fault.UPLOADS_DISCARDED;
+
+    member.run(70);
+
+    assertThat(timeline().bases()).contains(only);
+    assertThat(timeline().segments()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 20})
+  void volumesRolledBack_archiving_startsAnotherTimeline(int writesBeforeItNotices)
+      throws IOException {
+    archiveRevisionsUpTo(10);
+    List<ObjectStore.Item> real = bucket.list("", "", 1000);
+    bucket.fault = Fault.UNREACHABLE;
+    ArchivedStore rolledBack = open(1, SECOND, 1);
+    rolledBack.restart("", ArchivedStore.BASE_INTERVAL, Duration.ZERO);
+    IntStream.range(0, writesBeforeItNotices).forEach(i -> rolledBack.put("k", "diverged"));
+    bucket.fault = Fault.NONE;
+
+    rolledBack.run(130);
+
+    assertThat(bucket.list(timeline().directory() + "/", "", 1000)).isEqualTo(real);
+    assertThat(Timeline.listAll(bucket))
+        .extracting(it -> it.name().split("-", -1)[0])
+        .containsExactly("0000000000000001", "0000000000000001.2");
+  }
+
+  enum Damage {
+    FLIPPED_BIT,
+    TRUNCATED,
+    MISSING,
+    REPLACED_BY_ITS_NEIGHBOR
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void damagedSegment_restore_namesItAndOffersTheLastGoodPoint(Damage damage) throws IOException {
+    archiveRevisionsUpTo(8);
+    Segment victim = segmentTo(6);
+    Path file = fileOf(victim);
+    byte[] content = Files.readAllBytes(file);
+    switch (damage) {
+      case FLIPPED_BIT -> {
+        content[content.length / 2] ^= 1;
+        Files.write(file, content);
+      }
+      case TRUNCATED -> Files.write(file, Arrays.copyOf(content, content.length - 1));
+      case MISSING -> Files.delete(file);
+      case REPLACED_BY_ITS_NEIGHBOR ->
+          Files.copy(fileOf(segmentTo(7)), file, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    assertThatThrownBy(() -> keysAt(8))
+        .isInstanceOf(ArchiveException.class)
+        .hasMessageContainingAll(Segment.namePrefix(6), victim.id(), "--to-revision 5");
+    assertThat(keysAt(5)).hasSize(1);
+  }
+
+  @Test
+  void plainSegmentNamedAsCompressed_restore_namesItAndOffersTheLastGoodPoint() throws IOException {
+    ArchivedStore member =
+        new ArchivedStore(directory.resolve("member"), bucket.files, 1, SECOND, 24);
+    opened.add(member);
+    member.run(3);
+    long last = member.put("k", "v");
+    member.run(1);
+    Path file = fileOf(segmentTo(last));
+
+    Files.move(file, Path.of(file + ArchiveObject.COMPRESSED_SUFFIX));
+
+    assertThatThrownBy(() -> keysAt(last))
+        .hasMessageContainingAll(file.getFileName() + ".zst", "--to-revision " + (last - 1));
+  }
+
+  @Test
+  void objectsOfAnotherIncarnation_movedIntoTheTimeline_areRejected() throws IOException {
+    archiveRevisionsUpTo(3);
+    Path root = bucket.files.root();
+    Files.move(root.resolve(timeline().directory()), root.resolve("0000000000000002"));
+
+    assertThatThrownBy(() -> keysAt(3))
+        .hasMessageContainingAll("bases/", "another revision or incarnation");
+  }
+
+  @Test
+  void damagedBase_restore_warnsAndUsesThePreviousOne() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(70);
+    Base newest = timeline().bases().getLast();
+    Files.write(fileOf(newest), new byte[(int) newest.content().bytes()]);
+
+    assertThat(keysAt(70)).isEqualTo(keys(member));
+    assertThat(warnings).singleElement().asString().contains(newest.name());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void cloneOfAQuietCluster_sharesTheBucket_eachEndsUpWithItsOwnTimeline(boolean bothWrite)
+      throws IOException {
+    ArchivedStore production = open(1, SECOND, 1);
+    Base original = timeline().bases().getFirst();
+    ArchivedStore staging = open(1, SECOND, 1);
+    staging.restart("", ArchivedStore.BASE_INTERVAL, HOUR);
+    staging.put("k", "staging");
+    staging.run(3);
+    if (bothWrite) {
+      production.put("k", "production");
+      production.run(3);
+      assertThat(Timeline.listAll(bucket)).as("before either has noticed").hasSize(2);
+    }
+
+    staging.run(200);
+    production.run(30);
+
+    assertThat(timeline().bases()).contains(original);
+    assertThat(production.archiver.recentGap().orElseThrow()).contains("from a clone");
+    for (ArchivedStore member : List.of(production, staging)) {
+      selected = member.archiver.status().orElseThrow().timeline();
+      assertThat(keysAt(timeline().lastRevision())).isEqualTo(keys(member));
+    }
+  }
+
+  @Test
+  void bucket_losesEverything_isNotRestorableAndGetsBasesWithBackoff() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("", HOUR, HOUR);
+    member.run(3);
+    FileOperations.deleteTree(bucket.files.root());
+    bucket.fault = Fault.UPLOADS_DISCARDED;
+
+    member.run(600);
+
+    assertThat(member.isRestorable()).isFalse();
+    assertThat(bucket.uploadedBases).isBetween(3, 7);
+    bucket.fault = Fault.NONE;
+    member.run(600);
+    assertThat(member.isRestorable()).isTrue();
+    assertThat(keysAt(3)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void listing_isForbidden_isReportedAndStartsNoBase() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("", HOUR, HOUR);
+    member.run(3);
+    bucket.fault = Fault.LISTING_FORBIDDEN;
+
+    member.run(600);
+
+    assertThat(member.isRestorable()).isFalse();
+    assertThat(member.archiver.error()).isEqualTo("cannot list the archive: forbidden");
+    assertThat(bucket.uploadedBases).isOne();
+  }
+
+  @Test
+  void recipients_changedAndThenRemoved_newKeySufficesAndNoPlaintextFollows() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("A", HOUR, HOUR);
+    member.run(3);
+    member.restart("B", HOUR, HOUR);
+    member.run(3);
+    long last = member.put("k", "v");
+    member.run(2);
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+    List<ArchiveObject> before = timeline().objects();
+
+    member.restart("", HOUR, HOUR);
+    member.put("k", "secret");
+    member.run(10);
+
+    assertThat(member.archiver.error()).contains("no --archive-recipients");
+    assertThat(timeline().objects()).isEqualTo(before);
+  }
+
+  @Test
+  void baseFromASlowClock_restoredToBeforeItsLastWrite_isNotTrusted() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.clockError = Duration.ofSeconds(-30);
+    member.run(75);
+    Instant before = member.now();
+    member.run(3);
+    member.put("k", "mistake");
+    member.run(15);
+
+    assertThat(timeline().bases().getLast().revision()).isEqualTo(4);
+    assertThat(reader().pointAt(timeline(), before).revision()).isEqualTo(3);
+  }
+
+  @Test
+  void writeThroughASlowClock_restoredToJustBefore_isAmbiguous() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.run(40);
+    Instant before = member.now();
+    member.run(3);
+    member.proposerError = Duration.ofSeconds(-30);
+    member.put("k", "mistake");
+    member.run(2);
+
+    assertThatThrownBy(() -> reader().pointAt(timeline(), before))
+        .hasMessageContaining("clocks disagree");
+  }
+
+  @Test
+  void download_isCutOff_isRepeated() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.cutDownloads = 1;
+
+    assertThat(keysAt(3)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void formerWriter_stopsAfterItsSuccessor_archivesTheLastWrite() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.isLeader = false;
+    member.run(1);
+    long last = member.put("k", "drained");
+
+    var unused = member.archiver.stop();
+    member.run(1);
+
+    assertThat(keysAt(last)).isEqualTo(keys(member));
+  }
+
+  @Test
+  void objects_movedToColdStorage_areNotRestorable() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.fault = Fault.COLD;
+
+    member.run(20);
+
+    assertThat(member.isRestorable()).isFalse();
+  }
+
+  @Test
+  void onlyBases_restoredToBeforeALeaseWasRevoked_haveTheLease() throws IOException {
+    ArchivedStore member = open(1, Duration.ZERO, 24);
+    member.apply(batch -> batch.putLease(new LeaseRecord(7, 100, 0, 1)));
+    member.run(70);
+    Instant whileItExisted = member.now();
+    member.apply(batch -> batch.removeLease(7));
+    member.run(70);
+
+    assertThat(restore(reader().pointAt(timeline(), whileItExisted), ReadTxn::leases)).hasSize(1);
+  }
+
+  @Test
+  void bucket_hasAnotherArchiveBelowItsPrefix_doesNotListIt() throws IOException {
+    archiveRevisionsUpTo(3);
+    Base base = timeline().bases().getFirst();
+
+    bucket.put("staging/" + timeline().pathOf(base), fileOf(base));
+
+    assertThat(Timeline.listAll(bucket)).hasSize(1);
+  }
+
+  @Test
+  void twoClones_leaveATimelineAtOnce_chooseDifferentOnes() throws IOException {
+    archiveRevisionsUpTo(3);
+    List<Timeline> listed = List.of(timeline());
+    List<ArchivedStore> clones = List.of(open(1, SECOND, 1), open(1, SECOND, 1));
+    clones.forEach(clone -> clone.restart("", HOUR, HOUR));
+
+    assertThat(clones)
+        .extracting(
+            it -> new TimelineSelector(it.archiver.config(), it.sources).newTimeline(listed).name())
+        .doesNotHaveDuplicates();
+  }
+}

@@ -1,0 +1,108 @@
+package io.kvorum.standby;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.kvorum.client.core.Get;
+import io.kvorum.client.core.RequestRange;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeCursor;
+import io.kvorum.mvcc.RangeQuery;
+import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.replica.kv.RangeConverter;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Compares the standby's keys with the source's, one page at a time. Each page is read on both
+/// sides at the standby's current revision, so a pass can continue across compactions and sessions.
+/// A difference throws [SourceMismatchException].
+final class CopyVerifier {
+  private static final Logger log = LoggerFactory.getLogger(CopyVerifier.class);
+  private static final int PAGE_BYTES = 1 << 20;
+  private static final ByteString NUL = ByteString.copyFrom(new byte[1]);
+
+  private final MvccStore store;
+  private final int pageKeys;
+  private final long startRevision;
+  private ByteString nextKey = NUL;
+  private boolean isDone;
+
+  /// Begins a pass over all keys.
+  CopyVerifier(MvccStore store, int pageKeys) {
+    this.store = store;
+    this.pageKeys = pageKeys;
+    this.startRevision = store.currentRevision();
+  }
+
+  long startRevision() {
+    return startRevision;
+  }
+
+  boolean isDone() {
+    return isDone;
+  }
+
+  /// Compares the next page. Returns false if the source has compacted the standby's revision.
+  @CanIgnoreReturnValue
+  boolean comparePage(SourceCluster source) {
+    long revision;
+    List<KeyValue> expected;
+    boolean isLast;
+    try (ReadTxn txn = store.read()) {
+      revision = txn.currentRevision();
+      RangeCursor cursor = txn.cursor(RangeQuery.all(io.kvorum.mvcc.KeyRange.of(nextKey, NUL)), 0);
+      expected = cursor.next(pageKeys, PAGE_BYTES).stream().map(RangeConverter::toProto).toList();
+      isLast = cursor.isExhausted();
+    }
+    ByteString end = isLast ? NUL : RequestRange.successor(expected.getLast().getKey());
+    Get page = Get.of(new RequestRange(nextKey, end)).limit(expected.size() + 1L);
+    Optional<RangeResponse> actual = source.read(page, revision);
+    if (actual.isPresent()) {
+      compare(expected, actual.get().getKvsList(), revision);
+      nextKey = end;
+      isDone = isLast;
+    }
+    return actual.isPresent();
+  }
+
+  /// Compares the number of keys, unless the source has compacted the standby's revision.
+  void compareCount(SourceCluster source) {
+    long revision = store.currentRevision();
+    Optional<RangeResponse> count = source.read(Get.of(RequestRange.all()).countOnly(), revision);
+    if (count.isPresent() && count.get().getCount() != store.liveKeyCount()) {
+      throw new SourceMismatchException(
+          "at revision %d, the source has %d keys and the standby has %d"
+              .formatted(revision, count.get().getCount(), store.liveKeyCount()));
+    }
+  }
+
+  /// Returns the standby's key-value, if it has one.
+  static List<KeyValue> read(MvccStore store, ByteString key) {
+    try (ReadTxn txn = store.read()) {
+      return txn.range(RangeQuery.all(io.kvorum.mvcc.KeyRange.single(key)), 0).kvs().stream()
+          .map(RangeConverter::toProto)
+          .toList();
+    }
+  }
+
+  private static void compare(List<KeyValue> expected, List<KeyValue> actual, long revision) {
+    for (int i = 0; i < Math.max(expected.size(), actual.size()); i++) {
+      if (i == expected.size() || i == actual.size() || !expected.get(i).equals(actual.get(i))) {
+        throw mismatch((i < expected.size() ? expected : actual).get(i).getKey(), revision);
+      }
+    }
+  }
+
+  static SourceMismatchException mismatch(ByteString key, long revision) {
+    log.atError()
+        .addKeyValue("key", TextFormat.escapeBytes(key))
+        .addKeyValue("revision", revision)
+        .log("the source differs from the standby at or near this key");
+    return new SourceMismatchException(
+        "the source's keys contradict those that the standby has at revision " + revision);
+  }
+}

@@ -1,0 +1,91 @@
+package io.kvorum.standby;
+
+import io.kvorum.proto.mvcc.Event;
+import io.kvorum.replica.proto.command.StandbyStep;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// Turns a sequence of events into steps of bounded size. Small revisions share a step, and a large
+/// one is staged in chunks before a last step applies it.
+final class RevisionBatcher {
+  private final Consumer<StandbyStep.Builder> steps;
+  private final int chunkBytes;
+  private final Origin origin;
+  private final List<Event> whole = new ArrayList<>();
+  private final List<Event> partial = new ArrayList<>();
+  private long wholeBytes;
+  private long partialBytes;
+  private long nextRevision;
+  private boolean isStaged;
+
+  enum Origin {
+    SNAPSHOT,
+    WATCH
+  }
+
+  RevisionBatcher(
+      long nextRevision, int chunkBytes, Origin origin, Consumer<StandbyStep.Builder> steps) {
+    this.nextRevision = nextRevision;
+    this.chunkBytes = chunkBytes;
+    this.origin = origin;
+    this.steps = steps;
+  }
+
+  void add(Event event) {
+    long revision = event.getKv().getModRevision();
+    if (revision != nextRevision) {
+      endRevision();
+    }
+    if (revision != nextRevision) {
+      throw new StallException(
+          "the source has sent revision %d instead of %d".formatted(revision, nextRevision));
+    }
+    partial.add(event);
+    partialBytes += event.getSerializedSize();
+    if (partialBytes >= chunkBytes) {
+      flush();
+      var chunk = StandbyStep.Chunk.newBuilder().addAllEvents(partial).setFirst(!isStaged);
+      steps.accept(StandbyStep.newBuilder().setStage(chunk));
+      isStaged = true;
+      clearPartial();
+    }
+  }
+
+  /// Declares that the events so far end with a whole revision.
+  void endRevision() {
+    if (isStaged) {
+      propose(StandbyStep.Revisions.newBuilder().addAllEvents(partial).setContinuesStaged(true));
+      isStaged = false;
+    } else if (partial.isEmpty()) {
+      return;
+    } else {
+      whole.addAll(partial);
+      wholeBytes += partialBytes;
+    }
+    nextRevision++;
+    clearPartial();
+    if (wholeBytes >= chunkBytes) {
+      flush();
+    }
+  }
+
+  /// Proposes all revisions that have ended.
+  void flush() {
+    if (!whole.isEmpty()) {
+      propose(StandbyStep.Revisions.newBuilder().addAllEvents(whole));
+      whole.clear();
+      wholeBytes = 0;
+    }
+  }
+
+  private void clearPartial() {
+    partial.clear();
+    partialBytes = 0;
+  }
+
+  private void propose(StandbyStep.Revisions.Builder revisions) {
+    steps.accept(
+        StandbyStep.newBuilder().setRevisions(revisions.setHistorical(origin == Origin.SNAPSHOT)));
+  }
+}

@@ -1,0 +1,184 @@
+package io.kvorum.standby;
+
+import io.grpc.BindableService;
+import io.grpc.ServerInterceptor;
+import io.kvorum.common.Threads;
+import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyStatus;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.StandbyStep;
+import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.proto.storage.StandbyRecord;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.feature.MemberContext;
+import io.kvorum.server.feature.MemberExtension;
+import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.MemberConfig.Discovery.ClientConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// A member's part in a standby. On any other cluster, it does nothing. Thread-safe.
+final class Standby implements MemberExtension {
+  private static final Duration MIN_DOWNLOAD_PAUSE = Duration.ofSeconds(5);
+
+  private final MemberContext context;
+  private final Replication member;
+  private final boolean isConfigured;
+  private final StandbyAgent.Environment environment;
+  private final Thread thread;
+
+  /// The parts of a member through which a standby writes.
+  ///
+  /// @param cluster supplies the cluster state as of the last applied batch
+  record Replication(
+      ProposalTracker proposals,
+      Supplier<ClusterState> cluster,
+      BooleanSupplier isLeader,
+      BooleanSupplier lacksDiskSpace) {}
+
+  Standby(MemberContext context, Optional<ClientConfig> source, StandbyLimits limits) {
+    MemberConfig config = context.config();
+    MemberStorage storage = context.storage();
+    MemberContext.ReplicatedLog log = context.log();
+    LongSupplier nanoClock = context.pipeline().nanoClock();
+    this.context = context;
+    this.member =
+        new Replication(log.proposals(), log::clusterState, log::isLeader, context::lacksDiskSpace);
+    this.isConfigured = source.isPresent();
+    this.environment =
+        new StandbyAgent.Environment(
+            storage.store(),
+            storage.identity().clusterId(),
+            config.get(StandbyFeature.STANDBY_AUTO_RESYNC),
+            storage.tempDirectory(),
+            limits,
+            Capacity.of(config),
+            new LagTracker(nanoClock),
+            new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock),
+            new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock),
+            new WatchPolicy(),
+            new VerificationSchedule(storage.store(), limits, nanoClock),
+            nanoClock);
+    this.thread =
+        context.threads("standby").newThread(new StandbyAgent(member, source, environment));
+  }
+
+  @Override
+  public List<BindableService> services() {
+    return List.of(() -> StandbyGrpc.bindService(new StandbyService(context.pipeline(), this)));
+  }
+
+  @Override
+  public List<ServerInterceptor> interceptors() {
+    return List.of(new StandbyService(context.pipeline(), this));
+  }
+
+  @Override
+  public void addHealth(HealthReport.Builder report) {
+    report.setStandby(status());
+  }
+
+  @Override
+  public Optional<String> unavailability() {
+    return lacksUsers()
+        ? Optional.of("the standby has not copied its source yet; see 'kvorum ctl doctor'")
+        : Optional.empty();
+  }
+
+  @Override
+  public void prepare() throws StartupException {
+    try {
+      if (!begin()) {
+        throw new StartupException(
+            "--standby-of: this cluster has data of its own; a standby starts from empty data directories");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while becoming a standby", e);
+    }
+  }
+
+  /// Makes the cluster a standby if it is configured as one and has never been one. The member must
+  /// have caught up, and must not serve clients before this has returned true.
+  ///
+  /// @return false if the cluster has data of its own
+  private boolean begin() throws InterruptedException {
+    while (isConfigured && member.cluster().get().standby().isEmpty()) {
+      var begin = StandbyStep.newBuilder().setBegin(true);
+      try {
+        var command = LogCommand.newBuilder().setStandbyStep(begin);
+        if (member.proposals().propose("become a standby", command).get()
+            instanceof ApplyResult.Rejected) {
+          return false;
+        }
+      } catch (ExecutionException e) {
+        Thread.sleep(StepLog.POLL_INTERVAL); // the tracker has logged why
+      }
+    }
+    return true;
+  }
+
+  /// Starts following the source whenever this member leads.
+  @Override
+  public void start() {
+    if (member.cluster().get().isStandby()) {
+      StandbyMetrics.register(context.meters(), this);
+      thread.start();
+    }
+  }
+
+  /// Returns whether the cluster is a standby, or about to become one, that has not copied its
+  /// source's users yet. It cannot authorize anyone until then.
+  boolean lacksUsers() {
+    Optional<StandbyRecord> record = member.cluster().get().standby();
+    return record.isPresent() ? !record.get().hasSnapshot() : isConfigured;
+  }
+
+  /// Returns the status as this member knows it.
+  StandbyStatus status() {
+    Optional<StandbyRecord> record = member.cluster().get().standby();
+    long revision = environment.store().currentRevision();
+    if (record.isEmpty()) {
+      return StandbyStatus.getDefaultInstance();
+    }
+    StandbyStatus.Builder status = toStatus(record.get(), revision);
+    if (member.cluster().get().isStandby() && member.isLeader().getAsBoolean()) {
+      status.setProgress(environment.lag().progress(revision));
+    }
+    return status.build();
+  }
+
+  static StandbyStatus.Builder toStatus(StandbyRecord record, long revision) {
+    boolean isCopying =
+        record.getPhase() == StandbyStatus.Phase.FOLLOWING
+            && (!record.getHasCopy() || record.hasLoad());
+    return StandbyStatus.newBuilder()
+        .setPhase(isCopying ? StandbyStatus.Phase.COPYING : record.getPhase())
+        .setSourceClusterId(record.getSnapshot().getClusterId())
+        .setRevision(revision)
+        .setVerifiedRevision(record.getVerifiedRevision())
+        .setVerifiedTimeMillis(record.getVerifiedTimeMillis())
+        .setVerificationPending(
+            record.getRequestedVerifications() > record.getCompletedVerifications())
+        .setVerificationError(record.getVerificationError())
+        .setAttempt(record.getAttempt())
+        .setSourceFenced(record.getSourceFenced())
+        .setStopReason(record.getStopReason());
+  }
+
+  /// Stops the thread, and waits until it no longer reads the store.
+  @Override
+  public void stop() {
+    thread.interrupt();
+    Threads.joinUninterruptibly(thread);
+  }
+}

@@ -1,0 +1,149 @@
+package io.kvorum.standby;
+
+import io.grpc.Status;
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.Threads;
+import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.proto.standby.StandbyStatus;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.proto.command.StandbyStep;
+import io.kvorum.replica.proto.storage.StandbyRecord;
+import io.kvorum.server.member.bootstrap.Bootstrapper;
+import io.kvorum.server.member.config.MemberConfig.Discovery;
+import io.kvorum.standby.FollowSession.SessionEnd;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The body of the `standby` thread. While this member leads a standby, it runs one [FollowSession]
+/// after another, each with a new client that prefers the next endpoint. It returns once the
+/// standby has been promoted, or the thread is interrupted.
+final class StandbyAgent implements Runnable {
+  private static final Logger log = LoggerFactory.getLogger(StandbyAgent.class);
+  private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+  private static final Duration MAX_BACKOFF = MIN_BACKOFF.multipliedBy(16);
+
+  private final Standby.Replication member;
+  private final Optional<Discovery.ClientConfig> source;
+  private final Environment environment;
+  private Duration backoff = MIN_BACKOFF;
+  private int sessions;
+
+  /// The dependencies and state that all sessions share.
+  ///
+  /// @param clusterId the standby's own
+  /// @param autoResync whether a snapshot may replace a complete copy
+  /// @param copies limits how often a snapshot is requested for its keys
+  /// @param authCopies limits how often one is requested for its users
+  record Environment(
+      MvccStore store,
+      long clusterId,
+      boolean autoResync,
+      Path tempDirectory,
+      StandbyLimits limits,
+      Capacity capacity,
+      LagTracker lag,
+      DutyCycle copies,
+      DutyCycle authCopies,
+      WatchPolicy watches,
+      VerificationSchedule verification,
+      LongSupplier nanoClock) {}
+
+  StandbyAgent(
+      Standby.Replication member,
+      Optional<Discovery.ClientConfig> source,
+      Environment environment) {
+    this.member = member;
+    this.source = source;
+    this.environment = environment;
+  }
+
+  @Override
+  public void run() {
+    try {
+      while (member.cluster().get().isStandby()) {
+        if (member.isLeader().getAsBoolean()) {
+          Thread.sleep(lead());
+        } else {
+          environment.lag().reset();
+          Thread.sleep(MIN_BACKOFF);
+        }
+      }
+      log.atInfo().log("the standby has been promoted");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the member is stopping
+    }
+  }
+
+  /// Runs a session, and returns how long to wait before the next.
+  private Duration lead() {
+    StepLog steps = new StepLog(member);
+    try {
+      try {
+        SnapshotCopier.finishLoad(steps, environment.limits());
+        StandbyRecord record = steps.record();
+        if (record.getPhase() == StandbyStatus.Phase.STOPPED && !record.getSourceFenced()) {
+          return MIN_BACKOFF;
+        }
+        try (SourceCluster cluster = new SourceCluster(connect(), steps)) {
+          if (new FollowSession(environment, cluster).run() == SessionEnd.REOPEN_WATCH) {
+            return StepLog.POLL_INTERVAL;
+          }
+        }
+      } catch (SourceMismatchException e) {
+        steps.propose(StandbyStep.newBuilder().setStop(String.valueOf(e.getMessage())));
+      }
+      log.atError()
+          .addKeyValue("reason", steps.record().getStopReason())
+          .log("the standby has stopped following its source, and keeps its data");
+      return MAX_BACKOFF;
+    } catch (CancellationException | RevisionOutOfRangeException e) {
+      return StepLog.POLL_INTERVAL; // the session was overtaken
+    } catch (RpcException e) {
+      environment
+          .lag()
+          .setUnreachable(
+              e.code() == Status.Code.UNAVAILABLE || e.code() == Status.Code.DEADLINE_EXCEEDED);
+      return onProblem("a call to the source has failed: " + ErrorMessages.of(e));
+    } catch (StallException e) {
+      return onProblem(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Duration onProblem(String description) {
+    if (environment.lag().onProblem(description)) {
+      log.atWarn().addKeyValue("reason", description).log("cannot follow the source; retrying");
+      backoff = MIN_BACKOFF;
+    } else if (backoff.compareTo(MAX_BACKOFF) < 0) {
+      backoff = backoff.multipliedBy(2);
+    }
+    return backoff;
+  }
+
+  private RpcClient connect() {
+    Discovery.ClientConfig config =
+        source.orElseThrow(() -> new StallException("its leader was started without --standby-of"));
+    List<String> endpoints = new ArrayList<>(config.endpoints());
+    Collections.rotate(endpoints, -sessions++);
+    try {
+      return Bootstrapper.connect(
+          config.withEndpoints(endpoints),
+          client ->
+              client
+                  .threadFactory(Threads.poolFactory("source"))
+                  .maxResponseBytes(environment.capacity().maxResponseBytes()));
+    } catch (DataDirectoryException e) {
+      throw new StallException(ErrorMessages.of(e));
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package io.kvorum.server.feature;
+
+import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.pipeline.api.RpcTable;
+import java.util.List;
+
+/// A capability that a program adds to the server. Implementations are immutable, so any number of
+/// servers can share one.
+
+public interface Feature {
+  /// Returns the feature's flags, each created by `Settings.forFeature`.
+  default List<Setting<?>> settings() {
+    return List.of();
+  }
+
+  /// Returns a row for each method of its [services][MemberExtension#services].
+  default List<RpcTable.Service> rpcs() {
+    return List.of();
+  }
+
+  /// Returns what it adds to a diagnosis of the cluster.
+  default List<DiagnosticCheck> diagnosticChecks() {
+    return List.of();
+  }
+
+  /// Reads and validates the feature's settings for one server. It must neither open anything nor
+  /// retain `settings`.
+  ///
+  /// @throws ConfigException if they are invalid
+  ServerExtension configure(SettingValues settings);
+}

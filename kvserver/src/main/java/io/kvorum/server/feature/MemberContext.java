@@ -1,0 +1,80 @@
+package io.kvorum.server.feature;
+
+import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.raft.recovery.TermHistory;
+import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.peer.PeerBroadcaster;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.health.ClusterMonitor;
+import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.health.metrics.Meters;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.pipeline.admission.ClientBudget;
+import io.kvorum.server.service.auth.AuthService;
+import io.kvorum.server.service.watch.WatchService;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.LongConsumer;
+
+/// Everything that a feature can reach of a member. Thread-safe.
+public interface MemberContext {
+  /// The components that know the clients' connections, watches, and passwords.
+  record Clients(ClientBudget budget, WatchService watches, AuthService auth) {}
+
+  /// The member's place in the cluster, below authorization and admission control.
+  interface ReplicatedLog {
+    ProposalTracker proposals();
+
+    LinearizableReads reads();
+
+    /// Returns the channel for requests to all members, which bypass the log.
+    PeerBroadcaster broadcaster();
+
+    /// Returns the alarms, members and version of the cluster, as of the last applied batch.
+    ClusterState clusterState();
+
+    TermHistory history();
+
+    boolean isLeader();
+
+    boolean hasLeader();
+  }
+
+  MemberConfig config();
+
+  /// Returns the member's identity and files. A feature never writes to the store directly.
+  MemberStorage storage();
+
+  /// Returns what a service uses to read and write on behalf of a client.
+  ServiceContext pipeline();
+
+  Clients clients();
+
+  /// Returns what background work uses to read and write on the member's own behalf.
+  ReplicatedLog log();
+
+  OnlineBackupSource backups();
+
+  /// Returns the source of all members' health reports.
+  ClusterMonitor health();
+
+  /// Returns the checks of all features.
+  List<DiagnosticCheck> diagnosticChecks();
+
+  /// Returns whether too few voters have disk space for the store to grow.
+  boolean lacksDiskSpace();
+
+  /// Returns a registry whose metrics are removed when the member stops.
+  Meters meters();
+
+  /// Runs `task` on the `clock` thread until the member stops, passing it the monotonic time in
+  /// nanoseconds. It must not block, and an exception stops the member.
+  void schedule(Duration period, LongConsumer task);
+
+  /// Returns a factory for threads whose uncaught exceptions stop the member.
+  ThreadFactory threads(String name);
+}

@@ -1,0 +1,96 @@
+package io.kvorum.server.health;
+
+import io.kvorum.proto.health.MemberRef;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
+import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.proto.storage.Member;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/// The health reports that one member has collected.
+///
+/// @param observer the name of that member
+/// @param members every member in its configuration
+public record ClusterReport(String observer, List<MemberResponse<HealthReport>> members) {
+  public ClusterReport {
+    members = List.copyOf(members);
+  }
+
+  /// Returns the reports of the members that responded.
+  public List<HealthReport> reports() {
+    return members.stream().flatMap(member -> member.response().stream()).toList();
+  }
+
+  /// Returns the members that did not respond.
+  public List<Member> unreachable() {
+    return members.stream()
+        .filter(member -> member.response().isEmpty())
+        .map(MemberResponse::member)
+        .toList();
+  }
+
+  /// Returns whether a member has told any of the others that it is repairing its store.
+  public boolean isRepairing(Member member) {
+    return reports().stream()
+        .anyMatch(report -> report.getRepairingPeersList().contains(member.getId()));
+  }
+
+  /// Returns the same report without the learners.
+  public ClusterReport voters() {
+    return new ClusterReport(
+        observer, members.stream().filter(member -> !member.member().getLearner()).toList());
+  }
+
+  public QuorumStatus quorum() {
+    return new QuorumStatus(voters());
+  }
+
+  /// Returns the report with the latest replicated state.
+  public Optional<HealthReport> mostRecent() {
+    return reports().stream()
+        .max(Comparator.comparingLong(report -> report.getRaft().getAppliedIndex()));
+  }
+
+  /// Returns the highest value of a figure among the reports, or 0 if there are none.
+  public long max(ToLongFunction<HealthReport> figure) {
+    return reports().stream().mapToLong(figure).max().orElse(0);
+  }
+
+  /// Returns the number of entries that are known to be committed and that a member has not
+  /// applied.
+  public long lagEntries(HealthReport report) {
+    long commitIndex = max(other -> other.getRaft().getCommitIndex());
+    return Math.max(0, commitIndex - report.getRaft().getAppliedIndex());
+  }
+
+  /// Returns whether a member has yet to apply an entry that a healthy one would have applied.
+  public boolean isLagging(HealthReport report) {
+    long dueIndex = max(other -> other.getRaft().getEarlierCommitIndex());
+    return report.getRaft().getAppliedIndex() < dueIndex;
+  }
+
+  /// Identifies a member, which has no name if it has never started or has been removed.
+  public MemberRef ref(long id) {
+    String name =
+        members.stream()
+            .map(MemberResponse::member)
+            .filter(member -> member.getId() == id)
+            .map(Member::getName)
+            .findFirst()
+            .orElse("");
+    return MemberRef.newBuilder().setId(id).setName(name).build();
+  }
+
+  /// Returns how to refer to a member in a sentence.
+  public String name(long id) {
+    String name = ref(id).getName();
+    return name.isEmpty() ? new MemberId(id).toString() : name;
+  }
+
+  public static String name(HealthReport report) {
+    return report.getHealth().getMember().getName();
+  }
+}

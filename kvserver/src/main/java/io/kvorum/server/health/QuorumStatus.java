@@ -1,0 +1,62 @@
+package io.kvorum.server.health;
+
+import io.kvorum.proto.health.MemberHealth.Role;
+import io.kvorum.replica.proto.peer.HealthReport;
+import java.util.List;
+
+/// Whether the cluster has a quorum, and how many more voters can fail. A voter is available if it
+/// responds and its disk is not stalled.
+///
+/// A member cannot distinguish peers that are down from peers that it is cut off from. It therefore
+/// declares the quorum lost only if the unreachable voters could not form one without it.
+///
+/// @param voting the reports of the voters
+public record QuorumStatus(ClusterReport voting) {
+  public enum State {
+    /// A majority is available.
+    HELD,
+    /// A majority is not reachable from here, but a leader is. It would step down without a quorum.
+    HELD_BY_LEADER,
+    /// The unreachable voters could be working without this member.
+    UNKNOWN,
+    LOST
+  }
+
+  public int voters() {
+    return voting.members().size();
+  }
+
+  /// Returns the number of voters that form a quorum.
+  public int size() {
+    return voters() / 2 + 1;
+  }
+
+  public List<HealthReport> available() {
+    return voting.reports().stream().filter(report -> !isStalled(report)).toList();
+  }
+
+  public List<HealthReport> stalled() {
+    return voting.reports().stream().filter(QuorumStatus::isStalled).toList();
+  }
+
+  private static boolean isStalled(HealthReport report) {
+    return report.getDisk().getStalledMillis() > 0;
+  }
+
+  public State state() {
+    if (available().size() >= size()) {
+      return State.HELD;
+    }
+    boolean hasLeader =
+        voting.reports().stream().anyMatch(report -> report.getHealth().getRole() == Role.LEADER);
+    if (hasLeader && stalled().isEmpty()) {
+      return State.HELD_BY_LEADER;
+    }
+    return voting.unreachable().size() >= size() ? State.UNKNOWN : State.LOST;
+  }
+
+  /// Returns how many more voters can fail, or a negative number if too few are available.
+  public int failureTolerance() {
+    return state() == State.HELD_BY_LEADER ? 0 : available().size() - size();
+  }
+}

@@ -1,0 +1,77 @@
+package io.kvorum.server.member.bootstrap;
+
+import static io.kvorum.server.member.config.Settings.BOOTSTRAP_MARKER;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
+import io.kvorum.raft.log.DirectoryFiles;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.server.member.config.MemberConfig;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Tells a first start from a lost volume, by what the cluster has left outside its data
+/// directories: the bootstrap marker, and whatever a feature finds (decision 20).
+public record BootstrapGuard(MemberConfig config, List<Probe> probes) {
+  /// A trace of an existing cluster.
+  ///
+  /// @param source completes "according to …"
+  /// @param override tells the operator how to have it ignored
+  public record Evidence(String source, String override) {}
+
+  /// Looks for [Evidence] in one place.
+  @FunctionalInterface
+  public interface Probe {
+    /// Returns empty if there is none.
+    ///
+    /// @throws IOException if it cannot tell, with a message that says what to do
+    Optional<Evidence> find() throws IOException;
+  }
+
+  /// Returns why an empty directory must not form a cluster right now, and what to do about it.
+  public Optional<String> findExistingCluster() throws DataDirectoryException {
+    List<Evidence> evidence = new ArrayList<>();
+    try {
+      Optional<Path> marker = config.get(BOOTSTRAP_MARKER);
+      if (marker.isPresent() && FileOperations.exists(marker.get())) {
+        evidence.add(new Evidence("the bootstrap marker " + marker.get(), "delete the marker"));
+      }
+    } catch (IOException e) {
+      throw new DataDirectoryException("cannot tell whether the cluster has been formed before", e);
+    }
+    try {
+      for (Probe probe : probes) {
+        probe.find().ifPresent(evidence::add);
+      }
+    } catch (IOException e) { // which must not keep the member from joining a running cluster
+      return Optional.of("the data directory is empty, and " + e.getMessage());
+    }
+    if (evidence.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the data directory is empty, but the cluster has been formed before, according to "
+            + String.join(" and ", evidence.stream().map(Evidence::source).toList())
+            + "; mount the data volume, start the members that have data, or restore a backup into"
+            + " a new directory; to form an empty cluster instead, "
+            + String.join(" and ", evidence.stream().map(Evidence::override).toList()));
+  }
+
+  /// Durably creates the bootstrap marker. It is empty, so members that share it cannot conflict.
+  public static void createMarker(Path file) throws IOException {
+    var directory = DirectoryFiles.openDirectory(requireNonNull(file.toAbsolutePath().getParent()));
+    if (!FileOperations.exists(file)) {
+      try (FileChannel channel = PrivateFiles.open(file, CREATE, WRITE)) {
+        channel.force(true);
+      }
+    }
+    directory.forceDirectory(); // whoever created the file may not have got this far
+  }
+}

@@ -1,0 +1,350 @@
+package io.kvorum.server.member.bootstrap;
+
+import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER;
+
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
+import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.command.FeatureLevel;
+import io.kvorum.replica.data.BootstrapInfo;
+import io.kvorum.replica.data.DataDirectory;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.MemberConfig.Discovery;
+import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.member.lifecycle.Lifecycle;
+import io.kvorum.server.member.lifecycle.LifecycleEvent;
+import io.kvorum.server.member.lifecycle.Remedies;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Opens the data directory of a member, and bootstraps it first if it is new: as an initial member
+/// of a new cluster, or as a member that joins a running one (spec/operations.md §5.1).
+public final class Bootstrapper {
+  private static final Logger log = LoggerFactory.getLogger(Bootstrapper.class);
+
+  private Bootstrapper() {}
+
+  /// Opens a member's storage.
+  ///
+  /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
+  ///   cluster
+  public static MemberStorage open(
+      MemberConfig config,
+      StoreOptions storeOptions,
+      LogOptions logOptions,
+      Lifecycle lifecycle,
+      BootstrapGuard guard)
+      throws DataDirectoryException {
+    return open(
+        config,
+        storeOptions,
+        logOptions,
+        lifecycle,
+        () -> bootstrap(config, guard, version(config)));
+  }
+
+  /// Like [#open(MemberConfig, StoreOptions, LogOptions, Lifecycle, BootstrapGuard)], but
+  /// `bootstrapper` decides what a new directory becomes.
+  public static MemberStorage open(
+      MemberConfig config,
+      StoreOptions storeOptions,
+      LogOptions logOptions,
+      Lifecycle lifecycle,
+      DataDirectory.Bootstrapper bootstrapper)
+      throws DataDirectoryException {
+    MemberConfig.Identity identity = config.identity();
+    Path defaultWal = identity.dataDirectory().resolve("member").resolve("wal");
+    Optional<Path> wal =
+        Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
+    return MemberStorage.open(
+        DataDirectory.open(
+            identity.dataDirectory(),
+            wal,
+            logOptions.syncMode(),
+            () -> {
+              if (config.get(FORCE_NEW_CLUSTER)) {
+                throw new DataDirectoryException(
+                    "--force-new-cluster: data directory "
+                        + identity.dataDirectory()
+                        + " is empty; set the flag only on the one member whose data is to be kept");
+              }
+              lifecycle.on(new LifecycleEvent.DirectoryEmpty());
+              return bootstrapper.resolve();
+            }),
+        new MemberStorage.Options(
+            version(config),
+            storeOptions,
+            logOptions,
+            config.get(FORCE_NEW_CLUSTER)
+                ? Optional.of(MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()))
+                : Optional.empty()));
+  }
+
+  private static ApiVersion version(MemberConfig config) {
+    return ApiVersion.parse(config.get(ETCD_VERSION)).orElseThrow();
+  }
+
+  /// Returns the identity with its initial members discovered and verified. A member that joins has
+  /// none.
+  public static MemberConfig.Identity discover(MemberConfig.Identity identity)
+      throws DataDirectoryException {
+    if (identity.discovery() instanceof Discovery.Join) {
+      return identity;
+    }
+    MemberConfig.Identity resolved = resolveDns(identity);
+    return switch (resolved.cluster().state()) {
+      case NEW -> resolveDiscovery(resolved);
+      case EXISTING -> resolved;
+    };
+  }
+
+  /// Returns a new client for a running cluster.
+  public static RpcClient connect(Discovery.ClientConfig cluster) throws DataDirectoryException {
+    return connect(cluster, client -> {});
+  }
+
+  /// Like [#connect(Discovery.ClientConfig)], with further settings.
+  public static RpcClient connect(
+      Discovery.ClientConfig cluster, Consumer<RpcClient.Builder> settings)
+      throws DataDirectoryException {
+    try {
+      return DiscoveryClientFactory.create(cluster, settings);
+    } catch (DiscoveryException e) {
+      throw new DataDirectoryException(e);
+    }
+  }
+
+  /// Throws if `failure` means that the cluster will never let this member join.
+  public static void checkRetryable(RpcException failure) throws DataDirectoryException {
+    try {
+      ClusterJoiner.checkRetryable(failure);
+    } catch (DiscoveryException e) {
+      throw new DataDirectoryException(e);
+    }
+  }
+
+  /// Throws if this member is too old for the cluster of `members`.
+  public static void checkCompatible(MemberConfig config, List<Member> members)
+      throws DataDirectoryException {
+    checkCompatible(RemoteClusterClient.of(members, config.tls().peers()), version(config));
+  }
+
+  /// Returns whether [#open] failed because the member could not discover or join its cluster.
+  public static boolean isDiscoveryFailure(DataDirectoryException failure) {
+    return failure.getCause() instanceof DiscoveryException;
+  }
+
+  /// Returns the URL, if any, where another process is already running as this member, which means
+  /// that this data directory is a copy. Peers cannot detect this case, because it looks like a
+  /// restart to them.
+  ///
+  /// @param localUrls this member's peer URLs
+  public static Optional<String> findDuplicate(
+      MemberConfig config, MemberId self, long clusterId, List<String> localUrls) {
+    return RemoteClusterClient.findDuplicate(self, clusterId, localUrls, config.tls().peers());
+  }
+
+  /// Resolves the bootstrap state for a new data directory from the configuration and by querying
+  /// peers.
+  ///
+  /// @param version the API version that this member supports
+  /// @throws DataDirectoryException with etcd's message, if the configuration or the peers do not
+  ///   allow bootstrapping
+  private static BootstrapInfo bootstrap(
+      MemberConfig config, BootstrapGuard guard, ApiVersion version) throws DataDirectoryException {
+    TlsConfig tls = config.tls().peers();
+    if (config.identity().discovery() instanceof Discovery.Join join) {
+      return joinCluster(config.identity(), join, version, tls);
+    }
+    MemberConfig.Identity resolved = discover(config.identity());
+    return switch (resolved.cluster().state()) {
+      case NEW -> forNewCluster(config, guard, resolved);
+      case EXISTING -> forExistingCluster(resolved, version, tls);
+    };
+  }
+
+  /// Adds this member to a running cluster and returns its bootstrap state.
+  private static BootstrapInfo joinCluster(
+      MemberConfig.Identity identity, Discovery.Join join, ApiVersion version, TlsConfig tls)
+      throws DataDirectoryException {
+    ClusterJoiner.JoinResult cluster;
+    try {
+      cluster = ClusterJoiner.joinCluster(identity, join, tls);
+    } catch (DiscoveryException e) {
+      throw new DataDirectoryException(e);
+    }
+    checkCompatible(RemoteClusterClient.of(cluster.members(), tls), version);
+    if (new RemoteClusterClient.ClusterInfo(cluster.clusterId(), cluster.members())
+        .hasStarted(cluster.self())) {
+      throw alreadyBootstrappedError(cluster.self());
+    }
+    return new BootstrapInfo(
+        cluster.clusterId(),
+        cluster.self(),
+        cluster.members(),
+        BootstrapInfo.Kind.EXISTING_CLUSTER);
+  }
+
+  /// Returns the identity with its member list resolved from the configuration or DNS.
+  private static MemberConfig.Identity resolveDns(MemberConfig.Identity identity)
+      throws DataDirectoryException {
+    if (identity.discovery() instanceof Discovery.Dns dns) {
+      try {
+        return verify(identity.withCluster(DnsDiscovery.discover(identity, dns)));
+      } catch (DiscoveryException e) {
+        throw new DataDirectoryException(e);
+      }
+    }
+    return verify(identity);
+  }
+
+  /// Returns the identity with its initial members resolved through the discovery service, if one
+  /// is configured.
+  private static MemberConfig.Identity resolveDiscovery(MemberConfig.Identity identity)
+      throws DataDirectoryException {
+    if (!(identity.discovery() instanceof Discovery.Registry registry)) {
+      return identity;
+    }
+    try {
+      return verify(identity.withCluster(V3Discovery.join(identity, registry)));
+    } catch (DiscoveryException e) {
+      log.atWarn()
+          .addKeyValue("discovery-token", registry.token())
+          .addKeyValue("error", e.getMessage())
+          .log("failed to bootstrap; discovery token was already used");
+      log.atWarn().log("do not reuse discovery token; generate a new one to bootstrap a cluster");
+      throw new DataDirectoryException(
+          "failed to join discovery cluster (" + e.getMessage() + ")", e);
+    }
+  }
+
+  private static MemberConfig.Identity verify(MemberConfig.Identity identity)
+      throws DataDirectoryException {
+    Optional<String> error =
+        identity.cluster().verifyBootstrap(identity.name(), identity.advertisedUrls().peerUrls());
+    if (error.isPresent()) {
+      throw new DataDirectoryException(error.get());
+    }
+    return identity;
+  }
+
+  private static BootstrapInfo forNewCluster(
+      MemberConfig config, BootstrapGuard guard, MemberConfig.Identity identity)
+      throws DataDirectoryException {
+    BootstrapInfo bootstrap =
+        BootstrapInfo.forNewCluster(
+            identity.name(), identity.cluster().members(), identity.cluster().token());
+    MemberId self = bootstrap.self();
+    var remote =
+        RemoteClusterClient.forPeers(identity.name(), identity.cluster(), config.tls().peers());
+    if (remote.hasStarted(self)) {
+      throw alreadyBootstrappedError(self);
+    }
+    Optional<String> adopting = remote.findAdoptingPeer();
+    if (adopting.isPresent()) {
+      throw new DataDirectoryException(
+          "the data directory is empty, but the member at %s has etcd's data; check that this"
+                  .formatted(adopting.get())
+              + " member's volume is mounted");
+    }
+    Optional<String> conflict = guard.findExistingCluster();
+    if (conflict.isEmpty()) {
+      return bootstrap;
+    }
+    // A late initial member starts like one that was added, so that it cannot be elected empty.
+    RemoteClusterClient.ClusterInfo cluster =
+        remote
+            .fetchFormedCluster(bootstrap.clusterId())
+            .orElseThrow(() -> new DataDirectoryException(conflict.get()));
+    if (cluster.hasStarted(self)) {
+      throw alreadyBootstrappedError(self);
+    }
+    return new BootstrapInfo(
+        cluster.clusterId(), self, cluster.members(), BootstrapInfo.Kind.EXISTING_CLUSTER);
+  }
+
+  private static BootstrapInfo forExistingCluster(
+      MemberConfig.Identity identity, ApiVersion version, TlsConfig tls)
+      throws DataDirectoryException {
+    RemoteClusterClient remote =
+        RemoteClusterClient.forPeers(identity.name(), identity.cluster(), tls);
+    RemoteClusterClient.ClusterInfo info =
+        remote
+            .fetchClusterInfo()
+            .orElseThrow(
+                () ->
+                    new DataDirectoryException(
+                        "cannot fetch cluster info from peer urls: could not retrieve cluster"
+                            + " information from the given URLs"));
+    Optional<String> mismatch = describeMismatch(identity.cluster().members(), info.members());
+    if (mismatch.isPresent()) {
+      throw new DataDirectoryException("error validating peerURLs " + mismatch.get());
+    }
+    checkCompatible(remote, version);
+    MemberId self =
+        BootstrapInfo.findMemberId(identity.name(), identity.cluster().members(), info.members());
+    if (info.hasStarted(self)) {
+      throw alreadyBootstrappedError(self);
+    }
+    return new BootstrapInfo(
+        info.clusterId(), self, info.members(), BootstrapInfo.Kind.EXISTING_CLUSTER);
+  }
+
+  private static void checkCompatible(RemoteClusterClient remote, ApiVersion version)
+      throws DataDirectoryException {
+    Optional<RemoteClusterVersion> clusterVersion = remote.fetchVersion();
+    if (clusterVersion.isPresent()
+        && !clusterVersion.get().isCompatibleWith(version, FeatureLevel.latest())) {
+      throw new DataDirectoryException(
+          "incompatible with current running cluster: cluster is at %s, but this member supports %s"
+              .formatted(clusterVersion.get(), version));
+    }
+  }
+
+  /// Returns the error for a member that is bootstrapped twice. A member that lost its data has
+  /// also lost its persisted vote (raft-M12).
+  private static DataDirectoryException alreadyBootstrappedError(MemberId self) {
+    return new DataDirectoryException(
+        "member "
+            + self
+            + " has already been bootstrapped; check that its volume is mounted; "
+            + Remedies.REPLACE_MEMBER);
+  }
+
+  /// Describes how the initial cluster differs from the running one, or returns empty if their
+  /// members match.
+  private static Optional<String> describeMismatch(
+      Map<String, List<ListenUrl>> initialMembers, List<Member> runningMembers) {
+    String prefix = "{" + RemoteClusterClient.describe(runningMembers) + "}: ";
+    if (initialMembers.size() != runningMembers.size()) {
+      return Optional.of(prefix + "member count is unequal");
+    }
+    List<List<String>> configured =
+        initialMembers.values().stream().map(MemberIds::sortedUrls).toList();
+    return runningMembers.stream()
+        .filter(member -> !configured.contains(member.getPeerUrlsList().stream().sorted().toList()))
+        .findFirst()
+        .map(
+            unmatched ->
+                prefix
+                    + "PeerURLs: no match found for existing member ("
+                    + Long.toHexString(unmatched.getId())
+                    + ", "
+                    + unmatched.getPeerUrlsList()
+                    + ")");
+  }
+}

@@ -1,0 +1,839 @@
+package io.kvorum.server.member.config;
+
+import static io.kvorum.server.member.config.SettingType.BOOL;
+import static io.kvorum.server.member.config.SettingType.COUNT;
+import static io.kvorum.server.member.config.SettingType.DURATION;
+import static io.kvorum.server.member.config.SettingType.INT;
+import static io.kvorum.server.member.config.SettingType.LIST;
+import static io.kvorum.server.member.config.SettingType.LISTEN_URLS;
+import static io.kvorum.server.member.config.SettingType.MILLIS;
+import static io.kvorum.server.member.config.SettingType.PATH;
+import static io.kvorum.server.member.config.SettingType.TEXT;
+import static io.kvorum.server.member.config.SettingType.UINT;
+import static io.kvorum.server.member.config.SettingType.UINT32;
+import static io.kvorum.server.member.config.SettingType.URLS;
+import static java.util.Objects.requireNonNull;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.common.Invariant;
+import io.kvorum.replica.limits.MemoryDefaults;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.member.config.Setting.Policy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/// The server's own settings: etcd's, Kvorum's, and the names of older etcd releases.
+///
+/// Each row gives a name, a type with its validation, a default, and a description. The flags, the
+/// environment variables, the configuration file, `--help`, the tables in spec/operations.md §1 and
+/// the builders all derive from it. To add a setting, add a row, and read it with
+/// [MemberConfig#get] where it takes effect. Rules that involve several settings are in
+/// [ConfigResolver].
+public final class Settings {
+  private static final SequencedMap<String, Setting<?>> BY_NAME = new LinkedHashMap<>();
+  private static final Section MEMBER = new Section("Member");
+  private static final Section CLUSTERING = new Section("Clustering");
+  private static final Section SECURITY = new Section("Security");
+  private static final Section OBSERVABILITY =
+      new Section("Authentication, metrics, logging, and tracing");
+  private static final Section MAINTENANCE =
+      new Section("Corruption checks, compaction, and unsafe options");
+  private static final Section KVORUM = new Section("Kvorum-specific flags");
+  private static final Section DEPRECATED = new Section("Deprecated flag names");
+
+  public static final Setting<String> NAME =
+      MEMBER.add(
+          "name",
+          TEXT,
+          "default",
+          "Human-readable name for this member. Using the default logs a warning.");
+  public static final Setting<Optional<Path>> DATA_DIR =
+      MEMBER.add("data-dir", PATH, "", "Path to the data directory. Defaults to `<name>.etcd`.");
+  public static final Setting<Optional<Path>> WAL_DIR =
+      MEMBER.add("wal-dir", PATH, "", "Path to a dedicated WAL directory.");
+  public static final Setting<Long> SNAPSHOT_COUNT =
+      MEMBER.add(
+          "snapshot-count",
+          UINT.ifZero(() -> 10_000L),
+          "10000",
+          "Number of applied entries that triggers a flush of the state to disk. 0 means the"
+              + " default.");
+  public static final Setting<Long> SNAPSHOT_CATCHUP_ENTRIES =
+      MEMBER.add(
+          "snapshot-catchup-entries",
+          UINT.ifZero(() -> 5_000L),
+          "5000",
+          "Number of log entries retained for slow followers. 0 means the default.");
+  public static final Setting<Duration> HEARTBEAT_INTERVAL =
+      MEMBER.add("heartbeat-interval", MILLIS, "100", "Heartbeat interval, in milliseconds.");
+  public static final Setting<Duration> ELECTION_TIMEOUT =
+      MEMBER.add("election-timeout", MILLIS, "1000", "Election timeout, in milliseconds.");
+  public static final Setting<List<ListenUrl>> LISTEN_PEER_URLS =
+      MEMBER.add(
+          "listen-peer-urls",
+          LISTEN_URLS.nonEmpty(),
+          "http://localhost:2380",
+          "URLs to listen on for peer traffic. Hosts must be IP addresses or `localhost`.");
+  public static final Setting<List<ListenUrl>> LISTEN_CLIENT_URLS =
+      MEMBER.add(
+          "listen-client-urls",
+          LISTEN_URLS.nonEmpty(),
+          "http://localhost:2379",
+          "URLs to listen on for client traffic, both gRPC and HTTP.");
+  public static final Setting<List<ListenUrl>> LISTEN_CLIENT_HTTP_URLS =
+      MEMBER.add(
+          "listen-client-http-urls",
+          LISTEN_URLS,
+          "",
+          "URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.");
+  public static final Setting<Long> QUOTA_BACKEND_BYTES =
+      MEMBER.add(
+          "quota-backend-bytes",
+          INT.ifZero(() -> 2L << 30),
+          "0",
+          "Store size at which writes are rejected. 0 means 2 GiB, and a negative value"
+              + " disables the quota. Values above 8 GiB log a warning.");
+  public static final Setting<Integer> MAX_TXN_OPS =
+      MEMBER.add(
+          "max-txn-ops",
+          COUNT,
+          "128",
+          "Maximum number of operations in each list of a transaction.");
+  public static final Setting<Integer> MAX_REQUEST_BYTES =
+      MEMBER.add(
+          "max-request-bytes",
+          COUNT.positive(),
+          "1572864",
+          "Maximum request size. Values above 10 MiB log a warning.");
+  public static final Setting<Integer> MAX_CONCURRENT_STREAMS =
+      MEMBER.add(
+          "max-concurrent-streams",
+          UINT32.ifZero(() -> Integer.MAX_VALUE),
+          "4294967295",
+          "Maximum number of concurrent streams per connection.");
+  public static final Setting<Duration> GRPC_KEEPALIVE_MIN_TIME =
+      MEMBER.add(
+          "grpc-keepalive-min-time",
+          DURATION.nonNegative(),
+          "5s",
+          "Minimum interval between client pings. Plaintext clients that ping more often are"
+              + " disconnected.");
+  public static final Setting<Duration> GRPC_KEEPALIVE_INTERVAL =
+      MEMBER.add(
+          "grpc-keepalive-interval",
+          DURATION.nonNegative(),
+          "2h0m0s",
+          "Idle time after which the server pings a client. 0 disables pings.");
+  public static final Setting<Duration> GRPC_KEEPALIVE_TIMEOUT =
+      MEMBER.add(
+          "grpc-keepalive-timeout",
+          DURATION.nonNegative(),
+          "20s",
+          "Time to wait for a ping acknowledgment. 0 disables pings.");
+  public static final Setting<Boolean> SOCKET_REUSE_PORT =
+      MEMBER.add("socket-reuse-port", BOOL, "false", "Set `SO_REUSEPORT` for all listeners.");
+  public static final Setting<Boolean> SOCKET_REUSE_ADDRESS =
+      MEMBER.add("socket-reuse-address", BOOL, "false", "Set `SO_REUSEADDR` for all listeners.");
+  public static final Setting<Boolean> ENABLE_GRPC_GATEWAY =
+      MEMBER.add("enable-grpc-gateway", BOOL, "true", "Enable the JSON gateway.");
+  public static final Setting<FeatureGates> FEATURE_GATES =
+      MEMBER.add(
+          "feature-gates",
+          LIST.map(FeatureGates::parse),
+          "",
+          "Feature gates to enable or disable, such as"
+              + " `InitialCorruptCheck=true,LeaseCheckpoint=false`.");
+  public static final Setting<String> CONFIG_FILE =
+      MEMBER.addForProgram(
+          "config-file",
+          TEXT,
+          "",
+          "Path to a YAML or JSON configuration file. If set, all other flags and environment"
+              + " variables are ignored.");
+  public static final Setting<Boolean> VERSION =
+      MEMBER.addForProgram("version", BOOL, "false", "Print the version and exit.");
+  public static final Setting<List<ListenUrl>> INITIAL_ADVERTISE_PEER_URLS =
+      CLUSTERING.add(
+          "initial-advertise-peer-urls",
+          URLS.nonEmpty(),
+          "http://localhost:2380",
+          "Peer URLs to advertise to the cluster. Must match this member's entry in"
+              + " `--initial-cluster`.");
+  public static final Setting<String> INITIAL_CLUSTER =
+      CLUSTERING.add(
+          "initial-cluster",
+          TEXT,
+          "",
+          "Initial cluster members, such as `n1=url,n1=url2,n2=url3`. Defaults to this member"
+              + " only.");
+  public static final Setting<String> INITIAL_CLUSTER_STATE =
+      CLUSTERING.add(
+          "initial-cluster-state",
+          SettingType.oneOf("new", "existing"),
+          "new",
+          "Whether to bootstrap a new cluster or join an existing one.");
+  public static final Setting<String> INITIAL_CLUSTER_TOKEN =
+      CLUSTERING.add(
+          "initial-cluster-token",
+          TEXT,
+          "etcd-cluster",
+          "Cluster token, used to derive the initial member IDs.");
+  public static final Setting<List<ListenUrl>> ADVERTISE_CLIENT_URLS =
+      CLUSTERING.add(
+          "advertise-client-urls",
+          URLS.nonEmpty(),
+          "http://localhost:2379",
+          "URLs to advertise to clients. Required if `--listen-client-urls` is set.");
+  public static final Setting<String> DISCOVERY_FALLBACK =
+      CLUSTERING.add(
+          "discovery-fallback",
+          SettingType.oneOf("exit", "proxy"),
+          "exit",
+          "Behavior if discovery fails. `proxy` is no longer supported.");
+  public static final Setting<String> DISCOVERY_TOKEN =
+      CLUSTERING.add(
+          "discovery-token",
+          TEXT,
+          "",
+          "Token under which the initial members register with the discovery service.");
+  public static final Setting<List<String>> DISCOVERY_ENDPOINTS =
+      CLUSTERING.add("discovery-endpoints", LIST, "", "Endpoints of the discovery service.");
+  public static final Setting<Duration> DISCOVERY_REQUEST_TIMEOUT =
+      CLUSTERING.add(
+          "discovery-request-timeout",
+          DURATION,
+          "5s",
+          "Request timeout for the discovery service.");
+  public static final Setting<Boolean> DISCOVERY_INSECURE_TRANSPORT =
+      CLUSTERING.add(
+          "discovery-insecure-transport",
+          BOOL,
+          "true",
+          "Connect to the discovery service without TLS, unless a URL or another flag"
+              + " requires it.");
+  public static final Setting<Boolean> DISCOVERY_INSECURE_SKIP_TLS_VERIFY =
+      CLUSTERING.add(
+          "discovery-insecure-skip-tls-verify",
+          BOOL,
+          "false",
+          "Skip verification of the discovery service's certificate. For testing only.");
+  public static final Setting<Optional<Path>> DISCOVERY_CERT =
+      CLUSTERING.add(
+          "discovery-cert", PATH, "", "Path to the client certificate for the discovery service.");
+  public static final Setting<Optional<Path>> DISCOVERY_KEY =
+      CLUSTERING.add("discovery-key", PATH, "", "Path to the private key for `--discovery-cert`.");
+  public static final Setting<Optional<Path>> DISCOVERY_CACERT =
+      CLUSTERING.add(
+          "discovery-cacert",
+          PATH,
+          "",
+          "Path to the CA bundle for verifying the discovery service.");
+  public static final Setting<String> DISCOVERY_USER =
+      CLUSTERING.add(
+          "discovery-user",
+          TEXT.secret(),
+          "",
+          "User for the discovery service, as `name` or `name:password`.");
+  public static final Setting<String> DISCOVERY_PASSWORD =
+      CLUSTERING.add("discovery-password", TEXT.secret(), "", "Password for `--discovery-user`.");
+  public static final Setting<String> DISCOVERY_SRV =
+      CLUSTERING.add(
+          "discovery-srv", TEXT, "", "DNS domain whose SRV records list the initial members.");
+  public static final Setting<String> DISCOVERY_SRV_NAME =
+      CLUSTERING.add("discovery-srv-name", TEXT, "", "Suffix for the SRV service name.");
+  public static final Setting<Boolean> STRICT_RECONFIG_CHECK =
+      CLUSTERING.add(
+          "strict-reconfig-check",
+          BOOL,
+          "true",
+          "Reject membership changes that could cause quorum loss.");
+  public static final Setting<Boolean> PRE_VOTE =
+      CLUSTERING.add(
+          "pre-vote",
+          BOOL,
+          "true",
+          "Enable Raft pre-vote, which prevents a rejoining member from disrupting the leader.");
+  public static final Setting<String> AUTO_COMPACTION_MODE =
+      CLUSTERING.add(
+          "auto-compaction-mode",
+          TEXT,
+          "periodic",
+          "How to interpret `--auto-compaction-retention`: `periodic` or `revision`.");
+  public static final Setting<String> AUTO_COMPACTION_RETENTION =
+      CLUSTERING.add(
+          "auto-compaction-retention",
+          TEXT,
+          "0",
+          "History to retain: a duration such as `8h`, or a number of revisions. 0 disables"
+              + " auto-compaction.");
+  public static final Setting<Integer> MAX_LEARNERS =
+      CLUSTERING.add("max-learners", COUNT, "1", "Maximum number of learners in the cluster.");
+  public static final Setting<Optional<Path>> CERT_FILE =
+      SECURITY.add("cert-file", PATH, "", "Path to the server certificate for client connections.");
+  public static final Setting<Optional<Path>> KEY_FILE =
+      SECURITY.add("key-file", PATH, "", "Path to the private key for `--cert-file`.");
+  public static final Setting<Optional<Path>> CLIENT_CERT_FILE =
+      SECURITY.add(
+          "client-cert-file",
+          PATH,
+          "",
+          "Path to a separate certificate to use when the member acts as a client.");
+  public static final Setting<Optional<Path>> CLIENT_KEY_FILE =
+      SECURITY.add(
+          "client-key-file", PATH, "", "Path to the private key for `--client-cert-file`.");
+  public static final Setting<Boolean> CLIENT_CERT_AUTH =
+      SECURITY.add("client-cert-auth", BOOL, "false", "Require client certificates.");
+  public static final Setting<Optional<Path>> TRUSTED_CA_FILE =
+      SECURITY.add(
+          "trusted-ca-file", PATH, "", "Path to the CA bundle for verifying client certificates.");
+  public static final Setting<Optional<Path>> CLIENT_CRL_FILE =
+      SECURITY.add(
+          "client-crl-file", PATH, "", "Path to the revocation list for client certificates.");
+  public static final Setting<List<String>> CLIENT_CERT_ALLOWED_HOSTNAME =
+      SECURITY.add(
+          "client-cert-allowed-hostname", LIST, "", "Allowed host names for client certificates.");
+  public static final Setting<Boolean> AUTO_TLS =
+      SECURITY.add(
+          "auto-tls", BOOL, "false", "Generate a self-signed certificate for client connections.");
+  public static final Setting<Optional<Path>> PEER_CERT_FILE =
+      SECURITY.add("peer-cert-file", PATH, "", "Path to the certificate for peer connections.");
+  public static final Setting<Optional<Path>> PEER_KEY_FILE =
+      SECURITY.add("peer-key-file", PATH, "", "Path to the private key for `--peer-cert-file`.");
+  public static final Setting<Optional<Path>> PEER_CLIENT_CERT_FILE =
+      SECURITY.add(
+          "peer-client-cert-file",
+          PATH,
+          "",
+          "Path to a separate certificate for outbound peer connections.");
+  public static final Setting<Optional<Path>> PEER_CLIENT_KEY_FILE =
+      SECURITY.add(
+          "peer-client-key-file",
+          PATH,
+          "",
+          "Path to the private key for `--peer-client-cert-file`.");
+  public static final Setting<Boolean> PEER_CLIENT_CERT_AUTH =
+      SECURITY.add(
+          "peer-client-cert-auth", BOOL, "false", "Require client certificates from peers.");
+  public static final Setting<Optional<Path>> PEER_TRUSTED_CA_FILE =
+      SECURITY.add(
+          "peer-trusted-ca-file",
+          PATH,
+          "",
+          "Path to the CA bundle for verifying peer certificates.");
+  public static final Setting<Optional<Path>> PEER_CRL_FILE =
+      SECURITY.add("peer-crl-file", PATH, "", "Path to the revocation list for peer certificates.");
+  public static final Setting<List<String>> PEER_CERT_ALLOWED_CN =
+      SECURITY.add("peer-cert-allowed-cn", LIST, "", "Allowed common names for peer certificates.");
+  public static final Setting<List<String>> PEER_CERT_ALLOWED_HOSTNAME =
+      SECURITY.add(
+          "peer-cert-allowed-hostname", LIST, "", "Allowed host names for peer certificates.");
+  public static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION =
+      SECURITY.add(
+          "peer-skip-client-san-verification",
+          BOOL,
+          "false",
+          "Skip verifying a peer's address against the SANs in its certificate.");
+  public static final Setting<Boolean> PEER_AUTO_TLS =
+      SECURITY.add(
+          "peer-auto-tls",
+          BOOL,
+          "false",
+          "Generate a self-signed certificate for peer connections.");
+  public static final Setting<Integer> SELF_SIGNED_CERT_VALIDITY =
+      SECURITY.add(
+          "self-signed-cert-validity", COUNT, "1", "Validity of generated certificates, in years.");
+  public static final Setting<List<String>> CIPHER_SUITES =
+      SECURITY.add(
+          "cipher-suites",
+          LIST.map(CipherSuites::validate),
+          "",
+          "Allowed TLS 1.2 cipher suites. Defaults to all secure suites.");
+  public static final Setting<String> TLS_MIN_VERSION =
+      SECURITY.add("tls-min-version", TEXT, "TLS1.2", "Minimum TLS version: `TLS1.2` or `TLS1.3`.");
+  public static final Setting<String> TLS_MAX_VERSION =
+      SECURITY.add("tls-max-version", TEXT, "", "Maximum TLS version.");
+  public static final Setting<List<String>> CORS =
+      SECURITY.add(
+          "cors",
+          LIST,
+          "",
+          "Origins whose web pages may call this member, besides its own. `*` allows all.");
+  public static final Setting<List<String>> HOST_WHITELIST =
+      SECURITY.add(
+          "host-whitelist",
+          LIST,
+          "",
+          "Allowed host names for plaintext HTTP requests. `*` allows all. If unset, only web"
+              + " pages are restricted, to `localhost`, IP addresses and advertised hosts.");
+  public static final Setting<String> AUTH_TOKEN =
+      OBSERVABILITY.add(
+          "auth-token", TEXT, "simple", "Auth token type: `simple`, or `jwt` followed by options.");
+  public static final Setting<Duration> AUTH_TOKEN_TTL =
+      OBSERVABILITY.add(
+          "auth-token-ttl",
+          COUNT.ifZero(() -> 300).map(Duration::ofSeconds),
+          "300",
+          "Idle lifetime of a simple token, in seconds.");
+  public static final Setting<Integer> BCRYPT_COST =
+      OBSERVABILITY.add(
+          "bcrypt-cost", COUNT, "10", "bcrypt cost factor for password hashes, from 4 to 31.");
+  public static final Setting<String> METRICS =
+      OBSERVABILITY.add(
+          "metrics",
+          TEXT.check(level -> level.matches("basic|extensive|"), "must be basic or extensive"),
+          "basic",
+          "Metrics detail: `basic`, or `extensive` to add gRPC latency histograms.");
+  public static final Setting<List<ListenUrl>> LISTEN_METRICS_URLS =
+      OBSERVABILITY.add(
+          "listen-metrics-urls",
+          LISTEN_URLS,
+          "",
+          "Additional URLs to listen on for the metrics and health endpoints.");
+  public static final Setting<String> LOGGER =
+      OBSERVABILITY.addForProgram(
+          "logger", TEXT, "zap", "Logging library. Only `zap` is accepted.");
+  public static final Setting<List<String>> LOG_OUTPUTS =
+      OBSERVABILITY.addForProgram(
+          "log-outputs",
+          LIST,
+          "default",
+          "Log destinations: `stderr`, `stdout`, `systemd/journal`, file paths, or"
+              + " `/dev/null` to discard.");
+  public static final Setting<String> LOG_LEVEL =
+      OBSERVABILITY.addForProgram(
+          "log-level",
+          TEXT,
+          "info",
+          "Minimum log level: `debug`, `info`, `warn`, `error`, `panic` or `fatal`.");
+  public static final Setting<String> LOG_FORMAT =
+      OBSERVABILITY.addForProgram("log-format", TEXT, "json", "Log format: `json` or `console`.");
+  public static final Setting<Boolean> ENABLE_LOG_ROTATION =
+      OBSERVABILITY.addForProgram(
+          "enable-log-rotation", BOOL, "false", "Enable log rotation. Requires a single log file.");
+  public static final Setting<String> LOG_ROTATION_CONFIG_JSON =
+      OBSERVABILITY.addForProgram(
+          "log-rotation-config-json",
+          TEXT,
+          "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}",
+          "Log rotation settings: the maximum size in MB, and the number of days and files to"
+              + " retain.");
+  public static final Setting<Duration> WARNING_UNARY_REQUEST_DURATION =
+      OBSERVABILITY.add(
+          "warning-unary-request-duration",
+          DURATION.nonNegative(),
+          "300ms",
+          "Threshold above which a call is logged as `request stats`.");
+  public static final Setting<Duration> WARNING_APPLY_DURATION =
+      OBSERVABILITY.add(
+          "warning-apply-duration",
+          DURATION.nonNegative(),
+          "100ms",
+          "Threshold above which a command is logged as `apply request took too long`.");
+  public static final Setting<Boolean> ENABLE_DISTRIBUTED_TRACING =
+      OBSERVABILITY.add(
+          "enable-distributed-tracing",
+          BOOL,
+          "false",
+          "Export traces to an OpenTelemetry collector.");
+  public static final Setting<String> DISTRIBUTED_TRACING_ADDRESS =
+      OBSERVABILITY.add(
+          "distributed-tracing-address",
+          TEXT,
+          "localhost:4317",
+          "Collector address (OTLP over plaintext gRPC).");
+  public static final Setting<String> DISTRIBUTED_TRACING_SERVICE_NAME =
+      OBSERVABILITY.add(
+          "distributed-tracing-service-name",
+          TEXT,
+          "etcd",
+          "Service name that identifies the cluster in traces.");
+  public static final Setting<String> DISTRIBUTED_TRACING_INSTANCE_ID =
+      OBSERVABILITY.add(
+          "distributed-tracing-instance-id",
+          TEXT,
+          "",
+          "Instance ID that identifies this member in traces.");
+  public static final Setting<Long> DISTRIBUTED_TRACING_SAMPLING_RATE =
+      OBSERVABILITY.add(
+          "distributed-tracing-sampling-rate",
+          INT,
+          "0",
+          "Number of calls to sample per million. A client's sampling decision takes precedence.");
+  public static final Setting<Duration> CORRUPT_CHECK_TIME =
+      MAINTENANCE.add(
+          "corrupt-check-time",
+          DURATION.nonNegative(),
+          "0s",
+          "Interval between the leader's corruption checks. 0 disables them.");
+  public static final Setting<Duration> COMPACT_HASH_CHECK_TIME =
+      MAINTENANCE.add(
+          "compact-hash-check-time",
+          DURATION.positive(),
+          "1m0s",
+          "Interval between the leader's compaction hash checks.");
+  public static final Setting<Duration> WATCH_PROGRESS_NOTIFY_INTERVAL =
+      MAINTENANCE.add(
+          "watch-progress-notify-interval",
+          DURATION.ifZero(() -> Duration.ofMinutes(10)).raisedTo(Duration.ofMillis(100)),
+          "10m0s",
+          "Interval between progress notifications to idle watchers. At least `100ms`.");
+  public static final Setting<Boolean> FORCE_NEW_CLUSTER =
+      MAINTENANCE.add(
+          "force-new-cluster",
+          BOOL,
+          "false",
+          "Force a new single-member cluster by removing all other members.");
+  public static final Setting<Boolean> UNSAFE_NO_FSYNC =
+      MAINTENANCE.add(
+          "unsafe-no-fsync", BOOL, "false", "Disable fsync. Unsafe: a power failure loses data.");
+  public static final Setting<List<String>> JOIN =
+      KVORUM.add("join", LIST, "", "Endpoints of a running cluster for a new member to join.");
+  public static final Setting<String> JOIN_USER =
+      KVORUM.add(
+          "join-user",
+          TEXT.secret(),
+          "",
+          "User with the `root` role, for `--join` and `--auto-replace`, as `name` or"
+              + " `name:password`.");
+  public static final Setting<String> JOIN_PASSWORD =
+      KVORUM.add("join-password", TEXT.secret(), "", "Password for `--join-user`.");
+  public static final Setting<String> JOIN_AUTH_JWT_TOKEN =
+      KVORUM.add(
+          "join-auth-jwt-token", TEXT.secret(), "", "Auth token to use instead of `--join-user`.");
+  public static final Setting<List<String>> CLIENT_CERT_ALLOWED_CN =
+      KVORUM.add(
+          "client-cert-allowed-cn", LIST, "", "Allowed common names for client certificates.");
+  public static final Setting<Boolean> AUTO_REPLACE =
+      KVORUM.add(
+          "auto-replace",
+          BOOL,
+          "false",
+          "Replace this member in its cluster if its data directory is empty or stale.");
+  public static final Setting<Optional<Path>> BOOTSTRAP_MARKER =
+      KVORUM.add(
+          "bootstrap-marker",
+          PATH,
+          "",
+          "File outside the data volume that records that the cluster has been formed. While it"
+              + " exists, an empty data directory never forms a cluster.");
+  public static final Setting<Boolean> AUTO_DISARM_NOSPACE =
+      KVORUM.add(
+          "auto-disarm-nospace",
+          BOOL,
+          "true",
+          "Clear the NOSPACE alarm once the store has been below 90% of the quota for a minute.");
+  public static final Setting<Duration> UNDO_WINDOW =
+      KVORUM.add(
+          "undo-window",
+          DURATION.nonNegative(),
+          "24h0m0s",
+          "How long compacted history can still be read and undone. 0 disables that.");
+  public static final Setting<Long> UNDO_WINDOW_BYTES =
+      KVORUM.add(
+          "undo-window-bytes",
+          INT,
+          "-1",
+          "Size limit of the undo window. A negative value means the size of the quota, and 0 disables the window.");
+  public static final Setting<Duration> DIVERGENCE_CHECK_INTERVAL =
+      KVORUM.add(
+          "divergence-check-interval",
+          DURATION.nonNegative(),
+          "5s",
+          "Interval between comparisons of this member's state hash with those of its peers."
+              + " 0 disables them.");
+  public static final Setting<Duration> SCRUB_INTERVAL =
+      KVORUM.add(
+          "scrub-interval",
+          DURATION.nonNegative(),
+          "24h0m0s",
+          "Interval between verifications of this member's files and stored data. 0 disables"
+              + " them.");
+  public static final Setting<Boolean> AUTO_REPAIR =
+      KVORUM.add(
+          "auto-repair",
+          BOOL,
+          "true",
+          "Replace a damaged or diverged store with a snapshot from another member.");
+  public static final Setting<Optional<Path>> AUDIT_LOG =
+      KVORUM.add(
+          "audit-log",
+          PATH,
+          "",
+          "File that records writes, administrative calls and denied requests. If unset, none"
+              + " is written.");
+  public static final Setting<Boolean> RESERVE_DISK_SPACE =
+      KVORUM.add(
+          "reserve-disk-space",
+          BOOL,
+          "true",
+          "Transfer leadership away from a nearly full disk, and reject puts unless a quorum"
+              + " has disk space.");
+  public static final Setting<Integer> LEADER_PRIORITY =
+      KVORUM.add(
+          "leader-priority",
+          COUNT,
+          "0",
+          "A leader transfers leadership to a healthy voting member with a higher priority.");
+  public static final Setting<Integer> MAX_KEY_BYTES =
+      KVORUM.add(
+          "max-key-bytes",
+          COUNT.positive(),
+          "32768",
+          "Maximum size of a key that can be written. Longer keys that already exist can be"
+              + " read and deleted.");
+  public static final Setting<String> ETCD_VERSION =
+      KVORUM.add(
+          "kvorum-etcd-version",
+          TEXT.check(version -> version.matches("3(\\.[0-9]{1,3}){2}"), "must look like 3.6.5"),
+          "3.7.0",
+          "etcd version to report to clients.");
+  public static final Setting<Long> STORAGE_MEMORY_BYTES =
+      KVORUM.add(
+          "kvorum-storage-memory-bytes",
+          memoryBudget(MemoryDefaults::storageBytes),
+          "0",
+          "Memory budget for the storage engine. 0 means 1/8 of machine or container memory,"
+              + " up to 128 MiB on two cores and 512 MiB on eight or more.");
+  public static final Setting<Long> READ_MEMORY_BYTES =
+      KVORUM.add(
+          "kvorum-read-memory-bytes",
+          memoryBudget(MemoryDefaults::readBytes),
+          "0",
+          "Memory budget for large in-flight responses. 0 means 1/8 of machine or container"
+              + " memory up to 128 MiB, or 1/16 if that is larger.");
+  public static final Setting<Long> NETWORK_MEMORY_BYTES =
+      KVORUM.add(
+          "kvorum-network-memory-bytes",
+          memoryBudget(MemoryDefaults::networkBytes),
+          "0",
+          "Memory budget for requests, watchers and small responses, capped at 1/4 of the"
+              + " heap. 0 means 1/16 of machine or container memory, up to 128 MiB.");
+  public static final Setting<Integer> MAX_CONNECTIONS =
+      KVORUM.add(
+          "kvorum-max-connections",
+          UINT32,
+          "0",
+          "Maximum number of client connections. 0 derives the limit from the heap size and"
+              + " the open file limit.");
+
+  // etcd's flags for mechanisms that Kvorum does not have.
+  static {
+    MEMBER.ignore(
+        "initial-election-tick-advance",
+        BOOL,
+        "true",
+        "Fast-forward the initial election ticks.",
+        "Kvorum manages initial election timing itself");
+    MEMBER.ignore(
+        "max-snapshots",
+        COUNT,
+        "5",
+        "Maximum number of snapshot files to retain.",
+        "snapshot files are not retained");
+    MEMBER.ignore(
+        "max-wals",
+        COUNT,
+        "5",
+        "Maximum number of WAL files to retain.",
+        "the log is truncated as soon as the state is durable");
+    MEMBER.ignore(
+        "memory-mlock", BOOL, "false", "Lock the store in memory.", "memory is not locked");
+    String notBbolt = "the storage engine is not bbolt";
+    MEMBER.ignore("backend-bbolt-freelist-type", TEXT, "map", "bbolt tuning option.", notBbolt);
+    MEMBER.ignore("backend-batch-interval", DURATION, "0s", "bbolt tuning option.", notBbolt);
+    MEMBER.ignore("backend-batch-limit", INT, "0", "bbolt tuning option.", notBbolt);
+    String builtInTimeouts = "these connections use built-in timeouts";
+    MEMBER.ignore(
+        "raft-read-timeout",
+        DURATION,
+        "5s",
+        "Read or write timeout for peer connections.",
+        builtInTimeouts);
+    MEMBER.ignore(
+        "raft-write-timeout",
+        DURATION,
+        "5s",
+        "Read or write timeout for peer connections.",
+        builtInTimeouts);
+    CLUSTERING.ignore(
+        "discovery-dial-timeout",
+        DURATION,
+        "2s",
+        "Dial timeout for the discovery service.",
+        builtInTimeouts);
+    CLUSTERING.ignore(
+        "discovery-keepalive-time",
+        DURATION,
+        "2s",
+        "Keepalive interval for the discovery service.",
+        builtInTimeouts);
+    CLUSTERING.ignore(
+        "discovery-keepalive-timeout",
+        DURATION,
+        "6s",
+        "Keepalive timeout for the discovery service.",
+        builtInTimeouts);
+    CLUSTERING.ignore(
+        "discovery-proxy",
+        TEXT,
+        "",
+        "Proxy for `--discovery`.",
+        "obsolete flag from earlier etcd releases");
+    OBSERVABILITY.ignore(
+        "enable-pprof", BOOL, "false", "Serve Go runtime profiles.", "this is not a Go program");
+    String wholeFiles = "compaction deletes entire files";
+    MAINTENANCE.ignore("compaction-batch-limit", INT, "1000", "Compaction batch size.", wholeFiles);
+    MAINTENANCE.ignore(
+        "compaction-sleep-interval",
+        DURATION,
+        "10ms",
+        "Pause between compaction batches.",
+        wholeFiles);
+    MAINTENANCE.ignore(
+        "bootstrap-defrag-threshold-megabytes",
+        COUNT,
+        "0",
+        "Defragment at startup if it would free at least this much space.",
+        "space is freed in the background");
+    MAINTENANCE.ignore(
+        "downgrade-check-time",
+        DURATION,
+        "5s",
+        "Interval between downgrade status checks.",
+        "in-place downgrades are not supported");
+    CLUSTERING.add(
+        "discovery",
+        TEXT,
+        "",
+        "URL of the legacy discovery service.",
+        new Policy.Unsupported(
+            "v2 discovery has been removed; use --discovery-token and --discovery-endpoints"));
+  }
+
+  // The flags of older etcd releases.
+  static {
+    renamed(
+        "backend-bbolt-freelist-type bootstrap-defrag-threshold-megabytes"
+            + " compact-hash-check-time compaction-batch-limit compaction-sleep-interval"
+            + " corrupt-check-time distributed-tracing-address distributed-tracing-instance-id"
+            + " distributed-tracing-sampling-rate distributed-tracing-service-name"
+            + " downgrade-check-time enable-distributed-tracing max-learners memory-mlock"
+            + " peer-skip-client-san-verification snapshot-catchup-entries warning-apply-duration"
+            + " warning-unary-request-duration watch-progress-notify-interval");
+    replacedByGate("experimental-compact-hash-check-enabled", "CompactHashCheck");
+    replacedByGate("experimental-enable-lease-checkpoint", "LeaseCheckpoint");
+    replacedByGate("experimental-enable-lease-checkpoint-persist", "LeaseCheckpointPersist");
+    replacedByGate("experimental-initial-corrupt-check", "InitialCorruptCheck");
+    replacedByGate("experimental-set-member-localaddr", "SetMemberLocalAddr");
+    replacedByGate("experimental-stop-grpc-service-on-defrag", "StopGRPCServiceOnDefrag");
+    replacedByGate(
+        "experimental-txn-mode-write-with-shared-buffer", "TxnModeWriteWithSharedBuffer");
+    obsolete(
+        TEXT,
+        "ca-file experimental-enable-v2v3 log-output log-package-levels peer-ca-file proxy"
+            + " proxy-dial-timeout proxy-failure-wait proxy-read-timeout proxy-refresh-interval"
+            + " proxy-write-timeout v2-deprecation");
+    obsolete(
+        BOOL,
+        "cluster-active-size cluster-remove-delay cluster-sync-interval config debug"
+            + " enable-v2 force max-result-buffer max-retry-attempts peer-election-timeout"
+            + " peer-heartbeat-interval retry-interval snapshot test.coverprofile test.outputdir v"
+            + " vv");
+  }
+
+  private Settings() {}
+
+  /// Returns a setting that a feature declares, and that is therefore not in this table.
+  public static <T> Setting<T> forFeature(
+      String name, SettingType<T> type, String defaultValue, String help) {
+    return new Setting<>(name, KVORUM.title(), type, defaultValue, help, new Policy.Supported());
+  }
+
+  /// Returns the settings of a server without features.
+  public static SettingTable table() {
+    return new SettingTable(
+        Stream.of(MEMBER, CLUSTERING, SECURITY, OBSERVABILITY, MAINTENANCE, KVORUM, DEPRECATED)
+            .flatMap(section -> BY_NAME.values().stream().filter(section::contains))
+            .toList());
+  }
+
+  /// Returns whether etcd has never had this setting.
+  public static boolean isKvorumSpecific(Setting<?> setting) {
+    return KVORUM.contains(setting);
+  }
+
+  /// Returns whether only earlier etcd releases act on this setting. As in etcd, it is accepted on
+  /// the command line, but ignored in the environment and in a configuration file.
+  public static boolean isRemovedFromEtcd(Setting<?> setting) {
+    return DEPRECATED.contains(setting)
+        || List.of("discovery", "discovery-proxy").contains(setting.name());
+  }
+
+  private static SettingType<Long> memoryBudget(ToLongFunction<MemoryDefaults> share) {
+    long min = MemoryDefaults.MIN_BUDGET_BYTES;
+    return INT.ifZero(() -> share.applyAsLong(MemoryDefaults.detect()))
+        .check(bytes -> bytes >= min, "must be at least " + min);
+  }
+
+  /// Accepts each of the settings under its former name, which began with `experimental-`.
+  private static void renamed(String names) {
+    for (String name : names.split(" ", -1)) {
+      Setting<?> target = requireNonNull(BY_NAME.get(name));
+      DEPRECATED.add(
+          "experimental-" + name,
+          target.type(),
+          target.defaultValue(),
+          "",
+          new Policy.RenamedTo(name));
+    }
+  }
+
+  private static void replacedByGate(String name, String gate) {
+    DEPRECATED.add(name, BOOL, "false", "", new Policy.ReplacedByGate(gate));
+  }
+
+  private static void obsolete(SettingType<?> type, String names) {
+    for (String name : names.split(" ", -1)) {
+      DEPRECATED.ignore(
+          name,
+          type,
+          type.equals(BOOL) ? "false" : "",
+          "",
+          "obsolete flag from earlier etcd releases");
+    }
+  }
+
+  /// A heading of the help text, which adds rows to the table.
+  private record Section(String title) {
+    <T> Setting<T> add(String name, SettingType<T> type, String defaultValue, String help) {
+      return add(name, type, defaultValue, help, new Policy.Supported());
+    }
+
+    @CanIgnoreReturnValue
+    <T> Setting<T> add(
+        String name, SettingType<T> type, String defaultValue, String help, Policy policy) {
+      Setting<T> setting = new Setting<>(name, title, type, defaultValue, help, policy);
+      Invariant.check(BY_NAME.put(name, setting) == null, "%s is defined twice", name);
+      return setting;
+    }
+
+    <T> Setting<T> addForProgram(
+        String name, SettingType<T> type, String defaultValue, String help) {
+      return add(name, type, defaultValue, help, new Policy.ProgramOnly());
+    }
+
+    void ignore(String name, SettingType<?> type, String defaultValue, String help, String reason) {
+      add(name, type, defaultValue, help, new Policy.Ignored(reason));
+    }
+
+    boolean contains(Setting<?> setting) {
+      return setting.section().equals(title);
+    }
+  }
+}

@@ -1,0 +1,24 @@
+/// What a running member holds, apart from its data: its [MemberResources], its [MemberThreads],
+/// and the [ClientEndpoint] to which it attaches. The subpackages have its settings (`config`), its
+/// first start (`bootstrap`), and its states (`lifecycle`).
+///
+/// These threads keep slow work off the request path:
+///
+/// | Threads | Work |
+/// |---|---|
+/// | `small-read-*`, `bulk-read-*`, `streamed-read-*` | Reads that are too large for an event loop |
+/// | `inflate-*`, `password-*`, `lease-check-*` | Decompression, bcrypt, authorizing keep-alives |
+/// | `handshake-*`, `peer-handshake`, `certificates` | TLS handshakes and certificate reloading |
+/// | `log-files`, `log-reads` | Recycling segments; reading old entries for followers |
+/// | `state-files`, `background-writer` | Flushes and dropping history; spilling large commands |
+/// | `snapshots`, `snapshot-*` | Snapshot transfer |
+/// | `background-*` | Unsynced watchers, defragmentation, and monitoring the volumes |
+/// | `backups-*`, `hash`, `scrub` | Scans of the whole store |
+/// | `peer-*`, `discovery-*` | Connecting to peers, querying them, and joining a cluster |
+/// | `http-*`, `audit` | Rendering metrics; writing the audit log |
+/// | `supervisor`, `staleness-monitor` | Recovery |
+/// | `clock-*` | Timeouts and periodic tasks |
+@NullMarked
+package io.kvorum.server.member;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,115 @@
+package io.kvorum.server.pipeline;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.LinearizableReads.Requirement;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.transport.net.EventLoops;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Starts call handlers with their [ClientCredentials] attached.
+///
+/// A client can present a token issued by another member before this member has applied the entry
+/// that created it. In that case, the handler starts only after everything committed before the
+/// call has been applied. Methods that are served in any state are exempt. May be called from any
+/// event loop.
+final class CallStarter implements CallValidationInterceptor.HandlerStarter {
+
+  private final RpcTable rpcs;
+  private final AccessControl access;
+  private final LinearizableReads.Barrier barrier;
+  private final EventLoops loops;
+
+  CallStarter(
+      RpcTable rpcs, AccessControl access, LinearizableReads.Barrier barrier, EventLoops loops) {
+    this.rpcs = rpcs;
+    this.access = access;
+    this.barrier = barrier;
+    this.loops = loops;
+  }
+
+  @Override
+  public <ReqT, RespT> ServerCall.Listener<ReqT> start(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> handler) {
+    ClientCredentials clientCredentials = ClientCredentials.of(headers, call.getAttributes());
+    if (!access.requiresCatchUp(clientCredentials)
+        || rpcs.row(call.getMethodDescriptor()).is(RpcTable.Trait.IN_ANY_STATE)) {
+      return clientCredentials.start(call, headers, handler);
+    }
+    DelayedListener<ReqT> delayedListener = new DelayedListener<>();
+    Context context = Context.current();
+    CallAccount account = CallAccount.current();
+    account.retain(); // the headers stay in memory even if the call is canceled
+    barrier.whenReady(
+        loops.current(),
+        Requirement.APPLIED,
+        new LinearizableReads.Callback() {
+          @Override
+          public void onReadReady() {
+            account.release();
+            if (!call.isCancelled()) {
+              context.run(
+                  () ->
+                      delayedListener.setDelegate(clientCredentials.start(call, headers, handler)));
+            }
+          }
+
+          @Override
+          public void onFailure(ReadFailure failure) {
+            account.release();
+            call.close(GrpcErrors.toStatus(failure), new Metadata());
+          }
+        });
+    return delayedListener;
+  }
+
+  /// Buffers listener events until the handler has started, then replays them. These can include
+  /// messages, because the handler requests some during startup.
+  private static final class DelayedListener<ReqT> extends ServerCall.Listener<ReqT> {
+    private final List<Consumer<ServerCall.Listener<ReqT>>> pendingEvents = new ArrayList<>();
+    private Optional<ServerCall.Listener<ReqT>> handler = Optional.empty();
+
+    void setDelegate(ServerCall.Listener<ReqT> delegate) {
+      handler = Optional.of(delegate);
+      pendingEvents.forEach(event -> event.accept(delegate));
+      pendingEvents.clear();
+    }
+
+    private void deliver(Consumer<ServerCall.Listener<ReqT>> event) {
+      handler.ifPresentOrElse(event, () -> pendingEvents.add(event));
+    }
+
+    @Override
+    public void onMessage(ReqT message) {
+      deliver(listener -> listener.onMessage(message));
+    }
+
+    @Override
+    public void onHalfClose() {
+      deliver(ServerCall.Listener::onHalfClose);
+    }
+
+    @Override
+    public void onReady() {
+      deliver(ServerCall.Listener::onReady);
+    }
+
+    @Override
+    public void onCancel() {
+      deliver(ServerCall.Listener::onCancel);
+    }
+
+    @Override
+    public void onComplete() {
+      deliver(ServerCall.Listener::onComplete);
+    }
+  }
+}

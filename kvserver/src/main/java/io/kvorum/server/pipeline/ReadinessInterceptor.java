@@ -1,0 +1,74 @@
+package io.kvorum.server.pipeline;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
+import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.pipeline.api.AuditPolicy;
+import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.pipeline.api.RpcTable.Trait;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// Rejects the calls that a member does not serve in its current [ServerState] (spec/operations.md
+/// §2.5).
+///
+/// After a restart, the store can lack the last entries of the log until a leader confirms them.
+/// The member must not act on older data than it did before, least of all on older permissions.
+///
+/// @param isAuthCurrent whether the member has caught up with its cluster before, and has applied
+///   every auth change that was in its log at startup
+/// @param mayReadKeys whether all of that log has been applied, and no check of the data is pending
+public record ReadinessInterceptor(
+    RpcTable rpcs,
+    Supplier<ServerState> state,
+    BooleanSupplier isAuthCurrent,
+    BooleanSupplier mayReadKeys)
+    implements ServerInterceptor {
+  /// etcd's Go and Java clients retry a write on another endpoint only after this exact message,
+  /// which tells them that it was not executed.
+  static final Status NOT_EXECUTED =
+      Status.UNAVAILABLE.withDescription("there is no connection available");
+
+  @Override
+  public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+      ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+    ServerState current = state.get();
+    if (current.isServing()) {
+      return next.startCall(call, headers);
+    }
+    RpcTable.Row row = rpcs.row(call.getMethodDescriptor());
+    boolean isWaiting = current instanceof ServerState.WaitingForQuorum;
+    boolean needsNoQuorum =
+        row.is(Trait.NO_QUORUM) || (row.is(Trait.NO_QUORUM_READ) && mayReadKeys.getAsBoolean());
+    if (isAuthCurrent.getAsBoolean()
+        && (row.is(Trait.IN_ANY_STATE) || (isWaiting && needsNoQuorum))) {
+      return next.startCall(call, headers);
+    }
+    if (isWaiting && CallValidationInterceptor.requiresLeader(headers)) {
+      return CallValidationInterceptor.reject(call, GrpcErrors.NO_LEADER);
+    }
+    boolean isRead = row.audit() == AuditPolicy.IF_DENIED;
+    return CallValidationInterceptor.reject(call, isRead ? statusOf(current) : NOT_EXECUTED);
+  }
+
+  /// Returns the error that names a state.
+  public static Status statusOf(ServerState state) {
+    return Status.UNAVAILABLE.withDescription("kvorum: the member is " + state.description());
+  }
+
+  /// Returns a barrier that fails at once until the member serves, so that clients move on.
+  public LinearizableReads.Barrier guard(LinearizableReads.Barrier barrier) {
+    return (loop, requirement, callback) -> {
+      if (state.get().isServing()) {
+        barrier.whenReady(loop, requirement, callback);
+      } else {
+        loop.execute(() -> callback.onFailure(ReadFailure.NO_LEADER));
+      }
+    };
+  }
+}

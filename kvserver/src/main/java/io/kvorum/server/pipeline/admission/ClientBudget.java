@@ -1,0 +1,334 @@
+package io.kvorum.server.pipeline.admission;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.replica.limits.MemoryDefaults;
+import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The memory and connection slots shared by all clients of a member (decision 13).
+///
+/// ```
+/// 0 ──────────────── soft limit (3/4) ──────────────── limit
+///   everyone is admitted   │  the heaviest client's       │  the heaviest client's largest
+///                          │  requests are rejected       │  connection is closed
+/// ```
+///
+/// The heaviest client is the tenant with the highest usage. Anonymous tenants never displace
+/// authenticated ones and are shed first, except for a small reserve that keeps health checks and
+/// `Authenticate` working. The same policy applies to connection slots.
+///
+/// Thread-safe. Charging takes no shared lock while the budget has room. Lock order: the budget's
+/// lock before an account's, never the reverse.
+public final class ClientBudget {
+  private static final Logger log = LoggerFactory.getLogger(ClientBudget.class);
+
+  /// Connections at or below this usage are never rejected, so that ordinary small requests get
+  /// through even if they share a tenant with an attacker.
+  private static final long MIN_SHARE_BYTES = 256 << 10;
+
+  /// 1/n of the memory and of the connection slots is reserved for anonymous clients.
+  private static final int ANONYMOUS_RESERVE_DIVISOR = 8;
+
+  private final long limitBytes;
+  private final int maxConnections;
+  private final AtomicLong usedBytes = new AtomicLong();
+  private final AtomicLong closingBytes = new AtomicLong(); // about to be freed
+  private final AtomicLong rejections = new AtomicLong();
+  private final AtomicLong evictions = new AtomicLong();
+  private final Object lock = new Object();
+
+  @GuardedBy("lock")
+  private final Map<Tenant, Share> shares = new HashMap<>();
+
+  @GuardedBy("lock")
+  private final Slots slots = new Slots();
+
+  private static final class Slots {
+    long lastId;
+    int openCount;
+    int authenticatedCount;
+  }
+
+  /// One tenant's usage. `bytes` includes closed connections that still have queued work.
+  static final class Share {
+    private final boolean isAnonymous;
+    private final AtomicLong bytes = new AtomicLong();
+    private final Set<ConnectionAccount> connections = new HashSet<>(); // guarded by the lock
+
+    private Share(Tenant tenant) {
+      this.isAnonymous = tenant instanceof Tenant.Anonymous;
+    }
+
+    private long openConnectionBytes() {
+      return connections.stream().mapToLong(ConnectionAccount::chargedBytes).sum();
+    }
+
+    private Optional<ConnectionAccount> largestConnection() {
+      return connections.stream().max(Comparator.comparingLong(ConnectionAccount::chargedBytes));
+    }
+  }
+
+  public ClientBudget(long limitBytes, int maxConnections) {
+    this.limitBytes = limitBytes;
+    this.maxConnections = maxConnections;
+  }
+
+  /// Returns a connection with a minimal budget of its own.
+  static ConnectionAccount internalConnection() {
+    return new ClientBudget(MemoryDefaults.MIN_BUDGET_BYTES, 1).open("", () -> {});
+  }
+
+  /// Opens an account for a client that has no socket or event loop.
+  public ConnectionAccount open(String host, Runnable disconnect) {
+    return open(new ConnectionActivity(host, host, Runnable::run, () -> 0), disconnect);
+  }
+
+  /// Opens an account for a new connection. If all slots are taken, an anonymous connection is
+  /// evicted, the new one only as a last resort.
+  ///
+  /// @param disconnect closes the connection on eviction. It may be called from any thread in the
+  ///   middle of an allocation, so it must only schedule the close
+  public ConnectionAccount open(ConnectionActivity activity, Runnable disconnect) {
+    Tenant tenant = new Tenant.Anonymous(activity.host());
+    ConnectionAccount account;
+    List<Eviction> evicted = new ArrayList<>(0);
+    synchronized (lock) {
+      if (shares.size() > 2 * slots.openCount) {
+        shares.values().removeIf(share -> share.connections.isEmpty() && share.bytes.get() == 0);
+      }
+      Share share = shares.computeIfAbsent(tenant, Share::new);
+      account =
+          new ConnectionAccount(
+              this, new ClientId(tenant, ++slots.lastId), share, activity, disconnect);
+      attach(share, account);
+      if (slots.openCount > maxConnections) {
+        evicted.add(evictForConnection(account));
+      }
+    }
+    evicted.forEach(Eviction::execute);
+    return account;
+  }
+
+  void move(ConnectionAccount account, Tenant tenant) {
+    List<Eviction> evicted = new ArrayList<>(0);
+    synchronized (lock) {
+      if (account.isClosed()) {
+        return;
+      }
+      detach(account);
+      Share share = shares.computeIfAbsent(tenant, Share::new);
+      account.moveTo(tenant, share);
+      attach(share, account);
+      if (slots.authenticatedCount > maxConnections - maxConnections / ANONYMOUS_RESERVE_DIVISOR) {
+        evicted.add(evictForConnection(account));
+      }
+    }
+    evicted.forEach(Eviction::execute);
+  }
+
+  void recordRejection() {
+    rejections.incrementAndGet();
+  }
+
+  void close(ConnectionAccount account) {
+    synchronized (lock) {
+      if (!account.isClosed()) {
+        detach(account);
+        account.markClosed();
+      }
+    }
+  }
+
+  @GuardedBy("lock")
+  private void attach(Share share, ConnectionAccount account) {
+    share.connections.add(account);
+    slots.openCount++;
+    slots.authenticatedCount += share.isAnonymous ? 0 : 1;
+  }
+
+  @GuardedBy("lock")
+  private void detach(ConnectionAccount account) {
+    Share share = account.share();
+    share.connections.remove(account);
+    slots.openCount--;
+    slots.authenticatedCount -= share.isAnonymous ? 0 : 1;
+  }
+
+  /// Anonymous and authenticated connections only evict connections of the same kind.
+  @GuardedBy("lock")
+  private Eviction evictForConnection(ConnectionAccount newConnection) {
+    Share newShare = newConnection.share();
+    ToLongFunction<Share> otherConnections =
+        share -> share.connections.size() - (share.equals(newShare) ? 1 : 0);
+    return evict(
+        findHeaviest(newShare.isAnonymous, otherConnections).stream()
+            .flatMap(share -> share.connections.stream())
+            .filter(account -> !account.equals(newConnection))
+            .min(Comparator.comparingLong(ConnectionAccount::retentionPriority))
+            .orElse(newConnection),
+        "too many connections");
+  }
+
+  void addUsage(Share share, long bytes, boolean isClosing) {
+    share.bytes.addAndGet(bytes);
+    usedBytes.addAndGet(bytes);
+    if (isClosing) {
+      closingBytes.addAndGet(bytes);
+    }
+  }
+
+  /// A client is over its share if it would use at least half as much as the heaviest one. The
+  /// margin prevents two equally heavy clients from avoiding rejection by taking turns as the
+  /// second heaviest.
+  boolean canAllocate(ConnectionAccount account, long bytes) {
+    if (usedBytes.get() + bytes <= softLimitBytes()) {
+      return true;
+    }
+    long projectedBytes = account.chargedBytes() + bytes;
+    if (projectedBytes <= MIN_SHARE_BYTES) {
+      return true;
+    }
+    if (isOvercommitted()) {
+      rejections.incrementAndGet();
+      return false;
+    }
+    synchronized (lock) {
+      Share share = account.share();
+      long heaviestBytes = selectVictim(share, candidate -> candidate.bytes.get()).bytes.get();
+      long largestBytes = share.largestConnection().map(ConnectionAccount::chargedBytes).orElse(0L);
+      boolean isOverShare =
+          share.isAnonymous == shouldShedAnonymous(share, candidate -> candidate.bytes.get())
+              && share.bytes.get() + bytes >= heaviestBytes / 2
+              && projectedBytes >= largestBytes / 2;
+      if (isOverShare) {
+        rejections.incrementAndGet();
+      }
+      return !isOverShare;
+    }
+  }
+
+  /// Evicts connections until usage is within the limit. Called after `trigger` has been charged.
+  void reclaim(ConnectionAccount trigger) {
+    if (usedBytes.get() <= limitBytes || trigger.isClosed()) {
+      return;
+    }
+    List<Eviction> evicted = new ArrayList<>();
+    synchronized (lock) {
+      while (usedBytes.get() - closingBytes.get() > limitBytes
+          && !trigger.isClosed()
+          && !isWithinReserve(trigger.share())) {
+        Share victim = selectVictim(trigger.share(), Share::openConnectionBytes);
+        evicted.add(evict(victim.largestConnection().orElse(trigger), "out of memory"));
+      }
+      if (isOvercommitted()
+          && !trigger.isClosed()
+          && !isWithinReserve(trigger.share())
+          && trigger.chargedBytes() > MIN_SHARE_BYTES / 8
+          && (trigger.share().bytes.get() > limitBytes / 2
+              || selectVictim(trigger.share(), share -> share.bytes.get())
+                  .equals(trigger.share()))) {
+        evicted.add(evict(trigger, "out of memory"));
+      }
+    }
+    evicted.forEach(Eviction::execute);
+  }
+
+  /// An evicted connection frees its memory asynchronously. To keep allocations from outpacing
+  /// reclamation, large allocations are rejected above this threshold, and heavy tenants are
+  /// evicted as they allocate.
+  private boolean isOvercommitted() {
+    return usedBytes.get() > limitBytes + limitBytes / 4;
+  }
+
+  /// Returns the tenant to reclaim memory from on behalf of `requester`.
+  @GuardedBy("lock")
+  private Share selectVictim(Share requester, ToLongFunction<Share> bytes) {
+    return findHeaviest(shouldShedAnonymous(requester, bytes), bytes).orElse(requester);
+  }
+
+  @GuardedBy("lock")
+  private boolean shouldShedAnonymous(Share requester, ToLongFunction<Share> bytes) {
+    return requester.isAnonymous || isAnonymousOverReserve(bytes);
+  }
+
+  /// If authenticated users have exhausted the limit, anonymous clients still get their reserve.
+  /// The excess is reclaimed from the authenticated users on their next allocation.
+  @GuardedBy("lock")
+  private boolean isWithinReserve(Share requester) {
+    return requester.isAnonymous && !isAnonymousOverReserve(share -> share.bytes.get());
+  }
+
+  @GuardedBy("lock")
+  private boolean isAnonymousOverReserve(ToLongFunction<Share> bytes) {
+    return shares.values().stream().filter(share -> share.isAnonymous).mapToLong(bytes).sum()
+        > limitBytes / ANONYMOUS_RESERVE_DIVISOR;
+  }
+
+  @GuardedBy("lock")
+  private Optional<Share> findHeaviest(boolean isAnonymous, ToLongFunction<Share> weight) {
+    return shares.values().stream()
+        .filter(share -> share.isAnonymous == isAnonymous)
+        .max(Comparator.comparingLong(weight));
+  }
+
+  @GuardedBy("lock")
+  private Eviction evict(ConnectionAccount victim, String reason) {
+    evictions.incrementAndGet();
+    close(victim);
+    return new Eviction(victim, victim.chargedBytes(), reason);
+  }
+
+  /// An eviction whose side effects must run outside the lock.
+  private record Eviction(ConnectionAccount victim, long bytes, String reason) {
+    void execute() {
+      victim.disconnect();
+      log.atWarn()
+          .addKeyValue("client", victim.client().tenant())
+          .addKeyValue("bytes", bytes)
+          .addKeyValue("reason", reason)
+          .log("evicted a client connection");
+    }
+  }
+
+  /// Returns the open connections, in no particular order.
+  public List<ConnectionAccount> connections() {
+    synchronized (lock) {
+      List<ConnectionAccount> open = new ArrayList<>(slots.openCount);
+      shares.values().forEach(share -> open.addAll(share.connections));
+      return open;
+    }
+  }
+
+  long softLimitBytes() {
+    return limitBytes - limitBytes / 4;
+  }
+
+  public long limitBytes() {
+    return limitBytes;
+  }
+
+  public long usedBytes() {
+    return usedBytes.get();
+  }
+
+  /// Returns how many times a client was denied memory for exceeding its share, or had a call shed.
+  public long rejectionCount() {
+    return rejections.get();
+  }
+
+  /// Returns the number of connections evicted to make room for others.
+  public long evictionCount() {
+    return evictions.get();
+  }
+}

@@ -1,0 +1,248 @@
+package io.kvorum.server.pipeline.admission;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/// Tracks the memory used by one connection: its network buffers and the heap of its calls.
+///
+/// ```
+/// charge = heap + max(0, buffers - reserved)
+/// ```
+///
+/// Large responses reserve their buffers from a separate budget, where they can wait instead of
+/// being rejected. That reservation is subtracted here to avoid double counting.
+///
+/// Thread-safe.
+public final class ConnectionAccount {
+  private final ClientBudget budget;
+  private final ConnectionActivity activity;
+  private final Runnable disconnect;
+  private final AtomicInteger openCalls = new AtomicInteger();
+  private final AtomicInteger tasks = new AtomicInteger();
+  private volatile ClientId client;
+  private volatile String lastToken = "";
+  private volatile boolean hasMadeCall;
+  private volatile boolean isClosed;
+
+  @GuardedBy("this")
+  private final Usage usage = new Usage();
+
+  @GuardedBy("this")
+  private ClientBudget.Share share;
+
+  private static final class Usage {
+    long heapBytes;
+    long bufferBytes;
+    long reservedBytes;
+    long freedBufferBytes;
+
+    long chargedBytes() {
+      return heapBytes + Math.max(0, bufferBytes - reservedBytes);
+    }
+  }
+
+  ConnectionAccount(
+      ClientBudget budget,
+      ClientId client,
+      ClientBudget.Share share,
+      ConnectionActivity activity,
+      Runnable disconnect) {
+    this.budget = budget;
+    this.activity = activity;
+    this.client = client;
+    this.share = share;
+    this.disconnect = disconnect;
+  }
+
+  public ClientId client() {
+    return client;
+  }
+
+  public ConnectionActivity activity() {
+    return activity;
+  }
+
+  /// Opens an account for a call. The caller must [finish][CallAccount#finish] it.
+  public CallAccount openCall() {
+    hasMadeCall = true;
+    openCalls.incrementAndGet();
+    return new CallAccount(this);
+  }
+
+  /// Counts a call that was rejected because the member is overloaded.
+  public void recordShedCall() {
+    budget.recordRejection();
+  }
+
+  void onCallFinished() {
+    openCalls.decrementAndGet();
+  }
+
+  /// Moves this connection and its usage to the share of the given user or certificate common name.
+  public void authenticate(String name) {
+    if (!(client.tenant() instanceof Tenant.Authenticated(String current)
+        && current.equals(name))) {
+      budget.move(this, new Tenant.Authenticated(name));
+    }
+  }
+
+  /// Like [#authenticate(String)], but for a token. Verification can be expensive, so `verifier` is
+  /// skipped for the connection's most recent token.
+  void authenticate(String token, Supplier<Optional<String>> verifier) {
+    if (!token.equals(lastToken)) {
+      verifier
+          .get()
+          .ifPresent(
+              name -> {
+                authenticate(name);
+                lastToken = token;
+              });
+    }
+  }
+
+  /// Returns whether the client can allocate another `bytes`. If not, the request should be
+  /// rejected or delayed.
+  public boolean canAllocate(long bytes) {
+    return !isClosed && budget.canAllocate(this, bytes);
+  }
+
+  /// Returns whether a request of this size could be admitted on an otherwise idle member.
+  public boolean fitsWithinSoftLimit(long bytes) {
+    return bytes <= budget.softLimitBytes();
+  }
+
+  /// Returns whether usage exceeds the soft limit, in which case deferrable allocations should
+  /// wait.
+  public boolean isUnderPressure() {
+    return budget.usedBytes() > budget.softLimitBytes();
+  }
+
+  /// Charges heap memory unconditionally, or refunds it if `bytes` is negative. This can evict a
+  /// connection.
+  public void chargeHeap(long bytes) {
+    synchronized (this) {
+      long before = usage.chargedBytes();
+      usage.heapBytes += bytes;
+      reportUsage(before);
+    }
+    maybeReclaim(bytes);
+  }
+
+  /// Charges or refunds a network buffer. This can evict a connection.
+  public void chargeBuffer(long bytes) {
+    synchronized (this) {
+      long before = usage.chargedBytes();
+      usage.bufferBytes += bytes;
+      usage.freedBufferBytes += Math.max(0, -bytes);
+      reportUsage(before);
+    }
+    maybeReclaim(bytes);
+  }
+
+  /// Records buffer memory reserved from another budget, or releases it if `bytes` is negative.
+  public synchronized void addReservedBytes(long bytes) {
+    long before = usage.chargedBytes();
+    usage.reservedBytes += bytes;
+    reportUsage(before);
+  }
+
+  @GuardedBy("this")
+  private void reportUsage(long chargedBefore) {
+    long delta = usage.chargedBytes() - chargedBefore;
+    if (delta != 0) {
+      budget.addUsage(share, delta, isClosed);
+    }
+  }
+
+  private void maybeReclaim(long bytes) {
+    if (bytes > 0) {
+      budget.reclaim(this);
+    }
+  }
+
+  public synchronized long chargedBytes() {
+    return usage.chargedBytes();
+  }
+
+  /// Returns the size of the network buffers in use, including those covered by a reservation.
+  public synchronized long bufferBytes() {
+    return usage.bufferBytes;
+  }
+
+  /// Returns the cumulative size of freed buffers, which increases as long as the client is
+  /// reading.
+  public synchronized long freedBufferBytes() {
+    return usage.freedBufferBytes;
+  }
+
+  public synchronized boolean hasReservedBuffers() {
+    return usage.reservedBytes > 0;
+  }
+
+  /// Returns the number of this connection's tasks queued or running in any [FairExecutor].
+  public int pendingTasks() {
+    return tasks.get();
+  }
+
+  void onTaskQueued() {
+    tasks.incrementAndGet();
+  }
+
+  void onTaskFinished() {
+    tasks.decrementAndGet();
+  }
+
+  /// Returns whether the connection has been closed or evicted, in which case nothing more should
+  /// be allocated for it.
+  public boolean isClosed() {
+    return isClosed;
+  }
+
+  /// Releases the connection's slot. Its memory stays charged until it is freed.
+  public void close() {
+    budget.close(this);
+  }
+
+  synchronized void markClosed() {
+    budget.addUsage(share, -usage.chargedBytes(), false);
+    isClosed = true;
+    budget.addUsage(share, usage.chargedBytes(), true);
+  }
+
+  synchronized void moveTo(Tenant tenant, ClientBudget.Share target) {
+    budget.addUsage(share, -usage.chargedBytes(), false);
+    share = target;
+    client = new ClientId(tenant, client.connectionId());
+    budget.addUsage(share, usage.chargedBytes(), false);
+  }
+
+  synchronized ClientBudget.Share share() {
+    return share;
+  }
+
+  /// Schedules the closing of the socket.
+  public void disconnect() {
+    disconnect.run();
+  }
+
+  /// The eviction order, lowest first: connections that never made a call, then idle ones (oldest
+  /// first), then busy ones (newest first).
+  long retentionPriority() {
+    long id = client.connectionId();
+    if (openCalls.get() > 0) {
+      return Long.MAX_VALUE - id;
+    }
+    return hasMadeCall ? id : Long.MIN_VALUE + id;
+  }
+
+  /// Identifies the client that work is attributed to. Resources are shared equally among tenants,
+  /// and then among the connections of each tenant.
+  public record ClientId(Tenant tenant, long connectionId) {
+    /// Returns the user name or certificate common name, or an empty string if there is none.
+    public String principal() {
+      return tenant instanceof Tenant.Authenticated(String name) ? name : "";
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.kvorum.server.recovery.replacement;
+
+import io.kvorum.common.Threads;
+import io.kvorum.replica.membership.PeerReports;
+import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.transport.net.PeerHttpResponse;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/// Collects the reports of a member's peers from their peer ports.
+///
+/// @param tls the peer TLS settings, whose certificate must exist
+/// @param path one of the paths of [PeerReports]
+/// @param timeout see [PeerHttpResponse#get]
+record ReportCollector(TlsConfig tls, String path, Duration timeout) {
+  /// Used if the member can start without a response, so that a dead host does not delay it.
+  static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
+
+  /// Allows for a busy peer's first TLS handshake.
+  static final Duration LONG_TIMEOUT = Duration.ofSeconds(5);
+
+  /// Far more than any cluster has. Further URLs count as not responding.
+  private static final int MAX_URLS = 64;
+
+  /// Asks `seeds`, and then any other members that those list, because the seeds can be out of
+  /// date.
+  ///
+  /// @return the reports by URL
+  NavigableMap<String, PeerReport> collect(List<List<String>> seeds) throws InterruptedException {
+    NavigableMap<String, PeerReport> reports = new ConcurrentSkipListMap<>();
+    List<String> seedUrls = seeds.stream().flatMap(List::stream).toList();
+    askAll(seedUrls, reports);
+    askAll(
+        reports.values().stream()
+            .flatMap(report -> report.getMembership().getMembersList().stream())
+            .flatMap(member -> member.getPeerUrlsList().stream())
+            .filter(url -> !seedUrls.contains(url))
+            .toList(),
+        reports);
+    return reports;
+  }
+
+  private void askAll(Collection<String> urls, NavigableMap<String, PeerReport> reports)
+      throws InterruptedException {
+    List<Callable<Object>> requests =
+        urls.stream()
+            .distinct()
+            .limit(MAX_URLS)
+            .map(
+                url ->
+                    Executors.callable(
+                        () -> ask(url).ifPresent(report -> reports.put(url, report))))
+            .toList();
+    ExecutorService executor = Executors.newThreadPerTaskExecutor(Threads.factory("peer-request"));
+    try {
+      for (Future<Object> request : executor.invokeAll(requests)) {
+        request.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a request to a peer failed unexpectedly", e);
+    } finally {
+      executor.shutdownNow();
+    }
+  }
+
+  private Optional<PeerReport> ask(String url) {
+    return PeerHttpResponse.get(url, path, timeout, tls)
+        .filter(response -> response.status() == 200)
+        .flatMap(response -> PeerReports.decode(response.body()));
+  }
+}

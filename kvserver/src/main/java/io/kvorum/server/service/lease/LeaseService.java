@@ -1,0 +1,234 @@
+package io.kvorum.server.service.lease;
+
+import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.common.Invariant;
+import io.kvorum.lease.LeaseId;
+import io.kvorum.lease.ListedLease;
+import io.kvorum.lease.TimeToLiveResult;
+import io.kvorum.proto.etcd.LeaseGrantRequest;
+import io.kvorum.proto.etcd.LeaseGrantResponse;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.proto.etcd.LeaseLeasesRequest;
+import io.kvorum.proto.etcd.LeaseLeasesResponse;
+import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.LeaseRevokeResponse;
+import io.kvorum.proto.etcd.LeaseStatus;
+import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
+import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.auth.RequiredAccess.AccessType;
+import io.kvorum.replica.lease.LeaseFailure;
+import io.kvorum.replica.lease.Lessor;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.pipeline.AccessControl;
+import io.kvorum.server.pipeline.GrpcErrors;
+import io.kvorum.server.pipeline.Reply;
+import io.kvorum.server.pipeline.ResponseHeaders;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.pipeline.WriteExecutor;
+import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.transport.net.EventLoops;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+
+/// Serves etcd's Lease API (spec/api.md §3.4). Grants and revokes are proposed through
+/// [WriteExecutor]; keep-alives and queries go to the [Lessor].
+public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+  /// The memory per lease in a `LeaseLeases` response, counting both objects and encoded bytes.
+  private static final int LISTED_LEASE_BYTES = 96;
+
+  private final WriteExecutor writeExecutor;
+  private final FairLessor lessor;
+  private final ResponseHeaders headers;
+  private final AccessControl access;
+  private final EventLoops loops;
+  private final ServiceContext.Pools pools;
+  private final KeyLister keyLister;
+  private final GrantPolicy grantPolicy;
+
+  /// Adds the keys attached to a lease to a `LeaseTimeToLive` response, and sends it.
+  @FunctionalInterface
+  public interface KeyLister {
+    void sendWithKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply);
+  }
+
+  /// Fills in defaults on grant requests before they are proposed.
+  ///
+  /// @param minTtlSeconds the minimum TTL; lower values are raised to it
+  /// @param random generates the lease ID if the client did not specify one
+  /// @param isFull whether the heap-based limit on the number of leases has been reached
+  public record GrantPolicy(long minTtlSeconds, RandomGenerator random, BooleanSupplier isFull) {
+    LeaseGrantRequest withDefaults(LeaseGrantRequest request) {
+      return request.toBuilder()
+          .setTTL(Math.max(request.getTTL(), minTtlSeconds))
+          .setID(request.getID() == 0 ? random.nextLong(1, Long.MAX_VALUE) : request.getID())
+          .build();
+    }
+  }
+
+  /// @param requestTimeout how long a request can wait for admission to `lessor`
+  public LeaseService(
+      ServiceContext context,
+      Lessor lessor,
+      KeyLister keyLister,
+      GrantPolicy grantPolicy,
+      Duration requestTimeout) {
+    this.writeExecutor = context.writes();
+    this.lessor = new FairLessor(lessor, requestTimeout, context.nanoClock());
+    this.headers = context.headers();
+    this.access = context.access();
+    this.loops = context.loops();
+    this.pools = context.pools();
+    this.keyLister = keyLister;
+    this.grantPolicy = grantPolicy;
+  }
+
+  /// Releases the admission permits of slow keep-alives. Called a few times per second.
+  public void tick(long nowNanos) {
+    lessor.tick(nowNanos);
+  }
+
+  @Override
+  public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
+    Reply<LeaseGrantResponse> reply = Reply.to(observer);
+    if (!writeExecutor.checkQuota(StorageQuota.cost(request), reply)) {
+      return;
+    }
+    if (grantPolicy.isFull().getAsBoolean()) {
+      reply.fail(GrpcErrors.TOO_MANY_LEASES);
+      return;
+    }
+    writeExecutor.propose(
+        LogCommand.newBuilder().setLeaseGrant(grantPolicy.withDefaults(request)),
+        reply,
+        (response, header) -> {
+          LeaseGrantResponse granted = (LeaseGrantResponse) response;
+          CallAccount.current().connection().activity().recordLease(granted.getID());
+          return granted.toBuilder().setHeader(header).build();
+        });
+  }
+
+  @Override
+  public void leaseRevoke(
+      LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
+    writeExecutor.propose(
+        LogCommand.newBuilder().setLeaseRevoke(request),
+        Reply.to(observer),
+        (result, header) -> LeaseRevokeResponse.newBuilder().setHeader(header).build());
+  }
+
+  @Override
+  public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+      StreamObserver<LeaseKeepAliveResponse> observer) {
+    Invariant.check(
+        observer instanceof ServerCallStreamObserver<LeaseKeepAliveResponse>,
+        "expected a ServerCallStreamObserver");
+    return new KeepAliveStream(
+        (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
+        lessor,
+        headers,
+        access,
+        pools.leaseChecks(),
+        loops.currentForLiveness());
+  }
+
+  @Override
+  public void leaseTimeToLive(
+      LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
+    Reply<LeaseTimeToLiveResponse> reply = Reply.to(observer);
+    Context callContext = Context.current();
+    lessor.timeToLive(
+        new LeaseId(request.getID()),
+        loops.current(),
+        new Lessor.Callback<>() {
+          @Override
+          public void onSuccess(TimeToLiveResult result) {
+            // The response comes from the leader, which might already have enabled auth.
+            callContext.run(
+                () -> access.runWhenCaughtUp(() -> respond(request, result, reply), reply::fail));
+          }
+
+          @Override
+          public void onFailure(LeaseFailure failure) {
+            reply.fail(GrpcErrors.toStatus(failure));
+          }
+        });
+  }
+
+  private void respond(
+      LeaseTimeToLiveRequest request, TimeToLiveResult ttl, Reply<LeaseTimeToLiveResponse> reply) {
+    LeaseTimeToLiveResponse response = buildResponse(request.getID(), ttl);
+    if (request.getKeys() && ttl instanceof TimeToLiveResult.Alive) {
+      keyLister.sendWithKeys(response, reply);
+    } else {
+      reply.send(response);
+    }
+  }
+
+  private LeaseTimeToLiveResponse buildResponse(long id, TimeToLiveResult result) {
+    LeaseTimeToLiveResponse.Builder response =
+        LeaseTimeToLiveResponse.newBuilder()
+            .setHeader(headers.at(access.currentRevision()))
+            .setID(id);
+    return switch (result) {
+      case TimeToLiveResult.Alive(var remaining, var granted) ->
+          response.setTTL(remaining).setGrantedTTL(granted).build();
+      case TimeToLiveResult.NotFound() -> response.setTTL(-1).build();
+    };
+  }
+
+  @Override
+  public void leaseLeases(
+      LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
+    Reply<LeaseLeasesResponse> reply = Reply.to(observer);
+    Context callContext = Context.current();
+    lessor.listLeases(
+        loops.current(),
+        new Lessor.Callback<>() {
+          @Override
+          public void onSuccess(List<ListedLease> result) {
+            callContext.run(() -> list(result, reply));
+          }
+
+          @Override
+          public void onFailure(LeaseFailure failure) {
+            reply.fail(GrpcErrors.toStatus(failure));
+          }
+        });
+  }
+
+  private void list(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
+    if (CallAccount.current().tryCharge((long) leases.size() * LISTED_LEASE_BYTES)) {
+      pools.bulkReads().execute(() -> sortAndSend(leases, reply));
+    } else {
+      reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
+    }
+  }
+
+  private void sortAndSend(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
+    if (!reply.isCancelled()) {
+      List<LeaseId> ids = leases.stream().sorted().map(ListedLease::id).toList();
+      access
+          .authorize(new RequiredAccess.Leases(AccessType.READ, ids))
+          .ifPresentOrElse(
+              reason -> reply.fail(GrpcErrors.toStatus(reason)),
+              () -> reply.send(buildResponse(ids)));
+    }
+  }
+
+  private LeaseLeasesResponse buildResponse(List<LeaseId> leases) {
+    LeaseLeasesResponse.Builder response =
+        LeaseLeasesResponse.newBuilder().setHeader(headers.at(access.currentRevision()));
+    for (LeaseId lease : leases) {
+      response.addLeases(LeaseStatus.newBuilder().setID(lease.value()));
+    }
+    return response.build();
+  }
+}

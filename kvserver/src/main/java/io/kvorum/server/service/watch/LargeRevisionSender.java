@@ -1,0 +1,93 @@
+package io.kvorum.server.service.watch;
+
+import io.grpc.ServerCall;
+import io.kvorum.mvcc.watch.EncodedEvent;
+import io.kvorum.mvcc.watch.WatchMessage;
+import io.kvorum.server.service.watch.WatchResponseEncoder.Position;
+import java.util.ArrayDeque;
+import java.util.List;
+
+/// Streams the events of a large revision to one watcher, reading the next batch while the previous
+/// one is being written.
+///
+/// ```
+/// one response    total length │ head │ events │ events │ …
+/// or fragments    length │ head │ events    length │ head │ events    …
+/// ```
+///
+/// Nothing else may be sent on the call until it finishes. Confined to the call's event loop.
+final class LargeRevisionSender {
+  private final WatchMessage.ChunkedEvents message;
+  private final WatchResponseEncoder encoder;
+  private final ServerCall<?, WatchFrame> call;
+  private final WatchEventWriter writer;
+  private final Runnable onComplete;
+  private final ArrayDeque<WatchFrame> pendingFrames = new ArrayDeque<>();
+  private long unreadEvents;
+  private boolean reading;
+  private boolean writing;
+
+  /// @param onComplete runs once all events have been sent
+  LargeRevisionSender(
+      WatchMessage.ChunkedEvents message,
+      WatchResponseEncoder encoder,
+      ServerCall<?, WatchFrame> call,
+      WatchEventWriter writer,
+      Runnable onComplete) {
+    this.message = message;
+    this.encoder = encoder;
+    this.call = call;
+    this.writer = writer;
+    this.onComplete = onComplete;
+    this.unreadEvents = message.events().count();
+  }
+
+  /// Starts sending the events. The caller must first send the frames that
+  /// [WatchResponseEncoder#frames] returns for the message.
+  void start() {
+    writer.startDeadline(message.events().serializedSize());
+    advance();
+  }
+
+  /// Releases the events after the call has closed.
+  void abort() {
+    writer.cancelTimeouts();
+    message.events().close();
+  }
+
+  private void advance() {
+    if (!writing && !pendingFrames.isEmpty()) {
+      writing = true;
+      write(pendingFrames.remove());
+    }
+    if (!reading && pendingFrames.isEmpty() && unreadEvents > 0) {
+      reading = true;
+      message.events().next(this::onEventsRead);
+    }
+    if (!writing && !reading) {
+      writer.cancelTimeouts();
+      message.events().close();
+      onComplete.run();
+    }
+  }
+
+  private void onEventsRead(List<EncodedEvent> events) {
+    reading = false;
+    unreadEvents -= events.size();
+    Position position = unreadEvents == 0 ? Position.LAST : Position.MORE_FOLLOWS;
+    pendingFrames.addAll(encoder.continuationFrames(message, events, position));
+    advance();
+  }
+
+  private void write(WatchFrame frame) {
+    if (message.recipient().allowFragments()) {
+      call.sendMessage(frame.prefix());
+    }
+    writer.write(
+        frame.eventBytes(),
+        () -> {
+          writing = false;
+          advance();
+        });
+  }
+}

@@ -1,0 +1,160 @@
+package io.kvorum.server.service.watch;
+
+import static io.kvorum.server.member.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
+import io.grpc.BindableService;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.kvorum.mvcc.watch.WatchHub;
+import io.kvorum.mvcc.watch.WatchStream;
+import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.replica.auth.AuthState;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.pipeline.AccessControl;
+import io.kvorum.server.pipeline.ResponseHeaders;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.pipeline.StreamAuthorizer;
+import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.transport.net.EventLoops;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+
+/// Implements etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on its
+/// connection's event loop.
+///
+/// Does not extend the generated base class, because its responses share pre-encoded events
+/// ([WatchFrame]).
+public final class WatchService implements BindableService {
+  private static final MethodDescriptor<WatchRequest, WatchFrame> WATCH =
+      WatchGrpc.getWatchMethod().toBuilder(
+              WatchGrpc.getWatchMethod().getRequestMarshaller(), new FrameMarshaller())
+          .build();
+
+  final WatchHub hub;
+  final WatchResponseEncoder encoder;
+  final ProgressNotifyScheduler progressScheduler;
+  final WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy;
+  final ReadBudget budget;
+  final AccessControl access;
+  private final EventLoops loops;
+  private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
+  private Optional<AuthState> lastAuthState = Optional.empty(); // confined to the tick thread
+
+  /// Options for sending responses.
+  ///
+  /// @param fragmentBytes see [WatchResponseEncoder]
+  /// @param budget the memory shared by the large responses of all calls
+  record SendOptions(
+      int fragmentBytes,
+      WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy,
+      ReadBudget budget) {}
+
+  /// Creates the service.
+  ///
+  /// @param timer triggers periodic progress notifications
+  public static WatchService create(
+      ServiceContext context, WatchHub hub, MemberConfig config, ScheduledExecutorService timer) {
+    Random jitter = new Random(context.nanoClock().getAsLong());
+    return new WatchService(
+        hub,
+        context.headers(),
+        context.loops(),
+        new ProgressNotifyScheduler(
+            timer, jitter::nextDouble, config.get(WATCH_PROGRESS_NOTIFY_INTERVAL)),
+        new SendOptions(
+            config.requestSizes().watchFragmentBytes(),
+            WatchEventWriter.SlowConsumerPolicy.DEFAULT,
+            new ReadBudget(
+                ReadBudget.Limits.forWatches(config.watchMemoryBytes()), context.nanoClock())),
+        context.access());
+  }
+
+  WatchService(
+      WatchHub hub,
+      ResponseHeaders headers,
+      EventLoops loops,
+      ProgressNotifyScheduler progressScheduler,
+      SendOptions sendOptions,
+      AccessControl access) {
+    this.hub = hub;
+    this.encoder = new WatchResponseEncoder(headers, sendOptions.fragmentBytes());
+    this.loops = loops;
+    this.progressScheduler = progressScheduler;
+    this.slowConsumerPolicy = sendOptions.slowConsumerPolicy();
+    this.budget = sendOptions.budget();
+    this.access = access;
+  }
+
+  @Override
+  public ServerServiceDefinition bindService() {
+    ServiceDescriptor generatedDescriptor = WatchGrpc.getServiceDescriptor();
+    ServiceDescriptor descriptor =
+        ServiceDescriptor.newBuilder(generatedDescriptor.getName())
+            .setSchemaDescriptor(generatedDescriptor.getSchemaDescriptor())
+            .addMethod(WATCH)
+            .build();
+    return ServerServiceDefinition.builder(descriptor).addMethod(WATCH, this::startCall).build();
+  }
+
+  private ServerCall.Listener<WatchRequest> startCall(
+      ServerCall<WatchRequest, WatchFrame> call, Metadata headers) {
+    StreamAuthorizer authorizer = StreamAuthorizer.forCurrentCall(access);
+    WatchCall watchCall = new WatchCall(call, headers, this, authorizer, loops.current());
+    openCalls.add(watchCall);
+    return watchCall;
+  }
+
+  void onCallClosed(WatchCall call) {
+    openCalls.remove(call);
+  }
+
+  /// Returns the number of watchers on this member. Thread-safe.
+  public long watcherCount() {
+    return hub.stats().watchers();
+  }
+
+  /// Returns the open streams. Thread-safe, but each stream is confined to the event loop of its
+  /// connection.
+  public Map<ConnectionAccount, List<WatchStream>> streamsByConnection() {
+    return openCalls.stream()
+        .collect(groupingBy(WatchCall::connection, mapping(WatchCall::stream, toList())));
+  }
+
+  /// Cancels watchers whose clients have lost read permission, and preempts calls that starve
+  /// others of memory. Called a few times per second, from a single thread.
+  public void tick() {
+    budget.tick();
+    Optional<AuthState> currentAuthState = Optional.of(access.state());
+    if (!currentAuthState.equals(lastAuthState)) {
+      lastAuthState = currentAuthState;
+      openCalls.forEach(WatchCall::scheduleReauthorization);
+    }
+  }
+
+  /// Passes frames through, since they are already encoded.
+  private static final class FrameMarshaller implements MethodDescriptor.Marshaller<WatchFrame> {
+    @Override
+    public InputStream stream(WatchFrame frame) {
+      return frame;
+    }
+
+    @Override
+    public WatchFrame parse(InputStream stream) {
+      throw new UnsupportedOperationException("parsing responses is not supported on the server");
+    }
+  }
+}

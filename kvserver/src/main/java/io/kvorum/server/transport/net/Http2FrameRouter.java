@@ -1,0 +1,368 @@
+package io.kvorum.server.transport.net;
+
+import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT;
+import static io.netty.handler.codec.http2.Http2Exception.streamError;
+
+import io.grpc.Context;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.DecoderResult;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionEncoder;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.codec.http2.HttpConversionUtil;
+import io.netty.util.AsciiString;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Demultiplexes gRPC calls and plain HTTP requests on an HTTP/2 connection. Intercepts each frame
+/// between Netty's decoder and grpc-java. Streams with a non-gRPC content type become
+/// [HttpExchange]s and never reach grpc-java. Confined to the connection's event loop.
+final class Http2FrameRouter extends Http2FrameListenerDecorator {
+  private static final AsciiString GRPC = AsciiString.cached("application/grpc");
+  private static final HttpVersion HTTP_2 = new HttpVersion("HTTP", 2, 0, true);
+
+  private final Http2ConnectionEncoder encoder;
+  private final Http2Connection connection;
+  private final Http2Connection.PropertyKey streamKey; // a GrpcStream or an HttpStream
+  private final HttpExchange.ListenerContext http;
+  private final ConnectionAdmitter admitter;
+  private final LoadShedder shedder;
+  private @Nullable Future<?> tickTask; // null until the first call
+
+  Http2FrameRouter(
+      GrpcHttp2ConnectionHandler grpc,
+      HttpExchange.ListenerContext http,
+      ConnectionAdmitter admitter) {
+    super(grpc.decoder().frameListener());
+    this.encoder = grpc.encoder();
+    this.connection = grpc.connection();
+    this.streamKey = connection.newKey();
+    this.http = http;
+    this.shedder = new LoadShedder(encoder, System::nanoTime);
+    this.admitter = admitter;
+    connection.addListener(
+        new Http2ConnectionAdapter() {
+          @Override
+          public void onStreamClosed(Http2Stream stream) {
+            shedder.onStreamClosed(stream.id());
+            switch (stream.<Object>getProperty(streamKey)) {
+              case GrpcStream call -> call.onClosed();
+              case HttpStream request -> request.exchange.onClosed();
+              case null, default -> {}
+            }
+          }
+        });
+  }
+
+  @Override
+  public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
+      throws Http2Exception {
+    admitter.clearPending(context.channel());
+    super.onSettingsRead(context, settings);
+  }
+
+  /// Hides pings on TLS connections from grpc-java's keepalive enforcement. etcd does not enforce
+  /// its policy there, and clients rely on that. The decoder has already sent the ack, and
+  /// grpc-java closes a connection with too many unread acks.
+  @Override
+  public void onPingRead(ChannelHandlerContext context, long data) throws Http2Exception {
+    if (http.tls().isEmpty()) {
+      super.onPingRead(context, data);
+    }
+  }
+
+  @Override
+  public void onPingAckRead(ChannelHandlerContext context, long data) throws Http2Exception {
+    if (!shedder.onPingAcknowledged(context, data)) {
+      super.onPingAckRead(context, data);
+    }
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext context,
+      int streamId,
+      Http2Headers headers,
+      int padding,
+      boolean endOfStream)
+      throws Http2Exception {
+    onHeadersRead(
+        context, streamId, headers, 0, DEFAULT_PRIORITY_WEIGHT, false, padding, endOfStream);
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext context,
+      int streamId,
+      Http2Headers headers,
+      int streamDependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean endOfStream)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    ConnectionAccount account = ConnectionAdmitter.getAccount(context.channel());
+    if (stream == null || account.isClosed()) {
+      return;
+    }
+    switch (stream.<Object>getProperty(streamKey)) {
+      case HttpStream request -> request.exchange.body().add(Unpooled.EMPTY_BUFFER, endOfStream);
+      // gRPC requests have no trailers, and grpc-java would treat them as a second call.
+      case GrpcStream grpcStream ->
+          throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "unexpected request trailers");
+      case null, default -> {
+        CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+        if (type != null && isGrpc(type)) {
+          account.activity().recordUserAgent(headers.get(HttpHeaderNames.USER_AGENT));
+          GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall());
+          stream.setProperty(streamKey, call);
+          startTickTask(context);
+          startCall(context, call, streamId, headers, endOfStream);
+        } else {
+          startExchange(context, stream, headers, endOfStream);
+        }
+      }
+    }
+  }
+
+  private void startTickTask(ChannelHandlerContext context) {
+    if (tickTask == null) {
+      long millis = CallStream.TICK_INTERVAL.toMillis();
+      Future<?> task =
+          context
+              .executor()
+              .scheduleWithFixedDelay(() -> tick(context), millis, millis, TimeUnit.MILLISECONDS);
+      context.channel().closeFuture().addListener(future -> task.cancel(false));
+      tickTask = task;
+    }
+  }
+
+  private void tick(ChannelHandlerContext context) {
+    shedder.resetShedStreams(context);
+    context.flush();
+    List<GrpcStream> calls = new ArrayList<>();
+    try {
+      connection.forEachActiveStream(
+          stream -> {
+            if (stream.getProperty(streamKey) instanceof GrpcStream call) {
+              calls.add(call);
+            }
+            return true;
+          });
+    } catch (Http2Exception e) {
+      throw new IllegalStateException("unexpected visitor exception", e);
+    }
+    calls.forEach(GrpcStream::tick); // after iterating, because a tick can close its stream
+  }
+
+  private void startCall(
+      ChannelHandlerContext context,
+      GrpcStream call,
+      int streamId,
+      Http2Headers headers,
+      boolean endOfStream)
+      throws Http2Exception {
+    call.account()
+        .charge(
+            PortLimits.requestHeapBytes(headers)
+                + length(headers.path())
+                + length(headers.authority()));
+    if (shedder.tryShed(context, streamId, headers)) {
+      call.account().connection().recordShedCall();
+      call.reject(CallStream.Rejection.OVER_BUDGET);
+      return;
+    }
+    Context callContext = Context.current().withValue(CallStream.CONTEXT_KEY, call);
+    Context previous = callContext.attach();
+    try {
+      super.onHeadersRead(
+          context, streamId, headers, 0, DEFAULT_PRIORITY_WEIGHT, false, 0, endOfStream);
+    } finally {
+      callContext.detach(previous);
+    }
+  }
+
+  private static int length(@Nullable CharSequence pseudoHeader) {
+    return pseudoHeader == null ? 0 : pseudoHeader.length();
+  }
+
+  private void startExchange(
+      ChannelHandlerContext context,
+      Http2Stream stream,
+      Http2Headers headers,
+      boolean endOfStream) {
+    HttpStream request = new HttpStream(context, stream, headers);
+    stream.setProperty(streamKey, request);
+    if (endOfStream) {
+      request.exchange.body().add(Unpooled.EMPTY_BUFFER, true);
+    }
+    request.exchange.start();
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean endOfStream)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    shedder.onData(streamId);
+    int frameBytes = data.readableBytes() + padding;
+    if (stream == null
+        || ConnectionAdmitter.getAccount(context.channel()).isClosed()
+        || (!data.isReadable() && !endOfStream)) { // grpc-java would queue even an empty frame
+      return frameBytes;
+    }
+    return switch (stream.<Object>getProperty(streamKey)) {
+      case GrpcStream call when call.accept(data, http.maxBodyBytes()) ->
+          super.onDataRead(context, streamId, data, padding, endOfStream);
+      case HttpStream request -> {
+        request.unconsumedBytes += frameBytes;
+        request.exchange.body().add(data, endOfStream);
+        yield 0; // the window is replenished when the exchange reads more
+      }
+      case null, default -> frameBytes;
+    };
+  }
+
+  // RST_STREAM frames always go to grpc-java, which counts them and ignores unknown streams.
+
+  private static boolean isGrpc(CharSequence contentType) {
+    return AsciiString.regionMatches(contentType, true, 0, GRPC, 0, GRPC.length());
+  }
+
+  /// Converts HTTP/2 headers to a Netty HTTP/1 request head. Netty's own conversion expects
+  /// pseudo-headers among the regular ones, but grpc-java's decoder stores them separately.
+  private static HttpRequest toHttpRequest(Http2Headers headers) {
+    HttpRequest head = new DefaultHttpRequest(HTTP_2, HttpMethod.GET, "/");
+    CharSequence method = headers.method();
+    CharSequence target = headers.path();
+    try {
+      if (method == null || target == null || target.isEmpty() || target.charAt(0) != '/') {
+        throw new IllegalArgumentException("missing method or path");
+      }
+      head.setMethod(HttpMethod.valueOf(method.toString())).setUri(target.toString());
+      headers.forEach(header -> head.headers().add(header.getKey(), header.getValue()));
+      CharSequence authority = headers.authority();
+      if (authority != null) {
+        head.headers().set(HttpHeaderNames.HOST, authority);
+      }
+    } catch (IllegalArgumentException e) {
+      head.setDecoderResult(DecoderResult.failure(e));
+    }
+    return head;
+  }
+
+  /// A stream that carries a plain HTTP request.
+  private final class HttpStream implements HttpExchange.Transport {
+    private final ChannelHandlerContext context;
+    private final Http2Stream stream;
+    private final HttpExchange exchange;
+    private int unconsumedBytes; // received but not yet returned to the flow-control window
+
+    HttpStream(ChannelHandlerContext context, Http2Stream stream, Http2Headers headers) {
+      this.context = context;
+      this.stream = stream;
+      this.exchange = new HttpExchange(http, toHttpRequest(headers), this);
+    }
+
+    @Override
+    public ChannelHandlerContext context() {
+      return context;
+    }
+
+    @Override
+    public ChannelFuture write(HttpObject message) {
+      boolean isLast = message instanceof LastHttpContent;
+      ByteBuf data =
+          message instanceof HttpContent content ? content.content() : Unpooled.EMPTY_BUFFER;
+      ChannelFuture writeFuture = context.newSucceededFuture();
+      if (message instanceof HttpResponse head) {
+        isLast &= !head.status().equals(HttpResponseStatus.CONTINUE);
+        writeFuture =
+            encoder.writeHeaders(
+                context,
+                stream.id(),
+                HttpConversionUtil.toHttp2Headers(head, false),
+                0,
+                isLast && !data.isReadable(),
+                context.newPromise());
+      }
+      if (data.isReadable() || message.equals(LastHttpContent.EMPTY_LAST_CONTENT)) {
+        writeFuture = writeData(data, isLast);
+      }
+      context.channel().flush(); // via the HTTP/2 handler, which applies flow control
+      return writeFuture;
+    }
+
+    /// Copies the data into a connection buffer, which stays charged until it is written. For
+    /// HTTP/1, Netty makes this copy itself.
+    private ChannelFuture writeData(ByteBuf data, boolean isLast) {
+      ByteBuf copy;
+      try {
+        copy = context.alloc().directBuffer(data.readableBytes()).writeBytes(data);
+      } catch (OutOfMemoryError e) {
+        return context.newFailedFuture(e);
+      }
+      return encoder.writeData(context, stream.id(), copy, 0, isLast, context.newPromise());
+    }
+
+    @Override
+    public void requestRead() {
+      int consumed = unconsumedBytes;
+      unconsumedBytes = 0;
+      try {
+        if (consumed > 0 && connection.local().flowController().consumeBytes(stream, consumed)) {
+          context.flush();
+        }
+      } catch (Http2Exception e) {
+        throw new IllegalStateException(e); // more bytes were consumed than received
+      }
+    }
+
+    /// Resets the stream if the client is still sending, since the rest of the request is not
+    /// needed after a complete response (RFC 9113 §8.1).
+    @Override
+    public void onResponseSent() {
+      if (stream.state().remoteSideOpen()) {
+        reset(Http2Error.NO_ERROR);
+      }
+    }
+
+    @Override
+    public void forceClose() {
+      reset(Http2Error.INTERNAL_ERROR);
+    }
+
+    private void reset(Http2Error error) {
+      if (connection.stream(stream.id()) != null && context.channel().isActive()) {
+        var unused =
+            encoder.writeRstStream(context, stream.id(), error.code(), context.newPromise());
+        context.flush();
+      }
+    }
+  }
+}

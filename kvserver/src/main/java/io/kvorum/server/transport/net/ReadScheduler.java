@@ -1,0 +1,172 @@
+package io.kvorum.server.transport.net;
+
+import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.kvorum.server.pipeline.admission.FairQueue;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.UncheckedBooleanSupplier;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// Shares an event loop's time fairly among its connections (decision 13).
+///
+/// Each connection gets one socket read per loop iteration, sized to take about a millisecond to
+/// process. A connection that overruns its quantum, for example with requests that are expensive to
+/// decode, is suspended. Suspended connections resume in fair order, one per iteration, so together
+/// they delay the others by at most one read.
+///
+/// Confined to the event loop.
+final class ReadScheduler {
+  private static final long QUANTUM_NANOS = 1_000_000;
+
+  private static final int MIN_READ_BYTES = 2 << 10;
+  private static final int MAX_READ_BYTES = 128 << 10;
+
+  private final EventLoop loop;
+  private final LongSupplier nanoClock;
+  private final FairQueue<Reader> suspendedReaders = new FairQueue<>();
+
+  ReadScheduler(EventLoop loop, LongSupplier nanoClock) {
+    this.loop = loop;
+    this.nanoClock = nanoClock;
+  }
+
+  /// Starts scheduling a connection's reads. Must be called before its first read.
+  void register(Channel channel, ConnectionAccount account) {
+    Reader reader = new Reader(channel, account);
+    channel.attr(SocketBacklog.KEY).set(reader.backlog);
+    channel.config().setRecvByteBufAllocator(() -> new CappedRecvHandle(reader));
+    channel.pipeline().addFirst(reader);
+  }
+
+  private void suspend(Reader reader) {
+    if (suspendedReaders.isEmpty()) {
+      resumeAfterPoll();
+    }
+    suspendedReaders.add(reader.account.client(), reader);
+  }
+
+  /// Unlike a regular task, a scheduled task runs only after the loop has polled for I/O.
+  private void resumeAfterPoll() {
+    var unused = loop.schedule(this::resumeNext, 1, TimeUnit.NANOSECONDS);
+  }
+
+  private void resumeNext() {
+    FairQueue<Reader>.Entry next = suspendedReaders.take();
+    suspendedReaders.complete(next, next.item().processingNanos);
+    if (!suspendedReaders.isEmpty()) {
+      resumeAfterPoll();
+    }
+    next.item().resume();
+  }
+
+  /// The first handler in the pipeline. Measures how long downstream handlers take to process each
+  /// read.
+  private final class Reader extends ChannelDuplexHandler {
+    private final Channel channel;
+    private final ConnectionAccount account;
+    private final SocketBacklog backlog = new SocketBacklog(nanoClock);
+    private int maxReadBytes = MIN_READ_BYTES;
+    private int readBytes; // in the current loop iteration
+    private long processingNanos; // time spent processing those bytes
+    private boolean isSuspended;
+    private boolean wasAutoRead;
+    private boolean isReadPending;
+
+    Reader(Channel channel, ConnectionAccount account) {
+      this.channel = channel;
+      this.account = account;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      // A second read in one iteration means that Netty is draining the socket of a disconnected
+      // client. A first read may have been requested before the connection was suspended.
+      if ((isSuspended && readBytes > 0) || account.isClosed()) {
+        ReferenceCountUtil.release(message);
+        LingeringCloseHandler.closeNow(channel);
+        return;
+      }
+      readBytes += ((ByteBuf) message).readableBytes();
+      backlog.onRead(!((ByteBuf) message).isWritable());
+      long startNanos = nanoClock.getAsLong();
+      context.fireChannelRead(message);
+      processingNanos += nanoClock.getAsLong() - startNanos;
+      if (processingNanos > 2 * QUANTUM_NANOS && !isSuspended) {
+        isSuspended = true;
+        wasAutoRead = channel.config().isAutoRead();
+        channel.config().setAutoRead(false);
+        suspend(this);
+      }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+      if (processingNanos > QUANTUM_NANOS || readBytes >= maxReadBytes) {
+        long targetBytes = readBytes * QUANTUM_NANOS / Math.max(processingNanos, QUANTUM_NANOS / 2);
+        maxReadBytes = Math.clamp(targetBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+      }
+      readBytes = 0;
+      if (!isSuspended) {
+        processingNanos = 0;
+      }
+      context.fireChannelReadComplete();
+    }
+
+    @Override
+    public void read(ChannelHandlerContext context) {
+      if (isSuspended) {
+        isReadPending = true;
+      } else {
+        context.read();
+      }
+    }
+
+    void resume() {
+      isSuspended = false;
+      processingNanos = 0;
+      if (wasAutoRead) {
+        channel.config().setAutoRead(true);
+      } else if (isReadPending) {
+        channel.read();
+      }
+      isReadPending = false;
+    }
+  }
+
+  /// Netty's adaptive buffer sizing, capped per connection and limited to one read per iteration.
+  private static final class CappedRecvHandle extends RecvByteBufAllocator.DelegatingHandle
+      implements RecvByteBufAllocator.ExtendedHandle {
+    private static final RecvByteBufAllocator ADAPTIVE =
+        new AdaptiveRecvByteBufAllocator(512, 2048, MAX_READ_BYTES);
+
+    private final Reader reader;
+
+    CappedRecvHandle(Reader reader) {
+      super(ADAPTIVE.newHandle());
+      this.reader = reader;
+    }
+
+    @Override
+    public ByteBuf allocate(ByteBufAllocator allocator) {
+      return allocator.ioBuffer(Math.min(guess(), reader.maxReadBytes));
+    }
+
+    @Override
+    public boolean continueReading() {
+      return false;
+    }
+
+    @Override
+    public boolean continueReading(UncheckedBooleanSupplier maybeMoreData) {
+      return false;
+    }
+  }
+}

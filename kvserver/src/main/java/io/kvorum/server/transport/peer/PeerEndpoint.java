@@ -1,0 +1,110 @@
+package io.kvorum.server.transport.peer;
+
+import io.kvorum.raft.peer.PeerAddress;
+import io.kvorum.raft.peer.PeerAddress.Security;
+import io.kvorum.raft.peer.PeerIdentity;
+import io.kvorum.raft.peer.PeerLimits;
+import io.kvorum.raft.peer.PeerListener;
+import io.kvorum.raft.peer.PeerPort;
+import io.kvorum.raft.peer.PeerTransport;
+import io.kvorum.raft.peer.StartupPeerServer;
+import io.kvorum.replica.limits.RequestSizes;
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.transport.tls.PeerTls;
+import io.kvorum.server.transport.tls.Tls;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// A server's peer port and its TLS. They are opened once, and serve a waiting, running or
+/// repairing member in turn.
+///
+/// The port is bound when it is first needed. By then the data directory is locked, and the server
+/// has checked that no other process responds at its peer URLs. Not thread-safe.
+public final class PeerEndpoint implements AutoCloseable {
+  private final MemberConfig config;
+  private final PeerTransport.ChannelHook hook;
+  private final PeerTls tls;
+  private volatile @Nullable PeerPort port;
+
+  /// @param tlsObserver called once, when the certificates have been loaded
+  /// @throws IOException if the certificates are invalid
+  public PeerEndpoint(
+      MemberConfig config, PeerTransport.ChannelHook hook, Consumer<Tls> tlsObserver)
+      throws IOException {
+    this.config = config;
+    this.hook = hook;
+    this.tls = PeerTls.start(config.tls().peers(), tlsObserver);
+  }
+
+  /// Starts a transport, which neither accepts nor dials yet.
+  public PeerTransport startTransport(
+      PeerIdentity self, PeerListener listener, LongSupplier nanoClock) {
+    return PeerTransport.start(
+        self,
+        PeerLimits.defaults(RequestSizes.maxPeerMessageBytes(Runtime.getRuntime().maxMemory())),
+        tls,
+        hook,
+        listener,
+        new Random(nanoClock.getAsLong())); // reconnect jitter
+  }
+
+  /// Serves only `httpEndpoints` until the result is closed.
+  public StartupPeerServer serveOnly(Function<String, Optional<String>> httpEndpoints)
+      throws IOException {
+    return new StartupPeerServer(port(), tls, httpEndpoints);
+  }
+
+  /// Returns the port, binding it on the first call.
+  public PeerPort port() throws IOException {
+    PeerPort bound = port;
+    if (bound == null) {
+      bound = PeerPort.bind(prepareAddresses());
+      port = bound;
+    }
+    return bound;
+  }
+
+  /// Returns the addresses of the peer port, ready to be bound.
+  private List<PeerAddress> prepareAddresses() throws IOException {
+    List<PeerAddress> addresses = new ArrayList<>();
+    for (ListenUrl url : config.listeners().peerUrls()) {
+      if (url.scheme().isUnixSocket()) {
+        Files.deleteIfExists(Path.of(url.host())); // stale socket file from a killed process
+      }
+      addresses.add(
+          new PeerAddress(
+              url.scheme().isUnixSocket()
+                  ? UnixDomainSocketAddress.of(url.host())
+                  : new InetSocketAddress(url.host(), url.port()),
+              url.scheme().usesTls() ? Security.TLS : Security.PLAINTEXT));
+    }
+    return addresses;
+  }
+
+  /// Makes the port refuse connections, which tells the peers that the server is down.
+  public void stopListening() {
+    PeerPort bound = port;
+    if (bound != null) {
+      bound.close();
+    }
+  }
+
+  @Override
+  public void close() {
+    try (tls) {
+      stopListening();
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.kvorum.server.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.Principal;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proposal.ProposalFailure;
+import io.kvorum.replica.proposal.ProposalTracker;
+import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.LogCommand.CommandCase;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class QuotaEnforcerTest {
+  private final List<CommandCase> proposed = new ArrayList<>();
+  private final List<ProposalTracker.Callback> inFlight = new ArrayList<>();
+  private final List<Object> outcomes = new ArrayList<>();
+  private final StorageQuota quota = new StorageQuota(10_000, () -> 0);
+  private final QuotaEnforcer enforcer =
+      new QuotaEnforcer(
+          (_, command, _, callback) -> {
+            proposed.add(command.getCommandCase());
+            inFlight.add(callback);
+          },
+          quota,
+          new MemberId(1),
+          _ -> 6_000,
+          Runnable::run);
+
+  @Test
+  void retainedValueInFlight_secondPutDoesNotFit_isRejectedAfterTheAlarm() {
+    putIgnoringValue();
+    putIgnoringValue();
+
+    assertThat(proposed).containsExactly(CommandCase.PUT, CommandCase.QUOTA_ALARM);
+    assertThat(outcomes).isEmpty();
+    inFlight.getLast().onFailed(new ProposalFailure.NoLeader());
+    assertThat(outcomes).containsExactly(new ApplyResult.Rejected(new Rejection.NoSpace()));
+  }
+
+  @Test
+  void putInFlight_fails_releasesItsReservation() {
+    putIgnoringValue();
+    assertThat(quota.hasCapacityFor(9_999)).isFalse();
+
+    inFlight.getFirst().onFailed(new ProposalFailure.NoLeader());
+
+    assertThat(quota.hasCapacityFor(9_999)).isTrue();
+  }
+
+  private void putIgnoringValue() {
+    enforcer.submit(
+        Principal.ANONYMOUS,
+        LogCommand.newBuilder()
+            .setPut(
+                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setIgnoreValue(true)),
+        Runnable::run,
+        new ProposalTracker.Callback() {
+          @Override
+          public void onApplied(ApplyResult result) {
+            outcomes.add(result);
+          }
+
+          @Override
+          public void onFailed(ProposalFailure failure) {
+            outcomes.add(failure);
+          }
+        });
+  }
+}

@@ -1,0 +1,102 @@
+package io.kvorum.server.pipeline.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Context;
+import io.kvorum.replica.ManualClock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class FairLimiterTest {
+  private final ManualClock clock = new ManualClock();
+  private final FairLimiter limiter = new FairLimiter(100, Duration.ofSeconds(7), clock);
+  private final ClientBudget budget = new ClientBudget(1 << 20, 10);
+  private final CallAccount heavy = budget.open("10.0.0.1", () -> {}).openCall();
+  private final CallAccount light = budget.open("10.0.0.2", () -> {}).openCall();
+  private final List<String> events = new ArrayList<>();
+
+  @Test
+  void operationLargerThanTheCapacity_nothingInFlight_startsAndBlocksOthers() {
+    submit(heavy, "huge", 500);
+
+    submit(heavy, "next", 1);
+
+    assertThat(events).containsExactly("huge started");
+  }
+
+  @Test
+  void oneClientHasBacklog_capacityReleased_otherClientRunsFirst() {
+    for (String name : List.of("a", "b", "c", "d")) {
+      submit(heavy, name, 100);
+    }
+    submit(light, "other", 100);
+
+    limiter.release(100);
+    limiter.release(100);
+
+    assertThat(events).containsExactly("a started", "b started", "other started");
+  }
+
+  @Test
+  void queuedOperations_timeOut_areRejectedWithoutTakingCapacity() {
+    submit(heavy, "running", 100);
+    submit(heavy, "late", 100);
+    clock.advance(Duration.ofSeconds(7));
+    submit(heavy, "fresh", 100);
+
+    limiter.release(100);
+
+    assertThat(events).containsExactly("running started", "late rejected", "fresh started");
+  }
+
+  @Test
+  void queuedOperation_hasUsedHalfOfItsTimeout_isRejected() {
+    submit(heavy, "running", 100);
+    try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        var call = Context.current().withDeadlineAfter(10, TimeUnit.SECONDS, timer)) {
+      call.run(() -> submit(heavy, "impatient", 100));
+      submit(heavy, "patient", 100);
+      clock.advance(Duration.ofSeconds(5));
+
+      limiter.release(100);
+    }
+
+    assertThat(events).containsExactly("running started", "impatient rejected", "patient started");
+  }
+
+  @Test
+  void queuedOperation_callCanceled_staysChargedUntilRejected() {
+    submit(heavy, "running", 100);
+    light.charge(3_000);
+    submit(light, "cancelled", 100);
+
+    light.finish();
+    assertThat(budget.usedBytes()).isEqualTo(3_000);
+    limiter.release(100);
+
+    assertThat(events).containsExactly("running started", "cancelled rejected");
+    assertThat(budget.usedBytes()).isZero();
+  }
+
+  private void submit(CallAccount call, String name, long cost) {
+    limiter.submit(
+        call,
+        cost,
+        new FairLimiter.Operation() {
+          @Override
+          public void start() {
+            events.add(name + " started");
+          }
+
+          @Override
+          public void reject() {
+            events.add(name + " rejected");
+          }
+        });
+  }
+}

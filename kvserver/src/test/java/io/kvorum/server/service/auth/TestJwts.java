@@ -1,0 +1,19 @@
+package io.kvorum.server.service.auth;
+
+import io.kvorum.replica.command.Principal;
+import io.kvorum.server.member.config.MemberConfig.TokenKind;
+import java.io.IOException;
+
+/// Issues JWTs without a running member.
+public final class TestJwts {
+  private TestJwts() {}
+
+  public static String issue(TokenKind.Jwt kind, Principal.User user, long issuedAtSeconds)
+      throws IOException {
+    return JwtTokenProvider.create(kind, () -> issuedAtSeconds).issue(user).orElseThrow();
+  }
+
+  public static void loadKeys(TokenKind.Jwt kind) throws IOException {
+    JwtTokenProvider.create(kind, () -> 0);
+  }
+}

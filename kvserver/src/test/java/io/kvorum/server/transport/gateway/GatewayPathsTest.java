@@ -1,0 +1,34 @@
+package io.kvorum.server.transport.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import io.kvorum.server.pipeline.api.RpcTable;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/// Fails if an API upgrade adds a method that has no gateway path.
+class GatewayPathsTest {
+  private static String nameOf(MethodDescriptor method) {
+    return method.getService().getFullName() + "/" + method.getName();
+  }
+
+  @Test
+  void everyApiMethod_hasGatewayPath() {
+    assertThat(JsonMappingTest.methods().map(GatewayPathsTest::nameOf))
+        .hasSize(49)
+        .filteredOn(name -> RpcTable.SERVER.row(name).paths().isEmpty())
+        .containsExactly("etcdserverpb.KV/RangeStream"); // as in etcd
+  }
+
+  @Test
+  void allPaths_areUniqueAndRoutedToGateway() {
+    List<String> paths =
+        JsonMappingTest.methods()
+            .flatMap(method -> RpcTable.SERVER.row(nameOf(method)).paths().stream())
+            .collect(Collectors.toList());
+
+    assertThat(paths).doesNotHaveDuplicates().hasSize(51).allMatch(Gateway::handles);
+  }
+}

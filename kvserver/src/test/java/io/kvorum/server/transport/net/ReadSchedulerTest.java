@@ -1,0 +1,86 @@
+package io.kvorum.server.transport.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.replica.ManualClock;
+import io.kvorum.server.pipeline.admission.ClientBudget;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ReadSchedulerTest {
+  private final ManualClock clock = new ManualClock();
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+  private Duration readTime = Duration.ofMillis(20);
+  private int reads;
+
+  @BeforeEach
+  void register() {
+    channel.freezeTime();
+    new ReadScheduler(channel.eventLoop(), clock)
+        .register(channel, new ClientBudget(1 << 20, 10).open("10.0.0.1", () -> {}));
+    channel
+        .pipeline()
+        .addLast(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object message) {
+                reads++;
+                clock.advance(readTime);
+              }
+            });
+  }
+
+  @Test
+  void cheapRead_handled_keepsReading() {
+    readTime = Duration.ofNanos(300_000);
+
+    read(1);
+
+    assertThat(channel.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void expensiveRead_handled_suspendsUntilTheNextIteration() {
+    read(1);
+    assertThat(channel.config().isAutoRead()).isFalse();
+
+    channel.advanceTimeBy(1, TimeUnit.MILLISECONDS);
+    channel.runPendingTasks();
+
+    assertThat(channel.config().isAutoRead()).isTrue();
+  }
+
+  /// HTTP/1 requests the next read while handling the current one.
+  @Test
+  void suspendedConnection_readWasAlreadyRequested_isHandled() {
+    channel.config().setAutoRead(false);
+    read(1);
+
+    read(1);
+
+    assertThat(reads).isEqualTo(2);
+    assertThat(channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void clientDisconnectedAfterExpensiveRequests_nettyDrainsSocket_remainderIsDropped() {
+    read(50);
+
+    assertThat(reads).isOne();
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  /// Delivers this many buffers in one iteration of the loop.
+  private void read(int buffers) {
+    for (int i = 0; i < buffers; i++) {
+      channel.pipeline().fireChannelRead(Unpooled.wrappedBuffer(new byte[100]));
+    }
+    channel.pipeline().fireChannelReadComplete();
+  }
+}

@@ -1,0 +1,83 @@
+package io.kvorum.server.transport.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.transport.tls.TestCa.Engine;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.ReferenceCountedOpenSslContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.CertificateBuilder.Algorithm;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TlsCredentialsTest {
+  @TempDir Path directory;
+
+  @Test
+  void p256Key_loaded_usesBoringSsl() throws Exception {
+    assertThat(serverContext(Engine.BORING_SSL)).isInstanceOf(ReferenceCountedOpenSslContext.class);
+  }
+
+  @Test
+  void p521Key_loaded_usesJdkProvider() throws Exception {
+    assertThat(serverContext(Engine.JDK)).isInstanceOf(JdkSslContext.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ecp256, TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+    "ed25519, TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+    "rsa2048, TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+    "ecp256, TLS_AES_128_GCM_SHA256"
+  })
+  void noCipherSuiteMatchesKey_start_failsUnlessTls13IsEnabled(Algorithm key, String suite)
+      throws Exception {
+    start(key, suite, "TLSv1.2", "TLSv1.3");
+
+    assertThatThrownBy(() -> start(key, suite, "TLSv1.2"))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining(
+            "no suite in --cipher-suites is compatible with the key for CN=server");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ecp256, TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+    "ed25519, TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+    "rsa2048, TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
+  })
+  void cipherSuiteMatchesKey_startWithoutTls13_succeeds(Algorithm key, String suite) {
+    assertThatCode(() -> start(key, suite, "TLSv1.2")).doesNotThrowAnyException();
+  }
+
+  private void start(Algorithm key, String suite, String... versions) throws Exception {
+    TestCa ca = new TestCa(directory);
+    TlsConfig usual =
+        ca.tlsConfig(ca.issue("server", new CertificateBuilder().algorithm(key)), false);
+    TlsConfig config =
+        new TlsConfig(
+            usual.serverCertificate(),
+            usual.clientCertificate(),
+            usual.selfSigned(),
+            usual.trust(),
+            new TlsConfig.Protocols(List.of(versions), List.of(suite)));
+    Tls.start(Tls.EndpointType.CLIENT, config).close();
+  }
+
+  private SslContext serverContext(Engine engine) throws Exception {
+    TestCa ca = new TestCa(directory, engine);
+    TlsConfig config = ca.tlsConfig(ca.issue("server"), false);
+    return TlsCredentials.of(
+            TlsCredentials.read(config), config, Tls.EndpointType.CLIENT.protocols())
+        .serverContext();
+  }
+}
