@@ -248,7 +248,7 @@ class MemberLifecycleIT {
   private void assertStartFails(String expectedMessage) throws Exception {
     ResourceSnapshot before = ResourceSnapshot.now();
 
-    assertThatThrownBy(() -> start())
+    assertThatThrownBy(() -> member.start(List.of(member)))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(expectedMessage);
 

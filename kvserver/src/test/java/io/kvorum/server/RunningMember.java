@@ -17,7 +17,6 @@ import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.raft.RoleKind;
-import io.kvorum.server.pipeline.api.RpcTable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -205,7 +204,7 @@ public final class RunningMember implements AutoCloseable {
   public Channel channel(ApiProtocol protocol) {
     return switch (protocol) {
       case GRPC -> channel;
-      case JSON -> new JsonChannel(RpcTable.SERVER, http, endpoint(), "");
+      case JSON -> new JsonChannel(start.resultNow().rpcs, http, endpoint(), "");
     };
   }
 

@@ -158,16 +158,20 @@ public final class ApiServerFixture implements AutoCloseable {
 
   ApiServerFixture(Path directory, ReadBudget.Limits limits, Optional<AuditLog> auditLog)
       throws IOException {
-    this(directory, limits, auditLog, _ -> Stream.empty());
+    this(directory, limits, auditLog, RpcTable.SERVER, _ -> Stream.empty());
   }
 
   /// Starts a server with one more service.
   public static ApiServerFixture serving(
-      Path directory, Function<ServiceContext, BindableService> service) throws IOException {
+      Path directory,
+      List<RpcTable.Service> rows,
+      Function<ServiceContext, BindableService> service)
+      throws IOException {
     return new ApiServerFixture(
         directory,
         ReadBudget.Limits.ofBytes(256L << 20),
         Optional.empty(),
+        new RpcTable(rows),
         service.andThen(Stream::of));
   }
 
@@ -175,6 +179,7 @@ public final class ApiServerFixture implements AutoCloseable {
       Path directory,
       ReadBudget.Limits limits,
       Optional<AuditLog> auditLog,
+      RpcTable rpcs,
       Function<ServiceContext, Stream<BindableService>> moreServices)
       throws IOException {
     this.budget = new ReadBudget(limits, clock);
@@ -184,7 +189,7 @@ public final class ApiServerFixture implements AutoCloseable {
     this.readIndexBarrier = new ReadIndexBarrier(this::whenReady, servingState, loops());
     this.access = new AccessControl(store, tokens, false, readIndexBarrier);
 
-    ServiceContext context = context();
+    ServiceContext context = context(rpcs);
     RequestSizes sizes = new RequestSizes(MAX_REQUEST_BYTES);
     this.kv = new KvService(context, sizes, MAX_TXN_OPERATIONS, _ -> {});
     this.maintenance =
@@ -220,10 +225,10 @@ public final class ApiServerFixture implements AutoCloseable {
         .start();
   }
 
-  private ServiceContext context() {
+  private ServiceContext context(RpcTable rpcs) {
     Executor bulkReads = read -> threads.execute(() -> recordCaller(read));
     return new ServiceContext(
-        RpcTable.SERVER,
+        rpcs,
         store,
         new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
         servingState,

@@ -31,6 +31,9 @@ import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.server.pipeline.api.AuditPolicy;
+import io.kvorum.server.pipeline.api.MethodAuthPolicy;
+import io.kvorum.server.pipeline.api.RpcTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,7 +74,10 @@ class ClientServicesIT {
             throw new StackOverflowError();
           }
         };
-    try (var server = ApiServerFixture.serving(directory.resolve("other"), _ -> buggy)) {
+    var rows = new RpcTable.Service(AdminGrpc.SERVICE_NAME, "");
+    rows.add("Doctor", "", MethodAuthPolicy.PUBLIC, AuditPolicy.IF_DENIED);
+    try (var server =
+        ApiServerFixture.serving(directory.resolve("other"), List.of(rows), _ -> buggy)) {
       var admin = AdminGrpc.newBlockingStub(server.channel());
 
       Status status = Calls.failureOf(() -> admin.doctor(DoctorRequest.getDefaultInstance()));

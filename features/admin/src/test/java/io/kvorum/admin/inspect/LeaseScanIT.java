@@ -6,6 +6,7 @@ import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.admin.AdminFeature;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.LeaseInfo;
@@ -32,7 +33,9 @@ class LeaseScanIT {
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    fixture = ApiServerFixture.serving(directory.resolve("db"), InspectorService::new);
+    fixture =
+        ApiServerFixture.serving(
+            directory.resolve("db"), new AdminFeature().rpcs(), InspectorService::new);
     fixture.apply(
         new AuthRecords().withRole("app", allow(READ, "app/", "app0")).withUser("alice", "app")
             ::store);

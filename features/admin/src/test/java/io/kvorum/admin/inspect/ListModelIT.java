@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.kvorum.admin.AdminFeature;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.admin.AdminGrpc;
@@ -60,7 +61,9 @@ class ListModelIT {
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    fixture = ApiServerFixture.serving(directory.resolve("db"), InspectorService::new);
+    fixture =
+        ApiServerFixture.serving(
+            directory.resolve("db"), new AdminFeature().rpcs(), InspectorService::new);
     fixture.apply(
         new AuthRecords()
                 .withRole(

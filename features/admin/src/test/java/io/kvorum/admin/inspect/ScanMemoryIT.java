@@ -12,6 +12,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.kvorum.admin.AdminFeature;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.ListRequest;
@@ -52,6 +53,7 @@ class ScanMemoryIT {
     fixture =
         ApiServerFixture.serving(
             directory.resolve("db"),
+            new AdminFeature().rpcs(),
             context ->
                 () ->
                     ServerInterceptors.intercept(new InspectorService(context), new Accounting()));

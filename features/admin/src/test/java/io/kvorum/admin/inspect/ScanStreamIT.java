@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.admin.AdminFeature;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.Child;
@@ -88,7 +89,8 @@ class ScanStreamIT {
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    fixture = ApiServerFixture.serving(directory.resolve("db"), this::service);
+    fixture =
+        ApiServerFixture.serving(directory.resolve("db"), new AdminFeature().rpcs(), this::service);
     grant("a", "c");
   }
 

@@ -6,6 +6,7 @@ import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
+import io.kvorum.admin.AdminFeature;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.Excerpt;
@@ -32,7 +33,9 @@ class SearchIT {
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    fixture = ApiServerFixture.serving(directory.resolve("db"), InspectorService::new);
+    fixture =
+        ApiServerFixture.serving(
+            directory.resolve("db"), new AdminFeature().rpcs(), InspectorService::new);
     fixture.apply(
         new AuthRecords()
                 .withRole("parts", allow(READ, "a", ""), allow(READ, "c", "d"))

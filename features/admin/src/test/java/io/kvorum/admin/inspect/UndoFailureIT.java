@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.Context;
+import io.kvorum.admin.AdminFeature;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.KeyRange;
@@ -64,7 +65,9 @@ class UndoFailureIT {
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
-    server = ApiServerFixture.serving(directory.resolve("store"), InspectorService::new);
+    server =
+        ApiServerFixture.serving(
+            directory.resolve("store"), new AdminFeature().rpcs(), InspectorService::new);
     client = new UndoClient(server.channel());
     server.commands.delegateTo(this::apply);
   }

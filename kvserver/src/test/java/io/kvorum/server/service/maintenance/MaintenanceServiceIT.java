@@ -255,7 +255,7 @@ class MaintenanceServiceIT {
 
     assertThat(rejection.getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
     assertThat(rejection.getDescription())
-        .contains("start a new one")
+        .contains("restore a backup")
         .contains("etcdctl make-mirror");
   }
 

@@ -1,4 +1,4 @@
-package io.kvorum.server;
+package io.kvorum.cli.features;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,6 +8,8 @@ import io.kvorum.client.core.ClusterClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.health.Finding;
+import io.kvorum.server.EmbeddedMember;
+import io.kvorum.server.KvorumServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,6 +41,7 @@ class JoinCallIT {
           () ->
               member
                   .builder(members)
+                  .features(Features.ALL)
                   .set("audit-log", directory.resolve(name + ".log").toString())
                   .start());
     }
