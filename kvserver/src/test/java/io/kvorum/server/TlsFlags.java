@@ -6,7 +6,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /// The TLS settings of either the client or the peer port, under their names for clients.
-
 public record TlsFlags(Map<String, String> forClients) {
   public static TlsFlags of(Path certificate, Path key) {
     return new TlsFlags(Map.of("cert-file", certificate.toString(), "key-file", key.toString()));

@@ -1,6 +1,6 @@
 package io.kvorum.lease;
 
-/// The result of a keep-alive (etcd API: GrantedLease.LeaseKeepAlive).
+/// The result of a keep-alive (etcd API: Lease.LeaseKeepAlive).
 public sealed interface KeepAliveResult {
   /// The lease was renewed for its full TTL.
   record Renewed(long ttlSeconds) implements KeepAliveResult {}

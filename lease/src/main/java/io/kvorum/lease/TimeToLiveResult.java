@@ -1,6 +1,6 @@
 package io.kvorum.lease;
 
-/// The result of a TTL query (etcd API: GrantedLease.LeaseTimeToLive).
+/// The result of a TTL query (etcd API: Lease.LeaseTimeToLive).
 public sealed interface TimeToLiveResult {
   /// The lease exists.
   ///

@@ -1,4 +1,4 @@
-/// GrantedLease state. Every member knows which leases exist, but only the leader tracks when they
+/// Lease state. Every member knows which leases exist, but only the leader tracks when they
 /// expire.
 ///
 /// [LeaseRegistry] is replicated: the same log produces the same leases on every member. Deadlines

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 
 /// Checks the backup files that are named on a command line.
-
 public final class BackupFiles {
   private BackupFiles() {}
 

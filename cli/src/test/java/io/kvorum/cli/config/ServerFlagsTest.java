@@ -197,7 +197,7 @@ class ServerFlagsTest {
     "ETCD_ENABLE_V2, yes",
     "ETCD_DISCOVERY, https://discovery.example/1",
     "ETCD_EXPERIMENTAL_MAX_LEARNERS, many",
-    "ETCD_ORIGINALS_INTERVAL, daily",
+    "ETCD_ARCHIVE_INTERVAL, daily",
     "ETCD_CONSOLE, /dev/tty",
     "ETCD_DESCRIPTION, \uFFFD",
     "KVORUM_NAME, n7"

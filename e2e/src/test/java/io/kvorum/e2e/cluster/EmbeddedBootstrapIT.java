@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs three applications that each embed an initial member (decision 62).
+/// Runs three applications that each embed an initial member (decision 20).
 @Tag("full")
 class EmbeddedBootstrapIT {
   private static final String STARTED = "the application has started";

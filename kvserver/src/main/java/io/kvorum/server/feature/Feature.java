@@ -8,7 +8,6 @@ import java.util.List;
 
 /// A capability that a program adds to the server. Implementations are immutable, so any number of
 /// servers can share one.
-
 public interface Feature {
   /// Returns the feature's flags, each created by `Settings.forFeature`.
   default List<Setting<?>> settings() {

@@ -15,7 +15,6 @@ import java.util.Optional;
 /// ```
 ///
 /// The steps may block. The other methods must not, and can be called on any thread.
-
 public interface MemberExtension {
   /// Returns the services to expose over gRPC and the JSON gateway. They run on event loops.
   default List<BindableService> services() {

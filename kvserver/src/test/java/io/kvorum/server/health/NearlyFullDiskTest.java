@@ -108,6 +108,13 @@ class NearlyFullDiskTest {
   }
 
   @Test
+  void reserveTurnedOff_leaderIsNearlyFull_transfersNothing() {
+    policy = new LeadershipPolicy(1, false, 0);
+
+    assertThat(poll(10, "full ok ok")).isEmpty();
+  }
+
+  @Test
   void sharedDisk_leaderNoticesFirst_keepsLeadership() {
     poll(10, "ok ok ok");
 

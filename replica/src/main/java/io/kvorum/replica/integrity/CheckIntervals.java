@@ -6,7 +6,6 @@ import java.util.stream.Stream;
 /// How often a member compares its state hash and scrubs its data. Zero disables a check.
 ///
 /// @param scrubAfterCompaction replaces `scrub` while the latest compaction has not been scrubbed
-
 public record CheckIntervals(Duration comparison, Duration scrub, Duration scrubAfterCompaction) {
   /// Maps etcd's opt-in checks onto the two that are always on (decision 19): each makes them run
   /// at least as often as it would have run itself.

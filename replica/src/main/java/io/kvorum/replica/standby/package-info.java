@@ -2,7 +2,7 @@
 ///
 /// [io.kvorum.replica.standby.StandbyCommands] has the phases, and
 /// [io.kvorum.replica.standby.RevisionReplayer] applies the source's revisions. The commands come
-/// from `io.kvorum.server.standby`.
+/// from `io.kvorum.standby`.
 @NullMarked
 package io.kvorum.replica.standby;
 

@@ -5,7 +5,6 @@ import java.util.Locale;
 
 /// Thrown when a setting is invalid or conflicts with another. The message refers to a setting by
 /// its command-line flag, such as `--election-timeout`.
-
 public final class ConfigException extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 

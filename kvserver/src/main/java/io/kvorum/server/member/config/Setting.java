@@ -10,7 +10,6 @@ import java.util.Optional;
 /// @param section the heading under which the help text lists it
 /// @param defaultValue the default, as it would be written on the command line
 /// @param help the description, with command-line literals in backticks
-
 public record Setting<T>(
     String name,
     String section,

@@ -6,7 +6,6 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// An input of [ServerState#next].
-
 public sealed interface LifecycleEvent {
   /// The current state has moved on to another step, or waits for something else.
   record StepStarted(String detail) implements LifecycleEvent {}

@@ -8,7 +8,6 @@ import java.util.stream.Stream;
 ///
 /// @param arguments further fields of the line, each with a string, a long, or a boolean
 /// @param isOrdinaryRead whether the request is recorded only if it is denied
-
 public record AuditDetails(
     List<KeyOperation> keys, List<Map.Entry<String, Object>> arguments, boolean isOrdinaryRead) {
   public static final AuditDetails NONE = new AuditDetails(List.of(), List.of(), false);

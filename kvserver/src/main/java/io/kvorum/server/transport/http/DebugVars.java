@@ -4,7 +4,6 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.transport.net.PortLimits;
 
 /// Renders `/debug/vars` (spec/operations.md §2).
-
 public final class DebugVars {
   private DebugVars() {}
 
