@@ -86,6 +86,8 @@ build() {
   unfinished="$root/target/build.unfinished"
   for output in "$root"/*/target "$root"/*/*/target "$root"/*/*/*/target; do
     [ ! -e "$unfinished" ] || rm -rf "$output/classes" "$output/test-classes" "$output"/*.jar "$output/dist"
+    # The generator does not delete the code of a message that no longer exists.
+    [ -z "$(find "$output/../src/main/proto" -newer "$output/generated-sources" 2>/dev/null)" ] || rm -rf "$output"
   done
   rm -rf "$root/$module/target/dist"
   touch "$unfinished"

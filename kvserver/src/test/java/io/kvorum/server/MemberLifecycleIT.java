@@ -203,8 +203,8 @@ class MemberLifecycleIT {
 
   @Test
   void dataDirectoryInUse_started_doesNotAffectOtherMember() throws Exception {
-    try (AutoCloseable _ = start()) {
-      member = EmbeddedMember.in(directory, member.name()); // other ports
+    // The other member has its own thread group, because its pools start threads on demand.
+    try (RunningMember _ = new RunningMember(directory)) {
       assertStartFails(member.data().toString());
     }
   }

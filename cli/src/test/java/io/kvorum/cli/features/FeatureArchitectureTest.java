@@ -28,7 +28,15 @@ class FeatureArchitectureTest {
 
   @Test
   void features_compiled_doNotDependOnEachOther() {
-    slices().matching("io.kvorum.(*)..").should().notDependOnEachOther().check(CLASSES);
+    for (String feature : PACKAGES) {
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(feature + "..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(feature + "..")
+          .check(CLASSES);
+    }
   }
 
   @Test
@@ -54,6 +62,7 @@ class FeatureArchitectureTest {
     assertThat(IMPORTER.importPackages(packages).stream().filter(JavaClass::isTopLevelClass))
         .filteredOn(type -> type.getPackageName().startsWith("io.kvorum.server."))
         .filteredOn(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
+        .filteredOn(type -> !type.getMethods().isEmpty()) // the compiler inlines constants
         .isNotEmpty()
         .filteredOn(type -> !isUsedElsewhere(type))
         .isEmpty();
