@@ -168,7 +168,7 @@ class NearlyFullDiskIT {
 
   /// A store of 40 MiB rejects writes below 144 MiB of free space, and its archive leaves 216 MiB.
   @Test
-  void archiveSharesTheDisk_itFills_oldBackupsGoAndThenTheArchiveWaits() throws Exception {
+  void archiveSharesTheDisk_itFills_archiveWaitsAndDeletesNothing() throws Exception {
     try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(1024).build()) {
       ClusterMember member = cluster.member(0);
       Path archive = disk(member).root().resolve("archive");
@@ -188,11 +188,7 @@ class NearlyFullDiskIT {
       cluster.start();
       List<Path> bases = bases(archive);
 
-      disk(member).fillUntilFree(200);
-      putAndAwaitArchived(member);
-      assertThat(bases.getFirst()).doesNotExist();
-
-      await("the archive has nothing left to delete")
+      await("the archive lacks room")
           .until(
               () -> {
                 disk(member).fillUntilFree(190);
@@ -200,7 +196,7 @@ class NearlyFullDiskIT {
                 return messages(doctor(member)).stream()
                     .anyMatch(it -> it.contains("more bytes for a backup"));
               });
-      assertThat(bases.getLast()).exists();
+      assertThat(bases).hasSizeGreaterThan(1).allMatch(Files::exists);
 
       disk(member).freeSpace();
       putAndAwaitArchived(member);
