@@ -7,8 +7,8 @@ package io.kvorum.lease;
 ///   checkpoint; a new leader resumes from this value
 public record GrantedLease(
     LeaseId id, long ttlSeconds, LeaseGeneration generation, long remainingMillis) {
-  /// The maximum TTL that a client can request (etcd API: Lease.LeaseGrant). It still fits
-  /// in a `long` when converted to nanoseconds.
+  /// The maximum TTL that a client can request (etcd API: Lease.LeaseGrant). It still fits in a
+  /// `long` when converted to nanoseconds.
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
   public GrantedLease {

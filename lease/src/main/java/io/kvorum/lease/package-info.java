@@ -1,5 +1,4 @@
-/// Lease state. Every member knows which leases exist, but only the leader tracks when they
-/// expire.
+/// Lease state. Every member knows which leases exist, but only the leader tracks when they expire.
 ///
 /// [LeaseRegistry] is replicated: the same log produces the same leases on every member. Deadlines
 /// are not. [LeaseDeadlines] holds them on the leader and is discarded when it steps down.
