@@ -198,6 +198,9 @@ class LauncherIT {
     exposeTool("flock");
     Process builder = launch("server");
     builder.inputReader().readLine();
+    await("Maven has started")
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> Files.exists(checkout.resolve("story")));
     BufferedReader next = launch("server").inputReader();
     String first = next.readLine();
 
