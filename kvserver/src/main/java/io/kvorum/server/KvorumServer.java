@@ -175,6 +175,11 @@ public final class KvorumServer implements AutoCloseable {
     return endpoints().getFirst();
   }
 
+  /// Returns the peer listen URLs, sorted. Port 0 is replaced by the bound port.
+  public List<URI> peerEndpoints() {
+    return config.listeners().peerUrls().stream().map(url -> URI.create(url.value())).toList();
+  }
+
   /// Returns the server-side request timeout: 5 seconds plus twice the election timeout. This is
   /// also how long [#close] waits for in-flight requests.
   public Duration requestTimeout() {

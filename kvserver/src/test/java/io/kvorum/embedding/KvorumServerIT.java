@@ -40,10 +40,7 @@ class KvorumServerIT {
 
       assertThat(server.endpoint().getPort()).isPositive();
       assertThat(self.getClientURLsList()).map(URI::create).isEqualTo(server.endpoints());
-      assertThat(self.getPeerURLsList())
-          .map(URI::create)
-          .singleElement()
-          .matches(url -> url.getPort() > 0);
+      assertThat(self.getPeerURLsList()).map(URI::create).isEqualTo(server.peerEndpoints());
     }
   }
 
