@@ -136,13 +136,10 @@
                   </excludes>
                 </filter>
                 <filter>
-                  <!-- The client never calls RpcClient.admin(), but minimization works on whole classes and cannot tell. -->
+                  <!-- The client never calls ClusterClient.join(), but minimization works on whole classes and cannot tell. -->
                   <artifact>io.kvorum:kvorum-proto</artifact>
                   <excludes>
-                    <exclude>io/kvorum/proto/admin/**</exclude>
-                    <exclude>io/kvorum/proto/health/**</exclude>
                     <exclude>io/kvorum/proto/membership/**</exclude>
-                    <exclude>io/kvorum/proto/standby/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -4,9 +4,9 @@ import static io.kvorum.cli.command.Rpcs.await;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.Message;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.DiffRequest;
@@ -46,7 +46,7 @@ final class AdminSession implements HistoryProvider {
   }
 
   AdminClient admin() {
-    return client().admin();
+    return new AdminClient(client());
   }
 
   @CanIgnoreReturnValue

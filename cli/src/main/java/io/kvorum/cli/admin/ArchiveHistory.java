@@ -82,7 +82,15 @@ final class ArchiveHistory implements HistoryProvider, ArchiveReader.Listener {
 
   private long resolve(RevisionSelector selector) {
     try {
-      long revision = archive.resolve(selector).revision();
+      long revision =
+          switch (selector.getSelectorCase()) {
+            case SELECTOR_NOT_SET -> archive.lastPoint().revision();
+            case REVISION -> selector.getRevision();
+            case TIME_MILLIS ->
+                archive.pointAt(Instant.ofEpochMilli(selector.getTimeMillis())).revision();
+            case AGE_MILLIS ->
+                archive.pointAt(Instant.now().minusMillis(selector.getAgeMillis())).revision();
+          };
       if (selector.hasTimeMillis() || selector.hasAgeMillis()) {
         context.warn(
             "%s selects revision %d%s."

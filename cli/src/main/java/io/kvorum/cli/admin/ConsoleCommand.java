@@ -3,6 +3,8 @@ package io.kvorum.cli.admin;
 import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.admin.AdminFeature;
+import io.kvorum.admin.client.AdminClient;
+import io.kvorum.admin.client.ForwardingClient;
 import io.kvorum.admin.console.ConsoleProxy;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
@@ -40,8 +42,11 @@ public final class ConsoleCommand implements Callable<Integer> {
         context.connect(
             context.clientBuilder(context.endpoints()).balanceLoad(), MAX_RESPONSE_BYTES);
     try (ConsoleProxy proxy =
-        ConsoleProxy.start(url, new RpcTable(new AdminFeature().rpcs()), client.forwarding())) {
-      await(client.admin().doctor()); // checks the endpoints and credentials, even without a quorum
+        ConsoleProxy.start(
+            url, new RpcTable(new AdminFeature().rpcs()), new ForwardingClient(client))) {
+      await(
+          new AdminClient(client)
+              .doctor()); // checks the endpoints and credentials, even without a quorum
       CompletableFuture<Void> stop = context.host().trapSignals().get();
       context.println(proxy.url());
       context.warn(

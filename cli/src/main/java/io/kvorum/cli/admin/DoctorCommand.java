@@ -4,6 +4,7 @@ import static io.kvorum.cli.admin.Humanize.size;
 import static io.kvorum.cli.command.Rpcs.await;
 
 import io.grpc.Status;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
@@ -66,7 +67,9 @@ final class DoctorCommand implements Callable<Integer> {
   /// about the others, so its report is the last resort.
   private DoctorResponse fetchReport() {
     Map<String, CompletableFuture<DoctorResponse>> calls = new LinkedHashMap<>();
-    context.endpoints().forEach(url -> calls.put(url, context.client(url).admin().doctor()));
+    context
+        .endpoints()
+        .forEach(url -> calls.put(url, new AdminClient(context.client(url)).doctor()));
     CompletableFuture<DoctorResponse> withQuorum = new CompletableFuture<>();
     CompletableFuture<?>[] checks =
         calls.values().stream()
@@ -97,7 +100,7 @@ final class DoctorCommand implements Callable<Integer> {
                     .orElseGet(() -> Rpcs.describe(e))
                 : Rpcs.describe(e);
         context.warn(problem.contains(call.getKey()) ? problem : call.getKey() + ": " + problem);
-        exitCode = Rpcs.lacksAdminApi(e) ? exitCode : EXIT_CRITICAL;
+        exitCode = Rpcs.isNotKvorum(e) ? exitCode : EXIT_CRITICAL;
       }
     }
     if (reports.isEmpty()) {

@@ -5,9 +5,9 @@ import static io.kvorum.cli.command.Rpcs.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.Child;
 import io.kvorum.proto.admin.HistoryUsageRequest;

@@ -1,9 +1,9 @@
 package io.kvorum.cli.admin;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.output.Formatting;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.proto.admin.LeaseInfo;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LeasesResponse;

@@ -3,9 +3,9 @@ package io.kvorum.cli.admin;
 import static io.kvorum.cli.admin.Humanize.size;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.RevisionArgument;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.proto.admin.Child;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;

@@ -2,6 +2,7 @@ package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.command.Rpcs.await;
 
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
@@ -60,7 +61,7 @@ final class PurgeCommand implements Callable<Integer> {
     RpcClient client = context.client();
     long revision = target.resolve(() -> client);
     RevisionsResponse bounds =
-        await(client.admin().revisions(RevisionsRequest.getDefaultInstance()));
+        await(new AdminClient(client).revisions(RevisionsRequest.getDefaultInstance()));
     if (revision < 1 || revision > bounds.getCurrent().getRevision()) {
       throw CommandException.badArguments("revision " + revision + " does not exist");
     }
@@ -76,7 +77,7 @@ final class PurgeCommand implements Callable<Integer> {
       compact(client, revision);
     }
     PurgeRequest purge = PurgeRequest.newBuilder().setRevision(revision).build();
-    await(client.admin().purge(purge));
+    await(new AdminClient(client).purge(purge));
     context.println("Purged the history before revision " + revision + ".");
     List<String> pending = new ArrayList<>();
     for (Member member : await(client.members().list()).getMembersList()) {
@@ -106,7 +107,7 @@ final class PurgeCommand implements Callable<Integer> {
 
   private static void awaitArchived(RpcClient client, long revision) throws InterruptedException {
     for (long startNanos = System.nanoTime(); ; Thread.sleep(POLL_INTERVAL)) {
-      DoctorResponse report = await(client.admin().doctor());
+      DoctorResponse report = await(new AdminClient(client).doctor());
       if (!report.hasArchivedRevision() || report.getArchivedRevision() >= revision) {
         return;
       }
@@ -123,7 +124,7 @@ final class PurgeCommand implements Callable<Integer> {
     try {
       await(client.kv().compact(revision));
     } catch (RpcException e) {
-      if (await(client.admin().revisions(RevisionsRequest.getDefaultInstance()))
+      if (await(new AdminClient(client).revisions(RevisionsRequest.getDefaultInstance()))
               .getCompactRevision()
           < revision) {
         throw e;
@@ -141,11 +142,9 @@ final class PurgeCommand implements Callable<Integer> {
     }
     String url = member.getClientURLs(0);
     try {
-      await(context.client(url).admin().revisions(RevisionsRequest.getDefaultInstance()));
+      await(new AdminClient(context.client(url)).revisions(RevisionsRequest.getDefaultInstance()));
       await(
-          context
-              .clientWithoutTimeout(url)
-              .admin()
+          new AdminClient(context.clientWithoutTimeout(url))
               .purge(purge.toBuilder().setErase(true).build()));
     } catch (RpcException e) {
       context.warn(name + ": " + Rpcs.describe(e));

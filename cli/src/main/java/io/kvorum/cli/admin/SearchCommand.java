@@ -1,10 +1,10 @@
 package io.kvorum.cli.admin;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.proto.admin.Excerpt;
 import io.kvorum.proto.admin.SearchMatch;
 import io.kvorum.proto.admin.SearchRequest;

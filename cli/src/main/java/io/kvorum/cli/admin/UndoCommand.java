@@ -3,6 +3,7 @@ package io.kvorum.cli.admin;
 import static io.kvorum.cli.command.Rpcs.await;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.proto.admin.HistoryRequest;
@@ -126,7 +127,7 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
             .setAt(RevisionSelector.newBuilder().setRevision(revision))
             .setValues(ValueOptions.newBuilder().setMaxBytes(SecretsOption.MAX_VALUE_BYTES))
             .build();
-    Value value = await(session.client().admin().show(request)).getVersion().getValue();
+    Value value = await(new AdminClient(session.client()).show(request)).getVersion().getValue();
     return value.hasKubernetes() && !TERMINATING.matcher(value.getContent().toStringUtf8()).find();
   }
 

@@ -4,7 +4,6 @@ import io.kvorum.archive.Timeline;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
-import io.kvorum.proto.admin.RevisionSelector;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -12,6 +11,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -66,13 +66,13 @@ public final class RestorePoint {
       throw eitherRevisionOrTime();
     }
     OpenArchive opened = archive.open(location);
-    RevisionSelector.Builder selector = RevisionSelector.newBuilder();
-    wanted.ifPresent(it -> selector.setTimeMillis(it.toEpochMilli()));
-    ArchiveRestorer restorer =
-        new ArchiveRestorer(
-            opened,
-            revision != null ? parsePoint(revision) : opened.resolve(selector.build()),
-            context);
+    Timeline.Point point =
+        revision != null
+            ? parsePoint(revision)
+            : wanted.isPresent()
+                ? opened.pointAt(wanted.get().truncatedTo(ChronoUnit.MILLIS))
+                : opened.lastPoint();
+    ArchiveRestorer restorer = new ArchiveRestorer(opened, point, context);
     restorer.announce(wanted);
     return restorer;
   }

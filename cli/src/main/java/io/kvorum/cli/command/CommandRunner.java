@@ -178,7 +178,7 @@ public final class CommandRunner {
       case UnsupportedFormatException _ -> report(ExitCode.UNSUPPORTED, message);
       case RpcException _ when message.startsWith("etcdserver: authentication failed") ->
           report(ExitCode.BAD_CONNECTION, message);
-      case RpcException failure when Rpcs.lacksAdminApi(failure) ->
+      case RpcException failure when Rpcs.isNotKvorum(failure) ->
           report(ExitCode.UNSUPPORTED, Rpcs.describe(failure));
       case RpcException failure -> report(defaultCode, Rpcs.describe(failure));
       case IOException _ -> report(defaultCode, ErrorMessages.of(error));

@@ -2,6 +2,7 @@ package io.kvorum.cli.command;
 
 import static io.kvorum.cli.command.Rpcs.await;
 
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RevisionsRequest;
@@ -97,6 +98,6 @@ public sealed interface RevisionArgument {
       return revision.number();
     }
     RevisionsRequest request = RevisionsRequest.newBuilder().addSelectors(selector()).build();
-    return await(client.get().admin().revisions(request)).getRevisions(0).getRevision();
+    return await(new AdminClient(client.get()).revisions(request)).getRevisions(0).getRevision();
   }
 }

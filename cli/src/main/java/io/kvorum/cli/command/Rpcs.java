@@ -23,14 +23,14 @@ public final class Rpcs {
   }
 
   /// Whether a call failed because the server does not implement Kvorum's own services.
-  public static boolean lacksAdminApi(RpcException error) {
+  public static boolean isNotKvorum(RpcException error) {
     return error.code() == Status.Code.UNIMPLEMENTED
         && String.valueOf(error.getMessage()).contains("kvorum.v1.");
   }
 
   /// Describes a failed call in one line. Errors from the server are passed through unchanged.
   public static String describe(RpcException error) {
-    if (lacksAdminApi(error)) {
+    if (isNotKvorum(error)) {
       return "the server is not Kvorum: it lacks the admin API, which this command needs";
     }
     String message = String.valueOf(error.getMessage());

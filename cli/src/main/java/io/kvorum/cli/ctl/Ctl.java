@@ -1,15 +1,12 @@
 package io.kvorum.cli.ctl;
 
-import io.kvorum.cli.admin.AdminCommands;
-import io.kvorum.cli.admin.ConsoleCommand;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
 import io.kvorum.cli.command.CommandRunner;
+import io.kvorum.cli.features.Features;
 import io.kvorum.cli.snapshot.SaveCommand;
-import io.kvorum.cli.standby.PromoteCommand;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -25,9 +22,6 @@ import picocli.CommandLine.ScopeType;
     usageHelpWidth = 100,
     description = "A command-line client with etcdctl's commands, flags and output.")
 public final class Ctl {
-  /// etcdctl lacks these commands, so they must not claim its abbreviations.
-  private static final Set<String> NEVER_ABBREVIATED = Set.of("leave", "promote", "console");
-
   private Ctl() {}
 
   public static void main(String[] arguments) {
@@ -55,8 +49,6 @@ public final class Ctl {
             new AlarmCommand(context),
             new DefragCommand(context),
             new SnapshotGroup(),
-            new PromoteCommand(context),
-            new ConsoleCommand(context),
             new AuthCommand(context),
             new UserCommand(context),
             new RoleCommand(context),
@@ -96,26 +88,24 @@ public final class Ctl {
     return "";
   }
 
-  /// Returns the commands needed to run `name`. Help and completion list them all. The admin
-  /// commands are loaded only if necessary, and cannot be abbreviated either.
+  /// Returns the commands needed to run `name`. Help and completion list them all. The features'
+  /// commands are loaded only if necessary, and cannot be abbreviated, because etcdctl lacks them.
   private static List<Object> candidates(
       CommandContext context, List<Object> commands, String name) {
     if (name.isEmpty() || "completion".startsWith(name)) {
-      return Stream.concat(commands.stream(), AdminCommands.create(context).stream()).toList();
+      return Stream.concat(commands.stream(), Features.Commands.create(context).stream()).toList();
     }
     for (Object command : commands) {
       if (commandName(command).equals(name)) {
         return List.of(command);
       }
     }
-    for (Object command : AdminCommands.create(context)) {
+    for (Object command : Features.Commands.create(context)) {
       if (commandName(command).equals(name)) {
         return List.of(command);
       }
     }
-    return commands.stream()
-        .filter(command -> !NEVER_ABBREVIATED.contains(commandName(command)))
-        .toList();
+    return commands.stream().filter(command -> !(command instanceof LeaveCommand)).toList();
   }
 
   private static String commandName(Object command) {

@@ -4,11 +4,16 @@ import io.kvorum.admin.AdminFeature;
 import io.kvorum.adoption.AdoptionFeature;
 import io.kvorum.archive.ArchiveFeature;
 import io.kvorum.archive.provider.FullArchiveProvider;
+import io.kvorum.cli.admin.AdminCommands;
+import io.kvorum.cli.admin.ConsoleCommand;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.standby.PromoteCommand;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.member.config.SettingTable;
 import io.kvorum.server.member.config.Settings;
 import io.kvorum.standby.StandbyFeature;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The features of the `kvorum` program.
 public final class Features {
@@ -24,4 +29,16 @@ public final class Features {
       Settings.table().with(ALL.stream().flatMap(feature -> feature.settings().stream()).toList());
 
   private Features() {}
+
+  /// The features' subcommands of `kvorum ctl`, which can be loaded without the server's classes.
+  public static final class Commands {
+    private Commands() {}
+
+    public static List<Object> create(CommandContext context) {
+      return Stream.concat(
+              Stream.of(new PromoteCommand(context), new ConsoleCommand(context)),
+              AdminCommands.create(context).stream())
+          .toList();
+    }
+  }
 }

@@ -2,16 +2,19 @@ package io.kvorum.cli.standby;
 
 import static io.kvorum.cli.command.Rpcs.await;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.Status;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.ChildProcess;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.InputLines;
 import io.kvorum.cli.command.Rpcs;
-import io.kvorum.client.core.AdminClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.standby.PromoteRequest;
 import io.kvorum.proto.standby.PromoteRequest.Action;
+import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyRequest;
 import io.kvorum.proto.standby.StandbyStatus;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
 import java.io.IOException;
@@ -109,8 +112,7 @@ public final class PromoteCommand implements Callable<Integer> {
       throw CommandException.badArguments(
           "--cutover, --dry-run, --abort, --accept-users and --force are mutually exclusive");
     }
-    AdminClient admin = context.client().admin();
-    StandbyStatus status = await(admin.standby()).getStatus();
+    StandbyStatus status = status();
     if (status.getPhase() == Phase.NONE) {
       throw new CommandException("the cluster is not a standby");
     } else if (status.getPhase() == Phase.PROMOTED) {
@@ -119,40 +121,38 @@ public final class PromoteCommand implements Callable<Integer> {
       }
       context.println("promoted revision=" + status.getRevision());
     } else if (abort) {
-      abort(admin);
+      abort();
       context.println("aborted");
     } else if (acceptUsers) {
-      await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ACCEPT_USERS).build()));
+      send(PromoteRequest.newBuilder().setAction(Action.ACCEPT_USERS).build());
       context.println("accepted");
     } else if (force) {
-      context.println("promoted revision=" + force(admin).getRevision());
+      context.println("promoted revision=" + force().getRevision());
     } else if (dryRun) {
-      context.println("verified revision=" + verify(admin, status).getVerifiedRevision());
+      context.println("verified revision=" + verify(status).getVerifiedRevision());
     } else {
-      context.println("promoted revision=" + promote(admin, status).getRevision());
+      context.println("promoted revision=" + promote(status).getRevision());
     }
     return 0;
   }
 
-  private StandbyStatus promote(AdminClient admin, StandbyStatus initial)
-      throws InterruptedException {
+  private StandbyStatus promote(StandbyStatus initial) throws InterruptedException {
     if (cutover == null && !context.host().isTerminal().getAsBoolean()) {
       throw CommandException.badArguments(
           "--cutover is required: a fenced source still serves reads and renews leases, so clients must lose access to it");
     }
     boolean isResumed = isPromoting(initial);
-    long attempt =
-        (isResumed && discardLateChanges ? initial : verify(admin, initial)).getAttempt();
+    long attempt = (isResumed && discardLateChanges ? initial : verify(initial)).getAttempt();
     context.warn(
         isResumed && attempt == initial.getAttempt()
             ? "resuming the promotion"
             : "fencing the source; writes are paused from here on");
-    Optional<StandbyStatus> drained = advance(admin, attempt, Action.FENCE, drainTimeout);
+    Optional<StandbyStatus> drained = advance(attempt, Action.FENCE, drainTimeout);
     if (drained.isEmpty()) {
       if (isResumed) { // clients may already have been moved
         throw new CommandException("the standby has not caught up" + STILL_FENCED);
       }
-      abort(admin);
+      abort();
       throw new CommandException(
           "the standby did not catch up in time, so the promotion was aborted");
     }
@@ -161,19 +161,15 @@ public final class PromoteCommand implements Callable<Integer> {
     if (drained.get().getPhase() != Phase.PROMOTED) {
       cutOver();
     }
-    return commit(admin, attempt);
+    return commit(attempt);
   }
 
-  private StandbyStatus commit(AdminClient admin, long attempt) throws InterruptedException {
+  private StandbyStatus commit(long attempt) throws InterruptedException {
     Optional<StandbyStatus> promoted =
-        advance(
-            admin,
-            attempt,
-            Action.COMMIT,
-            discardLateChanges ? CONFIRMATION_TIMEOUT : drainTimeout);
+        advance(attempt, Action.COMMIT, discardLateChanges ? CONFIRMATION_TIMEOUT : drainTimeout);
     if (promoted.isEmpty() && discardLateChanges) {
       context.warn("discarding any changes that the source has accepted since it was drained");
-      promoted = advance(admin, attempt, Action.COMMIT_UNCONFIRMED, drainTimeout);
+      promoted = advance(attempt, Action.COMMIT_UNCONFIRMED, drainTimeout);
     }
     return promoted.orElseThrow(
         () ->
@@ -187,17 +183,15 @@ public final class PromoteCommand implements Callable<Integer> {
     return status.getPhase() == Phase.FENCING || status.getPhase() == Phase.DRAINED;
   }
 
-  private StandbyStatus verify(AdminClient admin, StandbyStatus initial)
-      throws InterruptedException {
+  private StandbyStatus verify(StandbyStatus initial) throws InterruptedException {
     checkNotStopped(initial);
     context.warn("comparing all keys with the source");
-    await(admin.promote(PromoteRequest.newBuilder().setAction(Action.VERIFY).build()));
+    send(PromoteRequest.newBuilder().setAction(Action.VERIFY).build());
     Optional<StandbyStatus> verified;
     String error;
     do { // a large store takes long, so only a standby that cannot follow times out
       verified =
           poll(
-              admin,
               drainTimeout,
               status -> {
                 checkNotStopped(status);
@@ -207,33 +201,29 @@ public final class PromoteCommand implements Callable<Integer> {
       error =
           verified
               .map(StandbyStatus::getVerificationError)
-              .orElseGet(() -> progress(admin).getProblem());
+              .orElseGet(() -> progress().getProblem());
     } while (verified.isEmpty() && error.isEmpty());
     if (!error.isEmpty()) {
       boolean isStuck =
-          verified.isEmpty()
-              && progress(admin).getUnreachable()
-              && await(admin.standby()).getStatus().getPhase() == Phase.DRAINED;
+          verified.isEmpty() && progress().getUnreachable() && status().getPhase() == Phase.DRAINED;
       throw new CommandException(
           "the standby is not ready: " + error + (isStuck ? IF_STOPPED : ""));
     }
     return verified.orElseThrow();
   }
 
-  private static StandbyStatus.Progress progress(AdminClient admin) {
-    return await(admin.doctor()).getStandby().getProgress();
+  private StandbyStatus.Progress progress() {
+    return report().getProgress();
   }
 
   /// Repeats the request to fence or commit until the standby has carried it out. Returns empty
   /// after the timeout.
-  private Optional<StandbyStatus> advance(
-      AdminClient admin, long attempt, Action action, Duration timeout)
+  private Optional<StandbyStatus> advance(long attempt, Action action, Duration timeout)
       throws InterruptedException {
     Phase from = action == Action.FENCE ? Phase.FOLLOWING : Phase.DRAINED;
     PromoteRequest request =
         PromoteRequest.newBuilder().setAction(action).setAttempt(attempt).build();
     return poll(
-        admin,
         timeout,
         status -> {
           checkNotStopped(status);
@@ -243,7 +233,7 @@ public final class PromoteCommand implements Callable<Integer> {
                     + " source may be accepting writes; undo any cutover, or run this command again");
           }
           if (status.getPhase() == from) {
-            await(admin.promote(request));
+            send(request);
             return false;
           }
           return status.getPhase() == Phase.DRAINED || status.getPhase() == Phase.PROMOTED;
@@ -277,20 +267,20 @@ public final class PromoteCommand implements Callable<Integer> {
     }
   }
 
-  private void abort(AdminClient admin) throws InterruptedException {
+  private void abort() throws InterruptedException {
     context.warn("aborting");
-    await(admin.promote(PromoteRequest.newBuilder().setAction(Action.ABORT).build()));
-    if (poll(admin, drainTimeout, status -> !status.getSourceFenced(), progress -> {}).isEmpty()) {
+    send(PromoteRequest.newBuilder().setAction(Action.ABORT).build());
+    if (poll(drainTimeout, status -> !status.getSourceFenced(), progress -> {}).isEmpty()) {
       throw new CommandException(
           "the promotion was aborted, but the standby has not lifted the fence yet. Unless another standby has been promoted, you can run `etcdctl alarm disarm` on the source");
     }
   }
 
-  private StandbyStatus force(AdminClient admin) throws InterruptedException {
+  private StandbyStatus force() throws InterruptedException {
     long startNanos = System.nanoTime();
     long aliveNanos = startNanos;
     while (System.nanoTime() - aliveNanos < MIN_DOWNTIME.toNanos()) {
-      StandbyStatus current = await(admin.doctor()).getStandby();
+      StandbyStatus current = report();
       if (current.getPhase() == Phase.STOPPED) {
         break;
       } else if (!current.getProgress().getUnreachable()) {
@@ -306,7 +296,7 @@ public final class PromoteCommand implements Callable<Integer> {
       Thread.sleep(POLL_INTERVAL.multipliedBy(10));
     }
     var request = PromoteRequest.newBuilder().setAction(Action.FORCE).setRevisionBump(revisionBump);
-    StandbyStatus status = await(admin.promote(request.build())).getStatus();
+    StandbyStatus status = send(request.build());
     context.warn(
         """
         The source was NOT fenced. If it returns, it accepts writes, so keep it away from clients.
@@ -325,7 +315,6 @@ public final class PromoteCommand implements Callable<Integer> {
   /// Returns the first status that satisfies `isDone`, or empty after the timeout. It rides out
   /// elections and restarts, and reports what keeps the standby from making progress.
   private Optional<StandbyStatus> poll(
-      AdminClient admin,
       Duration timeout,
       Predicate<StandbyStatus> isDone,
       Consumer<StandbyStatus.Progress> onProgress)
@@ -336,12 +325,12 @@ public final class PromoteCommand implements Callable<Integer> {
     while (System.nanoTime() - startNanos < timeout.toNanos()) {
       String problem = reported;
       try {
-        StandbyStatus status = await(admin.standby()).getStatus();
+        StandbyStatus status = status();
         if (isDone.test(status)) {
           return Optional.of(status);
         }
         if (System.nanoTime() - reportedNanos > REPORT_INTERVAL.toNanos()) {
-          StandbyStatus.Progress progress = progress(admin);
+          StandbyStatus.Progress progress = progress();
           onProgress.accept(progress);
           problem =
               progress.getProblem().isEmpty()
@@ -364,5 +353,21 @@ public final class PromoteCommand implements Callable<Integer> {
       Thread.sleep(POLL_INTERVAL);
     }
     return Optional.empty();
+  }
+
+  private StandbyStatus status() {
+    var request = StandbyRequest.getDefaultInstance();
+    return await(context.client().calls().read(StandbyGrpc.getStatusMethod(), request)).getStatus();
+  }
+
+  /// Unlike [#status], includes the leader's progress.
+  private StandbyStatus report() {
+    return await(new AdminClient(context.client()).doctor()).getStandby();
+  }
+
+  @CanIgnoreReturnValue
+  private StandbyStatus send(PromoteRequest request) {
+    return await(context.client().calls().write(StandbyGrpc.getPromoteMethod(), request))
+        .getStatus();
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.client.core.ClusterClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.Member;
@@ -89,7 +90,7 @@ class JoinCallIT {
     assertThat(successor.getID()).isNotEqualTo(oldId);
     assertThat(successor.getIsLearner()).isTrue();
     assertFails(cluster.replace(oldId, urls), "etcdserver: member not found");
-    assertThat(clients.getFirst().admin().doctor().join().getFindingsList())
+    assertThat(new AdminClient(clients.getFirst()).doctor().join().getFindingsList())
         .extracting(Finding::getMessage)
         .anyMatch(message -> message.contains("replaced member " + Long.toHexString(oldId)));
 

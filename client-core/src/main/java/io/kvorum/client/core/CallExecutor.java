@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A member that hangs reports no error. Therefore, if another member is available, a read waits
 /// for only half of its timeout before it fails over.
-final class CallExecutor {
+public final class CallExecutor {
   /// Effectively infinite, yet small enough to convert to nanoseconds.
-  static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+  public static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
   /// Maximum number of re-authentications per call. Users and roles can change between
   /// authentication and the call.
@@ -41,12 +41,17 @@ final class CallExecutor {
     this.timeout = timeout;
   }
 
-  CallExecutor withTimeout(Duration newTimeout) {
+  public CallExecutor withTimeout(Duration newTimeout) {
     return new CallExecutor(clientContext, newTimeout);
   }
 
-  CallExecutor withoutToken() {
+  public CallExecutor withoutToken() {
     return new CallExecutor(clientContext.withoutToken(), timeout);
+  }
+
+  /// Returns whether the member that would get the next call is known to work.
+  public boolean isMemberAvailable() {
+    return pool.current().isAvailable();
   }
 
   private enum Kind {
@@ -59,19 +64,21 @@ final class CallExecutor {
     WRITE_THEN_READ
   }
 
-  <ReqT, R> CompletableFuture<R> read(MethodDescriptor<ReqT, R> method, ReqT request) {
+  public <ReqT, R> CompletableFuture<R> read(MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.READ).start();
   }
 
-  <ReqT, R> CompletableFuture<R> readLocally(MethodDescriptor<ReqT, R> method, ReqT request) {
+  public <ReqT, R> CompletableFuture<R> readLocally(
+      MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.LOCAL_READ).start();
   }
 
-  <ReqT, R> CompletableFuture<R> write(MethodDescriptor<ReqT, R> method, ReqT request) {
+  public <ReqT, R> CompletableFuture<R> write(MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.WRITE).start();
   }
 
-  <ReqT, R> CompletableFuture<R> writeThenRead(MethodDescriptor<ReqT, R> method, ReqT request) {
+  public <ReqT, R> CompletableFuture<R> writeThenRead(
+      MethodDescriptor<ReqT, R> method, ReqT request) {
     return new UnaryCall<>(method, request, Kind.WRITE_THEN_READ).start();
   }
 
@@ -80,7 +87,7 @@ final class CallExecutor {
   /// the cause.
   ///
   /// @return the last message
-  <ReqT, R> CompletableFuture<R> readStream(
+  public <ReqT, R> CompletableFuture<R> readStream(
       MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
     return new StreamingCall<>(method, request, Kind.READ, consumer).start();
   }
@@ -92,7 +99,7 @@ final class CallExecutor {
   }
 
   /// Like [#readStream], for a call that writes. Its outcome is unknown after any failure.
-  <ReqT, R> CompletableFuture<R> writeStream(
+  public <ReqT, R> CompletableFuture<R> writeStream(
       MethodDescriptor<ReqT, R> method, ReqT request, Consumer<R> consumer) {
     return new StreamingCall<>(method, request, Kind.WRITE, consumer).start();
   }

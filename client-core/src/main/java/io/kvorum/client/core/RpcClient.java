@@ -164,14 +164,14 @@ public final class RpcClient implements AutoCloseable {
     return maintenance;
   }
 
-  /// Created on demand, because the published client's jar omits the admin API's messages.
-  public AdminClient admin() {
-    return new AdminClient(callExecutor, password);
+  /// Executes the calls of services that have no client here.
+  public CallExecutor calls() {
+    return callExecutor;
   }
 
-  /// Created on demand, like [#admin].
-  public ForwardingClient forwarding() {
-    return new ForwardingClient(endpointPool, callExecutor, admin());
+  /// The user name and password, if the client has them.
+  public Optional<AuthenticateRequest> password() {
+    return password;
   }
 
   /// The executor that runs future callbacks and listeners; see [Builder#executor].

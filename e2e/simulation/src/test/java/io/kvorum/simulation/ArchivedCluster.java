@@ -3,6 +3,7 @@ package io.kvorum.simulation;
 import static io.kvorum.simulation.check.Violation.Guarantee.ARCHIVE;
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.archive.ArchiveException;
 import io.kvorum.archive.Timeline;
 import io.kvorum.client.core.Get;
@@ -133,7 +134,7 @@ final class ArchivedCluster {
     long askedMillis = platform.nowMillis();
     Server server = platform.anyOf(servers);
     List<Finding> findings =
-        server.call(client -> client.admin().doctor()).stream()
+        server.call(client -> new AdminClient(client).doctor()).stream()
             .flatMap(report -> report.getFindingsList().stream())
             .filter(it -> it.getCheck().equals("backup"))
             .toList();

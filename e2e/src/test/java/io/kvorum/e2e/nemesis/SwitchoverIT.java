@@ -20,6 +20,8 @@ import io.kvorum.e2e.history.Operation;
 import io.kvorum.e2e.history.Outcome;
 import io.kvorum.e2e.history.Request;
 import io.kvorum.e2e.proxy.TcpProxy;
+import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyRequest;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -162,7 +164,15 @@ class SwitchoverIT {
     startStandby(3);
     RpcClient direct = connect(standby.endpoints());
     await("the first copy")
-        .until(() -> direct.admin().standby().join().getStatus().getPhase() == Phase.FOLLOWING);
+        .until(
+            () ->
+                direct
+                        .calls()
+                        .read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
+                        .join()
+                        .getStatus()
+                        .getPhase()
+                    == Phase.FOLLOWING);
 
     long startNanos = System.nanoTime();
     promote(address, step, victim);
@@ -305,7 +315,14 @@ class SwitchoverIT {
     restoreSource();
 
     await("the standby to stop")
-        .until(() -> copy.admin().standby().join().getStatus().getPhase() == Phase.STOPPED);
+        .until(
+            () ->
+                copy.calls()
+                        .read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
+                        .join()
+                        .getStatus()
+                        .getPhase()
+                    == Phase.STOPPED);
     Process forced = startPromote("--force");
     assertThat(new String(forced.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
         .contains("NOT fenced", "promoted revision=1000000004");

@@ -10,8 +10,8 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.replica.kv.RevisionReplayer;
 import io.kvorum.replica.kv.StagedEvents;
-import io.kvorum.replica.standby.RevisionReplayer;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

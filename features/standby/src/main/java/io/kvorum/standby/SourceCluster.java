@@ -132,7 +132,7 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
   }
 
   /// Returns whether the source is itself a standby. It makes a call that only a standby rejects,
-  /// because a proxy may not forward the admin API.
+  /// because a proxy may not forward Kvorum's own services.
   boolean isStandby() {
     try {
       var unused = call(client.lease().timeToLive(0));

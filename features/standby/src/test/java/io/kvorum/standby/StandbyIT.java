@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.admin.AdminFeature;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Op;
@@ -21,6 +22,8 @@ import io.kvorum.proto.membership.MembershipGrpc;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.proto.standby.PromoteRequest;
 import io.kvorum.proto.standby.PromoteRequest.Action;
+import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyRequest;
 import io.kvorum.proto.standby.StandbyStatus;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.server.RunningMember;
@@ -100,13 +103,22 @@ class StandbyIT {
   }
 
   private static StandbyStatus status(RpcClient standby) {
-    return standby.admin().standby().join().getStatus();
+    return standby
+        .calls()
+        .read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
+        .join()
+        .getStatus();
   }
 
   private static void request(RpcClient standby, Action action) {
     var request = PromoteRequest.newBuilder().setAction(action).setRevisionBump(1_000);
     var _ =
-        standby.admin().promote(request.setAttempt(status(standby).getAttempt()).build()).join();
+        standby
+            .calls()
+            .write(
+                StandbyGrpc.getPromoteMethod(),
+                request.setAttempt(status(standby).getAttempt()).build())
+            .join();
   }
 
   /// Repeats a request until the standby has carried it out, as `kvorum promote` does.
@@ -132,10 +144,11 @@ class StandbyIT {
   }
 
   private static List<String> warnings(RpcClient cluster) {
-    return cluster.admin().doctor().join().getFindingsList().stream()
-        .filter(finding -> finding.getSeverity().compareTo(Finding.Severity.WARNING) >= 0)
-        .map(finding -> finding.getMessage() + " " + finding.getRemedy())
-        .toList();
+    return new AdminClient(cluster)
+        .doctor().join().getFindingsList().stream()
+            .filter(finding -> finding.getSeverity().compareTo(Finding.Severity.WARNING) >= 0)
+            .map(finding -> finding.getMessage() + " " + finding.getRemedy())
+            .toList();
   }
 
   private static void awaitPhase(RpcClient standby, Phase phase) {
@@ -208,7 +221,7 @@ class StandbyIT {
         () -> assertThatThrownBy(() -> keys(standby, first + 4)).hasMessageContaining("compacted"));
     assertThat(keys(standby, first + 5)).isEqualTo(keys(primary, first + 5));
     eventually(() -> assertThat(standby.lease().list().join().getLeasesList()).isEmpty());
-    assertThat(standby.admin().doctor().join().getFindingsList())
+    assertThat(new AdminClient(standby).doctor().join().getFindingsList())
         .anyMatch(finding -> finding.getMessage().contains("last found equal to the source's"));
   }
 
@@ -259,7 +272,8 @@ class StandbyIT {
 
     awaitPhase(standby, Phase.STOPPED);
     assertThat(keys(standby, 0)).isEqualTo(copy);
-    assertThat(standby.admin().doctor().join().getSeverity()).isEqualTo(Finding.Severity.CRITICAL);
+    assertThat(new AdminClient(standby).doctor().join().getSeverity())
+        .isEqualTo(Finding.Severity.CRITICAL);
     request(standby, Action.FORCE);
     assertThat(keys(standby, 1_004)).isEqualTo(copy);
     assertThatThrownBy(() -> keys(standby, 4)).hasMessageContaining("compacted");

@@ -15,7 +15,6 @@ import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Principal;
-import io.kvorum.replica.command.StandbyError;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import java.util.List;
 import java.util.Optional;
@@ -249,12 +248,12 @@ public final class AccessControl {
   /// it.
   ///
   /// @throws io.grpc.StatusRuntimeException if the auth state in that same view denies the read, or
-  ///   a standby is replacing its keys
+  ///   the store is being rebased
   public ReadTxn pin(MessageLite request) {
     ReadTxn txn = store.read();
     if (txn.isRebasing()) {
       txn.close();
-      throw GrpcErrors.toStatus(StandbyError.COPYING).asRuntimeException();
+      throw GrpcErrors.REBASING.asRuntimeException();
     }
     if (!txn.auth(AuthState::of).isEnabled()) {
       return txn;

@@ -91,6 +91,9 @@ public final class GrpcErrors {
   public static final Status LEADER_MISSING =
       Status.UNKNOWN.withDescription("\"leader\" field must be provided");
 
+  static final Status REBASING =
+      Status.UNAVAILABLE.withDescription("kvorum: the standby is copying its source");
+
   private GrpcErrors() {}
 
   /// Returns the status for a watch response that exceeds the maximum gRPC message size.
@@ -140,7 +143,7 @@ public final class GrpcErrors {
     };
   }
 
-  static Status toStatus(StandbyError error) {
+  private static Status toStatus(StandbyError error) {
     return switch (error) {
       case READ_ONLY ->
           failedPrecondition(
@@ -148,8 +151,7 @@ public final class GrpcErrors {
       case PROMOTING -> ReadinessInterceptor.NOT_EXECUTED;
       case NOT_A_STANDBY -> failedPrecondition("kvorum: the cluster is not a standby");
       case IN_USE -> failedPrecondition("kvorum: the cluster has data of its own");
-      case COPYING ->
-          Status.UNAVAILABLE.withDescription("kvorum: the standby is copying its source");
+      case COPYING -> REBASING;
       case OUT_OF_ORDER -> failedPrecondition("kvorum: the standby is in another phase");
     };
   }

@@ -9,6 +9,7 @@ import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.replica.auth.AuthCommands;
 import io.kvorum.replica.command.ApplyContext;
+import io.kvorum.replica.kv.RevisionReplayer;
 import io.kvorum.replica.kv.StagedEvents;
 import io.kvorum.replica.lease.LeaseCommands;
 import io.kvorum.replica.proto.command.StandbyStep;

@@ -1,6 +1,7 @@
 package io.kvorum.simulation.migration;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.common.FileOperations;
 import io.kvorum.simulation.migration.Platform.Program;
 import java.io.IOException;
@@ -43,7 +44,7 @@ record Advice(Platform platform, Procedures operator, Server server) {
   }
 
   private String doctor() {
-    return server.call(client -> client.admin().doctor()).stream()
+    return server.call(client -> new AdminClient(client).doctor()).stream()
         .flatMap(report -> report.getFindingsList().stream())
         .map(finding -> finding.getMessage() + " " + finding.getRemedy())
         .collect(Collectors.joining("\n"));

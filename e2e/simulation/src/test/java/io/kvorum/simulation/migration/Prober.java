@@ -1,5 +1,6 @@
 package io.kvorum.simulation.migration;
 
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
@@ -52,7 +53,7 @@ record Prober(Platform platform, Ledger ledger, Site site, Server server) {
   /// Returns the status if `doctor` would exit with 0 for a standby that follows its source.
   private Optional<StandbyStatus> findHealthyStandby() {
     return server
-        .call(client -> client.admin().doctor())
+        .call(client -> new AdminClient(client).doctor())
         .filter(
             report -> report.getSeverity() == Severity.OK || report.getSeverity() == Severity.INFO)
         .map(DoctorResponse::getStandby)

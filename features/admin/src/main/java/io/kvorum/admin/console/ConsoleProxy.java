@@ -3,7 +3,7 @@ package io.kvorum.admin.console;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
-import io.kvorum.client.core.ForwardingClient;
+import io.kvorum.admin.client.ForwardingClient;
 import io.kvorum.common.Threads;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.etcd.AuthGrpc;

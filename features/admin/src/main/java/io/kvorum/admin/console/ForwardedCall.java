@@ -4,7 +4,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.kvorum.client.core.ForwardingClient;
+import io.kvorum.admin.client.ForwardingClient;
 import io.kvorum.client.core.RpcException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -2,6 +2,7 @@ package io.kvorum.admin.inspect;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.admin.inspect.BackupComparison.Difference;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
@@ -95,8 +96,7 @@ final class BackupRollback {
               .setFrom(RevisionSelector.newBuilder().setRevision(base))
               .build();
       var unused =
-          cluster
-              .admin()
+          new AdminClient(cluster)
               .diff(
                   diff,
                   response ->
@@ -159,7 +159,7 @@ final class BackupRollback {
             .setResult(result);
     if (request.getDryRun() && key.current().isPresent() && report.wouldList(action)) {
       ShowRequest show = ShowRequest.newBuilder().setKey(key.key()).build();
-      action.setLastChange(cluster.admin().show(show).join().getModified());
+      action.setLastChange(new AdminClient(cluster).show(show).join().getModified());
     }
     report.add(action.build());
   }

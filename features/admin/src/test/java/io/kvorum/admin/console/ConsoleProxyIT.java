@@ -11,6 +11,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.admin.AdminFeature;
+import io.kvorum.admin.client.ForwardingClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.RevisionsRequest;
@@ -179,7 +180,7 @@ class ConsoleProxyIT {
                   ConsoleProxy.start(
                       ListenUrl.parse("http://0.0.0.0:0"),
                       new RpcTable(new AdminFeature().rpcs()),
-                      client.forwarding()))
+                      new ForwardingClient(client)))
           .hasMessageEndingWith("not a loopback address");
     }
   }
@@ -227,7 +228,7 @@ class ConsoleProxyIT {
         ConsoleProxy.start(
             ListenUrl.parse("http://127.0.0.1:0"),
             new RpcTable(new AdminFeature().rpcs()),
-            client.forwarding());
+            new ForwardingClient(client));
     resources.add(proxy);
     url = URI.create(proxy.url());
   }

@@ -1,6 +1,8 @@
-package io.kvorum.client.core;
+package io.kvorum.admin.client;
 
 import io.grpc.MethodDescriptor;
+import io.kvorum.client.core.CallExecutor;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.etcd.RangeRequest;
@@ -13,14 +15,12 @@ import java.util.function.Consumer;
 /// might have taken effect. The client must [balance its load][RpcClient.Builder#balanceLoad], so
 /// that it knows which members work.
 public final class ForwardingClient {
-  private final EndpointPool pool;
   private final CallExecutor calls;
   private final AdminClient admin;
 
-  ForwardingClient(EndpointPool pool, CallExecutor calls, AdminClient admin) {
-    this.pool = pool;
-    this.calls = calls;
-    this.admin = admin;
+  public ForwardingClient(RpcClient client) {
+    this.calls = client.calls();
+    this.admin = new AdminClient(client);
   }
 
   /// Makes a unary call.
@@ -28,7 +28,7 @@ public final class ForwardingClient {
     return switch (method.getFullMethodName()) {
       case "kvorum.v1.Admin/Doctor" ->
           // A token is cheaper to check than a password, but obtaining one requires a quorum.
-          pool.current().isAvailable() ? calls.readLocally(method, request) : doctor();
+          calls.isMemberAvailable() ? calls.readLocally(method, request) : doctor();
       case "kvorum.v1.Admin/Top",
           "kvorum.v1.Admin/Clients",
           "etcdserverpb.Cluster/MemberList",
@@ -60,7 +60,7 @@ public final class ForwardingClient {
 
   /// Completes when a member is known to work, or fails if none is found within the call timeout.
   public CompletableFuture<?> awaitMember() {
-    return pool.current().isAvailable()
+    return calls.isMemberAvailable()
         ? CompletableFuture.completedFuture(null)
         : calls.read(AdminGrpc.getRevisionsMethod(), RevisionsRequest.getDefaultInstance());
   }

@@ -1,5 +1,7 @@
-package io.kvorum.client.core;
+package io.kvorum.admin.client;
 
+import io.kvorum.client.core.CallExecutor;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.ClientsRequest;
 import io.kvorum.proto.admin.ClientsResponse;
@@ -32,10 +34,6 @@ import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
 import io.kvorum.proto.etcd.AuthenticateRequest;
-import io.kvorum.proto.standby.PromoteRequest;
-import io.kvorum.proto.standby.StandbyGrpc;
-import io.kvorum.proto.standby.StandbyRequest;
-import io.kvorum.proto.standby.StandbyResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -50,10 +48,10 @@ public final class AdminClient {
   private final CallExecutor streams;
   private final Optional<AuthenticateRequest> password;
 
-  AdminClient(CallExecutor calls, Optional<AuthenticateRequest> password) {
-    this.calls = calls;
+  public AdminClient(RpcClient client) {
+    this.calls = client.calls();
     this.streams = calls.withTimeout(CallExecutor.NO_TIMEOUT);
-    this.password = password;
+    this.password = client.password();
   }
 
   public CompletableFuture<RevisionsResponse> revisions(RevisionsRequest request) {
@@ -122,14 +120,6 @@ public final class AdminClient {
     return calls.write(
         AdminGrpc.getDisconnectMethod(),
         DisconnectRequest.newBuilder().setId(connectionId).build());
-  }
-
-  public CompletableFuture<StandbyResponse> standby() {
-    return calls.read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance());
-  }
-
-  public CompletableFuture<StandbyResponse> promote(PromoteRequest request) {
-    return calls.write(StandbyGrpc.getPromoteMethod(), request);
   }
 
   /// Checks the health of the cluster. Obtaining a token requires a quorum, so a client with a

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class AdminClientIT {
+class StreamingWriteIT {
   private final BlockingQueue<RollbackCall> calls = new LinkedBlockingQueue<>();
   private ScriptedServer server;
   private RpcClient client;
@@ -50,7 +50,11 @@ class AdminClientIT {
   }
 
   private CompletableFuture<RollbackResponse> rollback() {
-    return client.admin().rollback(RollbackRequest.getDefaultInstance(), response -> {});
+    return client
+        .calls()
+        .withTimeout(CallExecutor.NO_TIMEOUT)
+        .writeStream(
+            AdminGrpc.getRollbackMethod(), RollbackRequest.getDefaultInstance(), response -> {});
   }
 
   @Test

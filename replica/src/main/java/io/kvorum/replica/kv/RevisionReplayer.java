@@ -1,4 +1,4 @@
-package io.kvorum.replica.standby;
+package io.kvorum.replica.kv;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyOrder;
