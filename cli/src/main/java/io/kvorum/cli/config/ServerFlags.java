@@ -87,7 +87,8 @@ public final class ServerFlags {
       String message =
           "cannot decode "
               + undecodable.get()
-              + " in the current locale's encoding; start with LC_ALL=C.UTF-8\n";
+              + " in the current locale's encoding; start with LC_ALL=C.UTF-8,"
+              + " and use a symbolic link for a path that is not UTF-8\n";
       return new CommandLine.Print("", message, 1);
     }
     return switch (GoFlagParser.parse(arguments)) {

@@ -492,10 +492,10 @@ class EtcdImporterTest {
   }
 
   @Test
-  void killedMember_backedUp_ignoresTheLinkInItsDatabase() throws Exception {
+  void killedMember_backedUp_ignoresTheAliasInItsDatabase() throws Exception {
     write();
     adopt();
-    Files.createSymbolicLink(path("db/.open-1"), Path.of("."));
+    Files.createDirectory(path("db/.open-1"));
 
     assertThat(backUp("backup")).isNotEmptyFile();
   }

@@ -171,10 +171,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
           continue;
         }
         if (Files.isDirectory(entry)) {
-          // A member that was killed leaves a link from its database to itself (decision 20).
-          if (!Files.isSameFile(entry, from)) {
-            copy(entry, to.resolve(name));
-          }
+          copy(entry, to.resolve(name));
         } else if (name.endsWith(".sst") || name.endsWith(".blob")) {
           linkOrCopy(entry, to.resolve(name)); // these files are immutable
         } else {

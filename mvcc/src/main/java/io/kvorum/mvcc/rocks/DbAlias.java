@@ -1,36 +1,40 @@
 package io.kvorum.mvcc.rocks;
 
+import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 
-/// The path by which RocksDB reaches an open database: a symbolic link in the directory that leads
-/// back to it, and is named after its inode (decision 20).
+/// The path by which RocksDB reaches an open database: `.open-INODE/..`, through an empty
+/// subdirectory that is named after the database directory's inode (decision 20).
 ///
 /// RocksDB's background jobs create and delete files by path. If another volume takes the place of
-/// the directory, it has no such link, so they fail instead of damaging the database there.
+/// the directory, it has no such subdirectory, so they fail instead of damaging the database there.
 final class DbAlias {
   private static final String PREFIX = ".open-";
-  private static final Pattern IN_PATH = Pattern.compile("/" + Pattern.quote(PREFIX) + "\\w+");
+  private static final Pattern IN_PATH =
+      Pattern.compile("/" + Pattern.quote(PREFIX) + "\\w+/\\.\\.");
 
   private DbAlias() {}
 
-  /// Returns the alias, or `directory` itself if its file system has no symbolic links.
-  static Path create(Path directory) {
+  /// Returns the alias, or `directory` itself if its file system has no inodes.
+  static Path create(Path directory) throws RocksDBException {
     try {
       Object inode = Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
-      Path alias = directory.resolve(PREFIX + Objects.toString(inode).replaceAll("\\W", ""));
-      return inode == null
-          ? directory
-          : Files.isSymbolicLink(alias) ? alias : Files.createSymbolicLink(alias, Path.of("."));
+      if (inode == null) {
+        return directory;
+      }
+      Path marker = directory.resolve(PREFIX + inode.toString().replaceAll("\\W", ""));
+      PrivateFiles.createDirectories(marker);
+      return marker.resolve("..");
     } catch (IOException e) {
-      return directory;
+      throw new RocksDBException(ErrorMessages.of(e));
     }
   }
 
@@ -39,7 +43,7 @@ final class DbAlias {
   static void deleteAll(Path directory, Path kept) {
     try {
       for (Path entry : FileOperations.list(directory)) {
-        if (String.valueOf(entry.getFileName()).startsWith(PREFIX) && !entry.equals(kept)) {
+        if (String.valueOf(entry.getFileName()).startsWith(PREFIX) && !kept.startsWith(entry)) {
           Files.delete(entry);
         }
       }

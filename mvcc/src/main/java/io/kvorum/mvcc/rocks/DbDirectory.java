@@ -68,9 +68,10 @@ final class DbDirectory {
       return;
     }
     List<String> families;
-    try (Options options = new Options()) {
+    try (Options options = new Options();
+        NativePath nativePath = NativePath.open(directory)) {
       families =
-          RocksDB.listColumnFamilies(options, directory.toString()).stream()
+          RocksDB.listColumnFamilies(options, nativePath.path().toString()).stream()
               .map(name -> new String(name, StandardCharsets.UTF_8))
               .toList();
     }
@@ -96,10 +97,11 @@ final class DbDirectory {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try (DBOptions options = new DBOptions();
         ColumnFamilyOptions familyOptions = new ColumnFamilyOptions();
+        NativePath nativePath = NativePath.open(directory);
         RocksDB db =
             RocksDB.openReadOnly(
                 options,
-                directory.toString(),
+                nativePath.path().toString(),
                 List.of(
                     new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions),
                     new ColumnFamilyDescriptor(meta, familyOptions)),
@@ -136,7 +138,7 @@ final class DbDirectory {
     RocksDBException e = DbAlias.removeFrom(error);
     String message = String.valueOf(e.getMessage());
     Reason reason = Reason.UNREADABLE;
-    if (message.contains("LOCK")) {
+    if (message.contains("/LOCK: ")) {
       reason = Reason.LOCKED;
     } else if (StorageException.kindOf(e) == StorageException.Kind.DISK_FULL) {
       reason = Reason.DISK_FULL;

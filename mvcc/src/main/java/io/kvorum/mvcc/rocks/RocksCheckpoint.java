@@ -50,7 +50,8 @@ final class RocksCheckpoint implements CheckpointView {
     try {
       DbDirectory.checkFormat(directory);
       RocksDB db =
-          RocksDB.openReadOnly(config.options(), directory.toString(), config.families(), handles);
+          RocksDB.openReadOnly(
+              config.options(), config.pathTo(directory).toString(), config.families(), handles);
       view = new RocksCheckpoint(config, db, handles);
     } catch (RocksDBException e) {
       config.close();

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.rocks;
 
 import io.kvorum.common.Invariant;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -59,6 +60,7 @@ final class RocksDbConfig implements AutoCloseable {
   private static final double MAX_TRASH_RATIO = 1;
 
   private final Deque<AbstractNativeReference> resources = new ArrayDeque<>();
+  private final List<NativePath> paths = new ArrayList<>();
   private final NativeMemory memory;
   private final BloomFilter bloomFilter;
   private final DBOptions options;
@@ -222,12 +224,19 @@ final class RocksDbConfig implements AutoCloseable {
     return families;
   }
 
-  /// Must be called after the database has been closed.
+  /// Must be called after the database has been closed. Returns the [NativePath] of `directory`,
+  /// which is valid until this object is closed.
+  Path pathTo(Path directory) throws RocksDBException {
+    paths.add(NativePath.open(directory));
+    return paths.getLast().path();
+  }
+
   @Override
   public void close() {
     while (!resources.isEmpty()) {
       resources.pop().close();
     }
     memory.release();
+    paths.forEach(NativePath::close);
   }
 }

@@ -98,9 +98,10 @@ final class RocksEngine implements StorageEngine {
     RocksDB db;
     try {
       DbDirectory.checkFormat(directory);
-      Path alias = DbAlias.create(directory);
+      Path path = config.pathTo(directory);
+      Path alias = DbAlias.create(path);
       db = RocksDB.open(config.options(), alias.toString(), config.families(), handles);
-      DbAlias.deleteAll(directory, alias);
+      DbAlias.deleteAll(path, alias);
     } catch (RocksDBException e) {
       config.close();
       throw DbDirectory.toOpenException(directory, e);
@@ -304,9 +305,10 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void checkpoint(Path directory) {
-    try (Checkpoint checkpoint = Checkpoint.create(db)) {
+    try (Checkpoint checkpoint = Checkpoint.create(db);
+        NativePath parent = NativePath.open(directory.resolveSibling(""))) {
       checkNotDisplaced();
-      checkpoint.createCheckpoint(directory.toString());
+      checkpoint.createCheckpoint(parent.path().resolve(directory.getFileName()).toString());
       PrivateFiles.restrict(directory);
     } catch (RocksDBException e) {
       throw StorageException.of("checkpoint", e);

@@ -39,6 +39,13 @@ class StateDbTest {
   }
 
   @Test
+  void openDatabase_listed_hasNoLinks() throws IOException {
+    try (StateDb _ = open("db")) {
+      assertThat(FileOperations.list(temporary.resolve("db"))).noneMatch(Files::isSymbolicLink);
+    }
+  }
+
+  @Test
   void anotherDatabaseTakesItsPlace_backgroundFlush_failsWithoutTouchingIt() throws Exception {
     Path path = temporary.resolve("db");
     open("db").close();
