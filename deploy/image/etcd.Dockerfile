@@ -3,7 +3,9 @@ ARG IMAGE=kvorum
 FROM ${IMAGE}
 
 USER 0:0
-RUN ln -s /usr/lib/kvorum/bin/kvorum /usr/local/bin/etcd && ln -s /usr/lib/kvorum/bin/kvorum /usr/local/bin/etcdctl
+RUN ln -s /usr/lib/kvorum/bin/kvorum /usr/local/bin/etcd
+# The output of etcd-tools. Scripts parse what these programs print, and exec probes cannot wait for a JVM.
+COPY . /usr/local
 WORKDIR /var/lib/etcd
 HEALTHCHECK NONE
 
