@@ -156,7 +156,7 @@ func (c *cluster) command(arguments ...string) *exec.Cmd {
 	command.Env = []string{
 		"PATH=" + c.directory + ":" + os.Getenv("PATH"),
 		"KVORUM=" + os.Getenv("KVORUM"),
-		"JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=" + c.path("hosts"), // ctl ignores KVORUM_JAVA_OPTS
+		"KVORUM_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=" + c.path("hosts"),
 	}
 	return command
 }

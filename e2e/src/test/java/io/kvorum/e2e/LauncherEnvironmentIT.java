@@ -16,7 +16,14 @@ class LauncherEnvironmentIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", ".")).toAbsolutePath();
 
   @ParameterizedTest
-  @ValueSource(strings = {"TZ=UTC", "LC_ALL=POSIX", "LC_ALL=", "MALLOC_ARENA_MAX=7"})
+  @ValueSource(
+      strings = {
+        "TZ=UTC",
+        "LC_ALL=POSIX",
+        "LC_ALL=",
+        "MALLOC_ARENA_MAX=7",
+        "JAVA_TOOL_OPTIONS=-XX:+UseParallelGC -Da=b"
+      })
   void lock_runsCommand_commandSeesCallersEnvironment(String variable, @TempDir Path directory)
       throws Exception {
     List<String> caller =
@@ -35,7 +42,10 @@ class LauncherEnvironmentIT {
       String environment = Processes.run(command);
 
       assertThat(environment.lines())
-          .filteredOn(line -> line.matches("(TZ|LC_\\w+|MALLOC_\\w+|ROCKSDB_\\w+)=.*"))
+          .filteredOn(
+              line ->
+                  line.matches(
+                      "(TZ|LC_\\w+|MALLOC_\\w+|ROCKSDB_\\w+|\\w*JAVA_\\w*OPTIONS|_KVORUM\\w+)=.*"))
           .containsExactly(variable);
     }
   }

@@ -7,6 +7,8 @@ import java.util.Map;
 
 /// Runs the user's command for `lock` and `watch`.
 public final class ChildProcess {
+  private static final String SAVED_PREFIX = "_KVORUM_CALLER_";
+
   private ChildProcess() {}
 
   /// Runs `command` with this process's stdout and stderr, and returns its exit code.
@@ -15,7 +17,7 @@ public final class ChildProcess {
   public static int run(List<String> command, Map<String, String> variables) {
     ProcessBuilder builder =
         new ProcessBuilder(command).inheritIO().redirectInput(new File("/dev/null"));
-    restoreLocale(builder.environment());
+    restoreCallerVariables(builder.environment());
     builder.environment().putAll(variables);
     try {
       return builder.start().onExit().join().exitValue();
@@ -24,17 +26,16 @@ public final class ChildProcess {
     }
   }
 
-  /// Undoes the launcher's override of `LC_ALL`. The launcher passes the caller's setting as
-  /// `LC_ALL=value`, or as an empty string if there was none.
-  private static void restoreLocale(Map<String, String> environment) {
-    String setting = System.getProperty("kvorum.caller.locale");
-    if (setting == null) {
-      return;
-    }
-    if (setting.isEmpty()) {
-      environment.remove("LC_ALL");
-    } else {
-      environment.put("LC_ALL", setting.substring(setting.indexOf('=') + 1));
+  /// Undoes the launcher's changes. It saves each of the caller's variables under a prefix, as
+  /// `=value`, or as an empty string if it was not set.
+  private static void restoreCallerVariables(Map<String, String> environment) {
+    for (String key : List.copyOf(environment.keySet())) {
+      if (key.startsWith(SAVED_PREFIX)) {
+        String saved = environment.remove(key);
+        environment.compute(
+            key.substring(SAVED_PREFIX.length()),
+            (_, _) -> saved.isEmpty() ? null : saved.substring(1));
+      }
     }
   }
 }

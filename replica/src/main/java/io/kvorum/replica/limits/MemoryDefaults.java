@@ -20,11 +20,14 @@ public record MemoryDefaults(long totalBytes, long maxDirectBytes, int cores) {
   private static final long MAX_NETWORK_BYTES = 128L << 20;
   private static final long DEFAULT_READ_BYTES = 128L << 20;
 
+  /// The launcher sets `kvorum.memory.limit`, because the JVM overlooks some limits of cgroups.
   public static MemoryDefaults detect() {
-    return new MemoryDefaults(
+    long totalBytes =
         ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
             ? system.getTotalMemorySize()
-            : FALLBACK_TOTAL_BYTES,
+            : FALLBACK_TOTAL_BYTES;
+    return new MemoryDefaults(
+        Long.getLong("kvorum.memory.limit", totalBytes),
         maxDirectMemory(),
         Runtime.getRuntime().availableProcessors());
   }
