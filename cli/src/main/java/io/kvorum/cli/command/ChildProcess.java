@@ -29,9 +29,11 @@ public final class ChildProcess {
   /// Undoes the launcher's changes. It saves each of the caller's variables under a prefix, as
   /// `=value`, or as an empty string if it was not set.
   private static void restoreCallerVariables(Map<String, String> environment) {
-    for (String key : List.copyOf(environment.keySet())) {
+    for (Map.Entry<String, String> variable : System.getenv().entrySet()) {
+      String key = variable.getKey();
       if (key.startsWith(SAVED_PREFIX)) {
-        String saved = environment.remove(key);
+        String saved = variable.getValue();
+        environment.remove(key);
         environment.compute(
             key.substring(SAVED_PREFIX.length()),
             (_, _) -> saved.isEmpty() ? null : saved.substring(1));
