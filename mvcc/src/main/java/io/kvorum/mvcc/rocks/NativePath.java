@@ -14,6 +14,9 @@ import org.rocksdb.RocksDBException;
 ///
 /// JNI's modified UTF-8 garbles characters above U+FFFF, such as emoji. A directory with one in its
 /// path is held open and reached through `/proc/self/fd`. Any other path is used as it is.
+///
+/// A descriptor follows its directory, so it never leads to a volume that takes its place. RocksDB
+/// detects a second open in this process only by path, so that is left to the member's own lock.
 record NativePath(Path path, @Nullable FileChannel descriptor) implements AutoCloseable {
   static NativePath open(Path directory) throws RocksDBException {
     if (directory.toString().codePoints().allMatch(Character::isBmpCodePoint)) {
