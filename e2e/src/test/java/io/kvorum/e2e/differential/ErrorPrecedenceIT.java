@@ -97,6 +97,15 @@ class ErrorPrecedenceIT {
     }
   }
 
+  @Test
+  void everyRpc_withAnyCredentialsAndAlarm_returnsSameErrorAsEtcd() throws Exception {
+    try (ServerPair pair = ServerPair.startForAuth("simple")) {
+      Outcomes expected = new CredentialsMatrix(pair.reference().channel()).run();
+
+      new CredentialsMatrix(pair.subject().channel()).run().assertSameAs(expected);
+    }
+  }
+
   private static LeaseGrantRequest grant(long id, long seconds) {
     return LeaseGrantRequest.newBuilder().setID(id).setTTL(seconds).build();
   }

@@ -45,7 +45,11 @@ record WriteAuthorizer(
       next.submit(principal, command, loop, callback);
       return;
     }
-    if (hasHigherPriorityError.test(principal, command)) {
+    // etcd requires a user for these two before it looks at alarms.
+    boolean lacksUser =
+        principal instanceof Principal.Anonymous
+            && (command.hasLeaseGrant() || command.hasLeaseRevoke());
+    if (!lacksUser && hasHigherPriorityError.test(principal, command)) {
       failing.submit(principal, command, loop, callback);
       return;
     }
