@@ -68,7 +68,11 @@ final class GoFlagParser {
       if (error.isPresent()) {
         return new Result.UsageError(error.get());
       }
-      values.put(raw.name(), value);
+      if (value.isEmpty() && flag.get().syntax() == Setting.Syntax.URLS) {
+        values.putIfAbsent(raw.name(), flag.get().defaultValue()); // etcd keeps the previous URLs
+      } else {
+        values.put(raw.name(), value);
+      }
     }
     return new Result.Parsed(values);
   }

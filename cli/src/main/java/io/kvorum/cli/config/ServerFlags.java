@@ -150,8 +150,8 @@ public final class ServerFlags {
       Map<String, String> values, Map<String, String> environment, List<Notice> notices)
       throws InvalidFlagException {
 
-    String file =
-        values.getOrDefault("config-file", environment.getOrDefault("ETCD_CONFIG_FILE", ""));
+    String flag = values.getOrDefault("config-file", "");
+    String file = flag.isEmpty() ? environment.getOrDefault("ETCD_CONFIG_FILE", "") : flag;
     if (file.isEmpty()) {
       SettingValues settings = new SettingValues(Features.SETTINGS);
       values.forEach(settings::set);

@@ -61,6 +61,21 @@ class ServerFlagsTest {
   }
 
   @Test
+  void emptyValues_parsed_meanTheDefaults() {
+    MemberConfig config =
+        config(
+            "--listen-peer-urls=",
+            "--listen-client-urls=",
+            "--advertise-client-urls=",
+            "--initial-advertise-peer-urls=",
+            "--auto-compaction-retention=");
+
+    assertThat(config.listeners()).isEqualTo(config().listeners());
+    assertThat(config.identity()).isEqualTo(config().identity());
+    assertThat(config.compaction()).isEqualTo(config().compaction());
+  }
+
+  @Test
   void separateHttpUrls_parsed_clientUrlsServeOnlyGrpc() {
     MemberConfig.Listeners together = config().listeners();
     MemberConfig.Listeners apart =

@@ -268,7 +268,7 @@ public final class Settings {
   public static final Setting<String> AUTO_COMPACTION_RETENTION =
       CLUSTERING.add(
           "auto-compaction-retention",
-          TEXT,
+          TEXT.map(text -> text.isEmpty() ? "0" : text),
           "0",
           "History to retain: a duration such as `8h`, or a number of revisions. 0 disables"
               + " auto-compaction.");
