@@ -70,9 +70,7 @@ final class LoggingConfigParser {
           switch (name) {
             case "default", "stderr", "systemd/journal" -> new LogConfig.LogOutput.StandardError();
             case "stdout" -> new LogConfig.LogOutput.StandardOutput();
-            default ->
-                new LogConfig.LogOutput.File(
-                    SettingValues.toPath("log-outputs", name).orElse(Path.of("")));
+            default -> new LogConfig.LogOutput.File(parseFile(name));
           };
       if (!outputs.contains(output)) {
         outputs.add(output);
@@ -81,14 +79,22 @@ final class LoggingConfigParser {
     return outputs.isEmpty() ? List.of(new LogConfig.LogOutput.StandardError()) : outputs;
   }
 
+  private static Path parseFile(String name) throws InvalidFlagException {
+    String path = name.replaceFirst("^file:(//(localhost)?)?(?=/[^/])", "");
+    if (path.matches("\\w+://.*")) {
+      throw InvalidFlagException.invalid("--log-outputs: not a local file: " + name);
+    }
+    return SettingValues.toPath("log-outputs", path).orElse(Path.of(""));
+  }
+
   private static Optional<LogConfig.LogRotation> parseRotation(
       SettingValues settings, List<LogConfig.LogOutput> outputs) throws InvalidFlagException {
     if (!settings.get(ENABLE_LOG_ROTATION)) {
       return Optional.empty();
     }
-    boolean isSingleFile =
-        outputs.size() == 1 && outputs.getFirst() instanceof LogConfig.LogOutput.File;
-    if (!isSingleFile) {
+    long files = outputs.stream().filter(LogConfig.LogOutput.File.class::isInstance).count();
+    boolean isJournal = settings.get(LOG_OUTPUTS).contains("systemd/journal");
+    if (files > 1 || (files == 0 && outputs.size() == 1 && !isJournal)) {
       throw InvalidFlagException.invalid(
           "--log-outputs requires a single file path when --enable-log-rotation is set");
     }
@@ -99,7 +105,10 @@ final class LoggingConfigParser {
   private static LogConfig.LogRotation parseRotation(String json) throws InvalidFlagException {
     Object tree;
     try {
-      tree = new Load(LoadSettings.builder().build()).loadFromString(json);
+      // Go matches keys in any case and lets the last one win. YAML does not allow tabs everywhere.
+      tree =
+          new Load(LoadSettings.builder().setAllowDuplicateKeys(true).build())
+              .loadFromString(json.toLowerCase(Locale.ROOT).replace('\t', ' '));
     } catch (YamlEngineException e) {
       throw InvalidFlagException.invalid("invalid log rotation JSON: " + firstLine(e));
     }
@@ -120,8 +129,8 @@ final class LoggingConfigParser {
     if (value == null) {
       return 0;
     }
-    if (value instanceof Integer number && number >= 0) {
-      return number;
+    if (value instanceof Integer || value instanceof Long) {
+      return Math.clamp(((Number) value).longValue(), 0, Integer.MAX_VALUE);
     }
     throw InvalidFlagException.invalid("invalid log rotation value: " + key);
   }

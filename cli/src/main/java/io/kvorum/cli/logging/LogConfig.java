@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /// The log level, format and destinations.
 ///
-/// @param rotation present only if the single output is a file
+/// @param rotation applies to the only file among the outputs
 public record LogConfig(
     LogLevel level, LogFormat format, List<LogOutput> outputs, Optional<LogRotation> rotation) {
   public LogConfig {

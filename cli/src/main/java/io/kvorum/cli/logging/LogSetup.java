@@ -8,9 +8,6 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.EncoderBase;
-import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
-import ch.qos.logback.core.util.FileSize;
 import io.kvorum.cli.logging.LogConfig.LogOutput;
 import io.kvorum.cli.logging.LogConfig.LogRotation;
 import io.kvorum.common.ErrorMessages;
@@ -26,7 +23,7 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 /// `--log-level`), replacing any previous configuration. Called on the main thread.
 public final class LogSetup {
 
-  /// `--log-level` applies only to Kvorum's own loggers. Third-party loggers stay at WARN.
+  /// Only Kvorum's own loggers log below WARN.
   private static final String KVORUM_LOGGER = "io.kvorum";
 
   /// gRPC's transport warns about normal client behavior, such as canceling a stream during a
@@ -48,13 +45,12 @@ public final class LogSetup {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-    root.setLevel(Level.WARN);
+    root.setLevel(logging.level() == LogConfig.LogLevel.ERROR ? Level.ERROR : Level.WARN);
     context.getLogger(GRPC_TRANSPORT_LOGGER).setLevel(Level.ERROR);
     context.getLogger(KVORUM_LOGGER).setLevel(toLogbackLevel(logging.level()));
-    LogSamplingFilter sampling = new LogSamplingFilter();
-    sampling.start();
+
     for (LogOutput output : logging.outputs()) {
-      OutputStreamAppender<ILoggingEvent> appender = appender(context, output, logging.rotation());
+      OutputStreamAppender<ILoggingEvent> appender = appender(output, logging.rotation());
       EncoderBase<ILoggingEvent> encoder =
           switch (logging.format()) {
             case JSON -> new JsonLogEncoder();
@@ -64,7 +60,7 @@ public final class LogSetup {
       encoder.start();
       appender.setContext(context);
       appender.setEncoder(encoder);
-      appender.addFilter(sampling);
+      appender.addFilter(new LogSamplingFilter());
       appender.start();
       root.addAppender(appender);
     }
@@ -84,7 +80,7 @@ public final class LogSetup {
 
   /// Creates the file before Logback does, because Logback would create it with the default umask
   /// permissions.
-  private static void createIfMissing(Path path) throws IOException {
+  static void createIfMissing(Path path) throws IOException {
     Path directory = path.toAbsolutePath().getParent();
     if (directory != null) {
       PrivateFiles.createDirectories(directory);
@@ -102,14 +98,11 @@ public final class LogSetup {
   }
 
   private static OutputStreamAppender<ILoggingEvent> appender(
-      LoggerContext context, LogOutput output, Optional<LogRotation> rotation) {
+      LogOutput output, Optional<LogRotation> rotation) {
     return switch (output) {
       case LogOutput.StandardError _ -> consoleAppender("System.err");
       case LogOutput.StandardOutput _ -> consoleAppender("System.out");
-      case LogOutput.File(var path) ->
-          rotation
-              .map(options -> rollingAppender(context, path, options))
-              .orElseGet(() -> fileAppender(path));
+      case LogOutput.File(var path) -> fileAppender(path, rotation);
     };
   }
 
@@ -119,42 +112,13 @@ public final class LogSetup {
     return appender;
   }
 
-  private static OutputStreamAppender<ILoggingEvent> fileAppender(Path path) {
-    FileAppender<ILoggingEvent> appender = new FileAppender<>();
+  private static OutputStreamAppender<ILoggingEvent> fileAppender(
+      Path path, Optional<LogRotation> rotation) {
+    FileAppender<ILoggingEvent> appender =
+        rotation.isPresent()
+            ? new RotatingFileAppender(path, rotation.get())
+            : new FileAppender<>();
     appender.setFile(path.toString());
-    return appender;
-  }
-
-  private static OutputStreamAppender<ILoggingEvent> rollingAppender(
-      LoggerContext context, Path path, LogRotation options) {
-    RollingFileAppender<ILoggingEvent> appender =
-        new RollingFileAppender<>() {
-          @Override
-          public void openFile(String name) throws IOException {
-            createIfMissing(Path.of(name));
-            super.openFile(name);
-          }
-        };
-    appender.setContext(context);
-    appender.setFile(path.toString());
-    SizeAndTimeBasedRollingPolicy<ILoggingEvent> policy = new SizeAndTimeBasedRollingPolicy<>();
-    policy.setContext(context);
-    policy.setParent(appender);
-    policy.setFileNamePattern(
-        path
-            + "-%d{yyyy-MM-dd"
-            + (options.localTime() ? "" : ", UTC")
-            + "}.%i"
-            + (options.compress() ? ".gz" : ""));
-    policy.setMaxFileSize(new FileSize(options.maxMegabytes() * FileSize.MB_COEFFICIENT));
-    policy.setMaxHistory(options.maxAgeDays());
-    if (options.maxBackups() > 0) {
-      policy.setTotalSizeCap(
-          new FileSize(
-              (long) options.maxBackups() * options.maxMegabytes() * FileSize.MB_COEFFICIENT));
-    }
-    policy.start();
-    appender.setRollingPolicy(policy);
     return appender;
   }
 }

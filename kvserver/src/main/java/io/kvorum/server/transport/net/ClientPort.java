@@ -123,7 +123,10 @@ public final class ClientPort implements AutoCloseable {
             .withOption(ChannelOption.SO_BACKLOG, PortLimits.ACCEPT_BACKLOG);
     configureLimits(builder);
     configureKeepAlive(builder);
-    if (!listener.url().scheme().isUnixSocket()) {
+    if (listener.url().scheme().isUnixSocket()) {
+      builder.withChildOption(
+          ChannelOption.SO_KEEPALIVE, null); // gRPC sets it, and Netty would warn
+    } else {
       configureTcp(builder);
     }
     addServices(builder, listener.grpc());
