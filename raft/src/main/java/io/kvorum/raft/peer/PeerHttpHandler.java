@@ -4,15 +4,14 @@ import static io.netty.handler.codec.http.HttpHeaderNames.CONNECTION;
 import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_LENGTH;
 import static io.netty.handler.codec.http.HttpHeaderNames.CONTENT_TYPE;
 
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
@@ -21,15 +20,17 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Responds to a single HTTP/1 GET with a JSON body and closes the connection. A 404 is returned
-/// for unknown paths. Every response of a running member includes the cluster ID. Netty's HTTP
-/// codec precedes this handler and limits the size of the request line and headers.
+/// Responds to a single HTTP/1 request and closes the connection. A 404 is returned for unknown
+/// paths. Every response of a running member includes the cluster ID. Netty's HTTP codec precedes
+/// this handler and limits the size of the request line and headers.
 ///
 /// Confined to the connection's event loop.
 final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
+  private static final String TEXT = "text/plain; charset=utf-8";
   private static final String CLUSTER_ID_HEADER = "X-Etcd-Cluster-ID";
 
   /// Identifies the member, so that a clone can detect that the original is still running.
@@ -62,25 +63,52 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void handleRequest(ChannelHandlerContext context, HttpRequest request) {
-    if (request.decoderResult().isFailure() || !request.method().equals(HttpMethod.GET)) {
+    RequestTarget target = RequestTarget.of(request).orElse(null);
+    if (target == null) {
+      respond(
+          context, HttpResponseStatus.BAD_REQUEST, "400 Bad Request", Map.of(CONTENT_TYPE, TEXT));
       pendingConnection.reject("malformed HTTP request");
       return;
     }
-    String path = request.uri().split("\\?", 2)[0];
-    Optional<String> body = endpoints.apply(path);
-    if (body.isPresent()) {
-      respond(context, HttpResponseStatus.OK, body.get()).addListener(ChannelFutureListener.CLOSE);
-    } else {
-      respond(context, HttpResponseStatus.NOT_FOUND, "{}");
+    Optional<String> body = endpoints.apply(target.path());
+    if (target.path().equals("*")) {
+      respond(context, HttpResponseStatus.OK, "", Map.of());
+    } else if (target.redirect().isPresent()) {
+      respond(
+          context,
+          HttpResponseStatus.TEMPORARY_REDIRECT,
+          "",
+          Map.of(HttpHeaderNames.LOCATION, target.redirect().get()));
+    } else if (body.isEmpty()) {
+      respond(
+          context,
+          HttpResponseStatus.NOT_FOUND,
+          "404 page not found\n",
+          Map.of(CONTENT_TYPE, TEXT));
       pendingConnection.reject("unknown HTTP path");
+    } else if (request.method().equals(HttpMethod.GET)) {
+      respond(
+          context,
+          HttpResponseStatus.OK,
+          body.get(),
+          Map.of(CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON));
+    } else {
+      respond(
+          context,
+          HttpResponseStatus.METHOD_NOT_ALLOWED,
+          "Method Not Allowed\n",
+          Map.of(CONTENT_TYPE, TEXT, HttpHeaderNames.ALLOW, "GET"));
+      pendingConnection.reject("unsupported HTTP method");
     }
   }
 
-  @CanIgnoreReturnValue
-  private ChannelFuture respond(
-      ChannelHandlerContext context, HttpResponseStatus status, String json) {
+  private void respond(
+      ChannelHandlerContext context,
+      HttpResponseStatus status,
+      String text,
+      Map<CharSequence, CharSequence> headers) {
     ByteBuf body =
-        ByteBufUtil.encodeString(context.alloc(), CharBuffer.wrap(json), StandardCharsets.UTF_8);
+        ByteBufUtil.encodeString(context.alloc(), CharBuffer.wrap(text), StandardCharsets.UTF_8);
     FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
     self.ifPresent(
         identity ->
@@ -88,12 +116,12 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
                 .headers()
                 .set(CLUSTER_ID_HEADER, Long.toHexString(identity.clusterId()))
                 .set(MEMBER_ID_HEADER, identity.member().toString()));
+    headers.forEach(response.headers()::set);
     response
         .headers()
-        .set(CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON)
         .setInt(CONTENT_LENGTH, body.readableBytes())
         .set(CONNECTION, HttpHeaderValues.CLOSE);
-    return context.writeAndFlush(response);
+    context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
   }
 
   @Override

@@ -7,23 +7,24 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /// Detects the protocol of an inbound connection from its first four bytes and replaces itself with
 /// the matching handlers.
 ///
 /// ```
-/// "GET "                    HTTP/1
+/// an HTTP method            HTTP/1
 /// a valid handshake length  framed peer protocol
 /// a TLS handshake           rejected with an HTTP/1 response, so that the client can tell
 ///                           that the port is plaintext
-/// anything else             rejected: other HTTP methods, garbage
+/// anything else             rejected: HTTP/2, garbage
 /// ```
 ///
 /// On a TLS connection, detection applies to the first bytes after the TLS handshake.
 ///
 /// Confined to the connection's event loop.
 final class PeerProtocolDetector extends ByteToMessageDecoder {
-  private static final int GET = 0x47455420;
+  private static final Pattern HTTP_METHOD = Pattern.compile("GET |PUT |[A-Z]{4}");
   private static final int TLS_HANDSHAKE = 0x1603; // the first two bytes
   private static final byte[] NO_TLS_RESPONSE =
       "HTTP/1.0 400 Bad Request\r\n\r\nClient sent a TLS handshake to a port without TLS.\n"
@@ -55,7 +56,8 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
       return;
     }
     int prefix = in.getInt(in.readerIndex());
-    if (prefix == GET) {
+    String text = in.toString(in.readerIndex(), Integer.BYTES, StandardCharsets.US_ASCII);
+    if (HTTP_METHOD.matcher(text).matches()) {
       http.addTo(context.pipeline(), pendingConnection);
       context.pipeline().remove(this); // forwards the buffered bytes
     } else if (prefix > 0 && prefix <= FrameDecoder.MAX_HANDSHAKE_BYTES) {
@@ -66,9 +68,7 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
       var unused = context.writeAndFlush(Unpooled.wrappedBuffer(NO_TLS_RESPONSE));
       pendingConnection.reject("received a TLS handshake on a plaintext port");
     } else {
-      String reason =
-          describeUnsupported(
-              in.toString(in.readerIndex(), Integer.BYTES, StandardCharsets.US_ASCII));
+      String reason = text.equals("PRI ") ? "HTTP/2 is not supported" : "unrecognized protocol";
       in.skipBytes(in.readableBytes());
       pendingConnection.reject(reason);
     }
@@ -77,14 +77,5 @@ final class PeerProtocolDetector extends ByteToMessageDecoder {
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     pendingConnection.reject(PeerSockets.describe(cause));
-  }
-
-  private static String describeUnsupported(String prefix) {
-    return switch (prefix) {
-      case "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC" ->
-          "unsupported HTTP method";
-      case "PRI " -> "HTTP/2 is not supported";
-      default -> "unrecognized protocol";
-    };
   }
 }

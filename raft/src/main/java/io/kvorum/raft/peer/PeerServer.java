@@ -172,7 +172,7 @@ public final class PeerServer implements AutoCloseable {
 
   private void addHttpHandlers(ChannelPipeline pipeline, PendingConnection pendingConnection) {
     pipeline.addLast(
-        new HttpServerCodec(),
+        new HttpServerCodec(RequestTarget.decoderConfig()),
         new PeerHttpHandler(Optional.of(links.self()), context.httpEndpoints(), pendingConnection));
   }
 

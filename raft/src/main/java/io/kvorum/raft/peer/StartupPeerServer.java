@@ -78,7 +78,8 @@ public final class StartupPeerServer implements AutoCloseable {
 
   private void addHttpHandlers(ChannelPipeline pipeline, PendingConnection connection) {
     pipeline.addLast(
-        new HttpServerCodec(), new PeerHttpHandler(Optional.empty(), httpEndpoints, connection));
+        new HttpServerCodec(RequestTarget.decoderConfig()),
+        new PeerHttpHandler(Optional.empty(), httpEndpoints, connection));
   }
 
   /// Leaves the port, and closes all connections.

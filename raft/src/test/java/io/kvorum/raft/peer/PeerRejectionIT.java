@@ -164,7 +164,9 @@ class PeerRejectionIT {
 
   @Test
   void httpPost_sent_isRejected() throws Exception {
-    RawPeer raw = fixture.raw(server).write("POST /raft HTTP/1.1\r\nHost: x\r\n\r\n");
+    RawPeer raw = fixture.raw(server).write("POST /version HTTP/1.1\r\nHost: x\r\n\r\n");
+
+    assertThat(raw.readToEof()).startsWith("HTTP/1.1 405");
 
     assertRejected(raw, "unsupported HTTP method");
   }

@@ -8,12 +8,14 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.kvorum.raft.peer.RequestTarget;
 import io.kvorum.server.transport.net.HttpExchange;
 import io.kvorum.server.transport.net.ListenerSpec.GrpcServices;
 import io.kvorum.server.transport.net.RequestHead;
 import io.kvorum.server.transport.net.SimpleHttpResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +58,7 @@ public final class Gateway implements HttpExchange.Handler {
   @Override
   public void handle(HttpExchange exchange) {
     RequestHead request = exchange.request();
-    @Nullable ServerMethodDefinition<?, ?> method = methods.get(path(request));
+    @Nullable ServerMethodDefinition<?, ?> method = methods.get(withCurrentRoot(request.path()));
     boolean hasCommonName = !exchange.commonName().orElse("").isEmpty();
     if (hasCommonName && isCertAuthEnabled.getAsBoolean()) {
       exchange.send(SimpleHttpResponse.text(400, COMMON_NAME_IGNORED));
@@ -69,8 +71,15 @@ public final class Gateway implements HttpExchange.Handler {
     }
   }
 
-  private static String path(RequestHead request) {
-    String path = request.path();
+  /// Like [RequestTarget#redirect], but also adds the trailing slash of the gateway's root.
+  public static Optional<String> redirect(RequestTarget requested) {
+    var target = new RequestTarget(withCurrentRoot(requested.rawPath()), requested.rawQuery());
+    return ROOT.equals(target.normalPath() + "/")
+        ? Optional.of(target.withPath(ROOT))
+        : target.redirect();
+  }
+
+  private static String withCurrentRoot(String path) {
     return path.startsWith(LEGACY_ROOT) ? ROOT + path.substring(LEGACY_ROOT.length()) : path;
   }
 

@@ -58,9 +58,9 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
     return probes.isLearner() ? Optional.of("not supported for learner") : Optional.empty();
   }
 
-  /// Returns the base path, with and without a trailing slash, and the subpath of each check.
+  /// Returns the base path and the subpath of each check.
   List<String> paths() {
-    List<String> paths = new ArrayList<>(List.of(path, path + "/"));
+    List<String> paths = new ArrayList<>(List.of(path));
     checks.forEach(check -> paths.add(path + "/" + check.name()));
     return paths;
   }
@@ -71,7 +71,7 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
     List<Check> selected = new ArrayList<>();
     for (Check check : checks) {
       boolean isRequestedByName = request.path().equals(path + "/" + check.name());
-      boolean isBasePath = request.path().equals(path) || request.path().equals(path + "/");
+      boolean isBasePath = request.path().equals(path);
       if (isRequestedByName
           || (isBasePath && !request.parameters("exclude").contains(check.name()))) {
         selected.add(check);
@@ -129,7 +129,7 @@ final class HealthCheckEndpoint implements HttpExchange.Handler {
       if (healthy) {
         exchange.send(SimpleHttpResponse.text(200, (verbose ? lines : "") + "ok\n"));
       } else {
-        exchange.send(SimpleHttpResponse.text(503, lines.toString()));
+        exchange.send(SimpleHttpResponse.text(503, lines + "\n"));
       }
     }
   }

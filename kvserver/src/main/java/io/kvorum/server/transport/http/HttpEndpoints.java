@@ -137,26 +137,25 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   /// Returns the endpoints for a metrics URL, which serves only metrics and health
   /// (spec/operations.md §2).
   public HttpExchange.Handler forMetricsUrl() {
-    return exchange ->
-        handle(exchange, MONITORING_PATH.matcher(exchange.request().path()).matches());
+    return exchange -> handle(exchange, /* isClientUrl= */ false);
   }
 
   @Override
   public void handle(HttpExchange exchange) {
-    handle(exchange, /* isServedHere= */ true);
+    handle(exchange, /* isClientUrl= */ true);
   }
 
-  private void handle(HttpExchange exchange, boolean isServedHere) {
+  private void handle(HttpExchange exchange, boolean isClientUrl) {
     RequestHead request = exchange.request();
     exchange.addHeaders(policy.corsHeaders(request));
     switch (policy.check(request, exchange.isEncrypted())) {
-      case ALLOWED -> route(exchange, isServedHere);
+      case ALLOWED -> route(exchange, isClientUrl);
       case HOST_NOT_WHITELISTED -> exchange.send(HOST_NOT_WHITELISTED);
       case CROSS_ORIGIN -> exchange.send(CROSS_ORIGIN);
       case UNKNOWN_HOST -> {
         // A site's files are public. Once a page has loaded, it can show why its calls are denied.
         if (site(request.path()).isPresent()) {
-          route(exchange, isServedHere);
+          route(exchange, isClientUrl);
         } else {
           exchange.send(UNKNOWN_HOST);
         }
@@ -164,15 +163,27 @@ public final class HttpEndpoints implements HttpExchange.Handler {
     }
   }
 
-  private void route(HttpExchange exchange, boolean isServedHere) {
+  private void route(HttpExchange exchange, boolean isClientUrl) {
     RequestHead request = exchange.request();
     String path = request.path();
     ServerState current = state.get();
     Optional<Routes> member = routes;
-    if (request.method().equals("OPTIONS")) {
+    Optional<String> location =
+        isClientUrl && isGatewayEnabled
+            ? Gateway.redirect(request.target())
+            : request.target().redirect();
+    if (request.method().equals("OPTIONS")
+        && (isClientUrl || path.equals("*") || request.header("origin").isPresent())) {
       exchange.send(new SimpleHttpResponse(200, List.of(), ByteString.EMPTY));
-    } else if (!isServedHere) {
+    } else if (location.isPresent()) {
+      exchange.send(
+          new SimpleHttpResponse(
+              307, List.of(new Header("location", location.get())), ByteString.EMPTY));
+    } else if (!isClientUrl && !MONITORING_PATH.matcher(path).matches()) {
       notFound(exchange);
+
+    } else if (path.equals("/metrics")) {
+      metrics.handle(exchange);
     } else if (isGatewayEnabled && Gateway.handles(path)) {
       member
           .flatMap(Routes::gateway)
@@ -193,9 +204,7 @@ public final class HttpEndpoints implements HttpExchange.Handler {
 
   private Optional<HttpExchange.Handler> endpoint(
       String path, ServerState current, Optional<Routes> member) {
-    if (path.equals("/metrics")) {
-      return Optional.of(metrics);
-    }
+
     Optional<HttpExchange.Handler> own = member.map(attached -> attached.byPath().get(path));
     return current instanceof ServerState.Serving || (member.isPresent() && own.isEmpty())
         ? own

@@ -15,12 +15,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
 /// Serves `/metrics` in the Prometheus text format, gzipped if the client accepts it. Rendering
 /// takes milliseconds, so it runs off the event loop. Scrapes that arrive in the meantime are
 /// coalesced and share the next result, so a flood of them cannot starve other scrapers.
 final class MetricsEndpoint implements HttpExchange.Handler {
+  private static final Pattern GZIP = Pattern.compile("gzip(?! *; *q=0[.0]* *(,|$))");
   private static final Header CONTENT_TYPE =
       new Header("content-type", "text/plain; version=0.0.4; charset=utf-8");
 
@@ -74,7 +76,7 @@ final class MetricsEndpoint implements HttpExchange.Handler {
   }
 
   private static boolean acceptsGzip(HttpExchange scrape) {
-    return scrape.request().header("accept-encoding").orElse("").contains("gzip");
+    return GZIP.matcher(scrape.request().header("accept-encoding").orElse("")).find();
   }
 
   private static ByteString gzip(ByteString body) {

@@ -1,5 +1,6 @@
 package io.kvorum.server.transport.net;
 
+import io.kvorum.raft.peer.RequestTarget;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -64,7 +65,11 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     pipeline.addLast(
         new IdleStateHandler(true, 0, 0, IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS),
         memoryTracker,
-        new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES),
+        new HttpServerCodec(
+            RequestTarget.decoderConfig()
+                .setMaxInitialLineLength(MAX_LINE_BYTES)
+                .setMaxHeaderSize(MAX_HEADER_BYTES)
+                .setMaxChunkSize(MAX_CHUNK_BYTES)),
         memoryTracker.afterDecoder(),
         new FlowControlHandler(),
         new HttpServerKeepAliveHandler(),

@@ -242,7 +242,7 @@ class HttpEndpointsIT {
         .isEqualTo(
             "[+]data_corruption ok\n[+]serializable_read ok\n[-]linearizable_read failed:"
                 + " etcdserver: request timed out\n[-]non_learner failed: not supported for"
-                + " learner\n[+]disk ok\n");
+                + " learner\n[+]disk ok\n\n");
     assertThat(send("GET", "/health").body()).contains("RANGE ERROR:etcdserver: request timed out");
   }
 

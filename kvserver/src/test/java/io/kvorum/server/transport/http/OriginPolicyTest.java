@@ -2,6 +2,7 @@ package io.kvorum.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.peer.RequestTarget;
 import io.kvorum.server.transport.http.HttpEndpoints.HttpAccess;
 import io.kvorum.server.transport.http.OriginPolicy.Verdict;
 import io.kvorum.server.transport.net.RequestHead;
@@ -105,7 +106,8 @@ class OriginPolicyTest {
     headers.put("x-forwarded-proto", "https");
 
     Verdict verdict =
-        policy(null, null).check(new RequestHead("POST", "/", new TreeMap<>(), headers), false);
+        policy(null, null)
+            .check(new RequestHead("POST", new RequestTarget("/", ""), headers), false);
 
     assertThat(verdict).isEqualTo(Verdict.CROSS_ORIGIN);
   }
@@ -140,6 +142,6 @@ class OriginPolicyTest {
     TreeMap<String, String> headers = new TreeMap<>();
     listOf(host).forEach(value -> headers.put("host", value));
     listOf(origin).forEach(value -> headers.put("origin", value));
-    return new RequestHead("POST", "/v3/kv/put", new TreeMap<>(), headers);
+    return new RequestHead("POST", new RequestTarget("/v3/kv/put", ""), headers);
   }
 }
