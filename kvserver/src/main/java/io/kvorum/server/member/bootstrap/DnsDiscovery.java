@@ -36,7 +36,7 @@ final class DnsDiscovery {
   private final List<String> errors = new ArrayList<>();
   private int nextNumber;
 
-  /// Looks up SRV records by fully qualified name.
+  /// Looks up SRV records by name.
   interface SrvResolver {
     NavigableSet<SrvRecord> lookup(String name) throws NamingException;
   }
