@@ -7,7 +7,6 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,7 +34,7 @@ record CertificateNames(
   static CertificateNames of(X509Certificate certificate) {
     return new CertificateNames(
         extractCommonName(certificate),
-        subjectAltNames(certificate, DNS_NAME).map(name -> name.toLowerCase(Locale.ROOT)).toList(),
+        subjectAltNames(certificate, DNS_NAME).toList(),
         subjectAltNames(certificate, IP_ADDRESS)
             .flatMap(ip -> parseIpLiteral(ip).stream())
             .toList());

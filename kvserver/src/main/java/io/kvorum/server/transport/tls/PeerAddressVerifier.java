@@ -1,5 +1,6 @@
 package io.kvorum.server.transport.tls;
 
+import io.kvorum.client.core.DnsResolver;
 import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,20 +13,19 @@ import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /// Verifies an inbound connection's source address against its certificate's SANs, as etcd does.
-/// The certificate must list the address, or a hostname that resolves to it. A certificate with no
-/// DNS or IP SANs is accepted from any address.
+/// The certificate must list the address, or one of its hostnames. A certificate with no DNS or IP
+/// SANs is accepted from any address.
 ///
 /// Inbound data is held until the handshake and this check complete. Confined to the connection's
 /// event loop. DNS lookups run on a separate executor, because they can block indefinitely.
 final class PeerAddressVerifier extends ChannelInboundHandlerAdapter {
-  private static final String WILDCARD = "*";
+  private static final String WILDCARD = "*.";
 
   private final Tls tls;
   private final TlsConfig.Trust trust;
@@ -77,8 +77,8 @@ final class PeerAddressVerifier extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Returns whether any of the hostnames resolves to the address. Wildcard names are matched by
-  /// reverse lookup.
+  /// Returns whether any of the hostnames resolves to the address, or matches a name from its
+  /// reverse lookup. A wildcard stands for any number of labels.
   private static boolean matchesAnyHost(List<String> hosts, InetAddress address) {
     for (String host : hosts) {
       try {
@@ -90,13 +90,14 @@ final class PeerAddressVerifier extends ChannelInboundHandlerAdapter {
         // Try the remaining hostnames.
       }
     }
-    String name = hosts.isEmpty() ? "" : address.getCanonicalHostName().toLowerCase(Locale.ROOT);
-    return hosts.stream()
-        .anyMatch(
-            host ->
-                host.startsWith(WILDCARD)
-                    ? name.endsWith(host.substring(WILDCARD.length()))
-                    : name.equals(host));
+    return !hosts.isEmpty()
+        && new DnsResolver()
+            .namesOf(address).stream()
+                .anyMatch(name -> hosts.stream().anyMatch(host -> matches(host, name)));
+  }
+
+  private static boolean matches(String host, String name) {
+    return host.startsWith(WILDCARD) ? name.endsWith(host.substring(1)) : name.equals(host);
   }
 
   private void onLookupComplete(
