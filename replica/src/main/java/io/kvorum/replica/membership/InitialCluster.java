@@ -1,11 +1,13 @@
 package io.kvorum.replica.membership;
 
+import io.kvorum.replica.proto.storage.Member;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
@@ -83,6 +85,29 @@ public record InitialCluster(
     return difference.isPresent() && haveSameAddresses(configured, advertisedPeerUrls)
         ? Optional.empty()
         : difference;
+  }
+
+  /// Returns the members with their URLs spelled as in `running`, where they resolve to the same
+  /// addresses.
+  public Map<String, List<ListenUrl>> spelledAs(List<Member> running) {
+    List<List<ListenUrl>> known = new ArrayList<>();
+    for (Member member : running) {
+      try {
+        known.add(ListenUrl.parseList(String.join(",", member.getPeerUrlsList())));
+      } catch (ListenUrl.InvalidUrlException e) {
+        // It cannot match any member.
+      }
+    }
+    Map<String, List<ListenUrl>> result = new TreeMap<>(members);
+    result.replaceAll(
+        (name, urls) ->
+            known.contains(urls)
+                ? urls
+                : known.stream()
+                    .filter(other -> haveSameAddresses(urls, other))
+                    .findFirst()
+                    .orElse(urls));
+    return result;
   }
 
   /// Returns whether the URLs resolve to the same addresses, as `localhost` and `127.0.0.1` do.

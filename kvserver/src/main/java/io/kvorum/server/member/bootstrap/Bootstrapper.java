@@ -23,11 +23,14 @@ import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import io.kvorum.server.member.lifecycle.Lifecycle;
 import io.kvorum.server.member.lifecycle.LifecycleEvent;
 import io.kvorum.server.member.lifecycle.Remedies;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +38,8 @@ import org.slf4j.LoggerFactory;
 /// of a new cluster, or as a member that joins a running one (spec/operations.md §5.1).
 public final class Bootstrapper {
   private static final Logger log = LoggerFactory.getLogger(Bootstrapper.class);
+  private static final int MAX_LOOKUPS = 30;
+  private static final Duration LOOKUP_INTERVAL = Duration.ofSeconds(1);
 
   private Bootstrapper() {}
 
@@ -234,12 +239,33 @@ public final class Bootstrapper {
 
   private static MemberConfig.Identity verify(MemberConfig.Identity identity)
       throws DataDirectoryException {
-    Optional<String> error =
-        identity.cluster().verifyBootstrap(identity.name(), identity.advertisedUrls().peerUrls());
+    List<ListenUrl> advertised = identity.advertisedUrls().peerUrls();
+    List<ListenUrl> listed = identity.cluster().members().getOrDefault(identity.name(), List.of());
+    if (listed.size() == advertised.size() && !listed.containsAll(advertised)) {
+      awaitResolvable(Stream.concat(listed.stream(), advertised.stream()).toList());
+    }
+    Optional<String> error = identity.cluster().verifyBootstrap(identity.name(), advertised);
     if (error.isPresent()) {
       throw new DataDirectoryException(error.get());
     }
     return identity;
+  }
+
+  /// A container's name can appear in DNS only after the container has started.
+  private static void awaitResolvable(List<ListenUrl> urls) {
+    StartupProgressLogger wait = StartupProgressLogger.begin("the addresses of " + urls);
+    try (wait) {
+      for (int i = 0; i < MAX_LOOKUPS && urls.stream().anyMatch(Bootstrapper::isUnresolved); i++) {
+        Thread.sleep(LOOKUP_INTERVAL);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static boolean isUnresolved(ListenUrl url) {
+    return !url.scheme().isUnixSocket()
+        && new InetSocketAddress(url.host(), url.port()).isUnresolved();
   }
 
   private static BootstrapInfo forNewCluster(
@@ -290,13 +316,13 @@ public final class Bootstrapper {
                     new DataDirectoryException(
                         "cannot fetch cluster info from peer urls: could not retrieve cluster"
                             + " information from the given URLs"));
-    Optional<String> mismatch = describeMismatch(identity.cluster().members(), info.members());
+    Map<String, List<ListenUrl>> members = identity.cluster().spelledAs(info.members());
+    Optional<String> mismatch = describeMismatch(members, info.members());
     if (mismatch.isPresent()) {
       throw new DataDirectoryException("error validating peerURLs " + mismatch.get());
     }
     checkCompatible(remote, version);
-    MemberId self =
-        BootstrapInfo.findMemberId(identity.name(), identity.cluster().members(), info.members());
+    MemberId self = BootstrapInfo.findMemberId(identity.name(), members, info.members());
     if (info.hasStarted(self)) {
       throw alreadyBootstrappedError(self);
     }
