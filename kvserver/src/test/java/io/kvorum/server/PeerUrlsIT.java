@@ -247,6 +247,26 @@ class PeerUrlsIT {
     assertThat(get(second)).isEqualTo("encrypted");
   }
 
+  /// With two members, every write needs the connection between them.
+  @Test
+  void peerUrls_updatedToTlsBeforeEachRestart_clusterServesAfterEachStep() throws Exception {
+    List<EmbeddedMember> both = List.of(first, second);
+    startTogether(Map.of(first, first.builder(both), second, second.builder(both)));
+    TlsFlags certificates = certificates();
+
+    for (EmbeddedMember member : both) {
+      String url = member.peerUrl().replace("http:", "https:");
+      changeUrls(member, url);
+      put(first, "updated " + url);
+      assertThat(get(second)).isEqualTo("updated " + url);
+
+      stop(member);
+      start(member, flagsForUrl(member, url).setAll(certificates.forPeers()));
+      put(first, "restarted " + url);
+      assertThat(get(second)).isEqualTo("restarted " + url);
+    }
+  }
+
   private static void changeUrls(EmbeddedMember member, String... urls) {
     try (RpcClient client = clientOf(member)) {
       long id =

@@ -30,7 +30,7 @@ record MemberSpec(String name, Path dataDirectory, Listener client, Listener pee
       InetAddress address = InetAddress.getByName(host);
       String literal =
           address instanceof Inet6Address
-              ? "[" + address.getHostAddress() + "]"
+              ? "[" + address.getHostAddress().replaceFirst("%.*", "") + "]" // without its zone
               : address.getHostAddress();
       return url.getScheme() + "://" + literal + ":" + port;
     }

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// A parsed peer URL: the address at which other members reach a member.
 ///
@@ -82,30 +83,19 @@ public record PeerAddress(SocketAddress socket, Security security) {
         .toList();
   }
 
-  /// Whether plaintext can be sent to a member with these addresses.
-  static boolean allowsPlaintext(List<PeerAddress> addresses) {
-    return addresses.stream().anyMatch(address -> address.security() == Security.PLAINTEXT);
-  }
-
   /// The hostname to verify the certificate against; `localhost` for a Unix domain socket.
   public String host() {
     return socket instanceof InetSocketAddress inet ? inet.getHostString() : "localhost";
   }
 
-  /// Returns this address with its hostname resolved. Blocks on DNS.
-  public PeerAddress resolve() throws UnknownHostException {
-    return resolve(0);
-  }
-
-  /// Returns this address with its hostname resolved. If there are several results, `round` selects
-  /// one.
-  PeerAddress resolve(int round) throws UnknownHostException {
+  /// Returns this address once for each IP address of its hostname. Blocks on DNS.
+  public List<PeerAddress> resolve() throws UnknownHostException {
     if (socket instanceof InetSocketAddress inet && inet.isUnresolved()) {
-      InetAddress[] candidates = InetAddress.getAllByName(inet.getHostString());
-      return new PeerAddress(
-          new InetSocketAddress(candidates[round % candidates.length], inet.getPort()), security);
+      return Stream.of(InetAddress.getAllByName(inet.getHostString()))
+          .map(ip -> new PeerAddress(new InetSocketAddress(ip, inet.getPort()), security))
+          .toList();
     }
-    return this;
+    return List.of(this);
   }
 
   /// Returns `host:port`, or the path of a Unix domain socket.

@@ -68,15 +68,9 @@ final class PeerDialer {
     }
   }
 
-  /// Whether messages can be sent on this connection. An outbound connection must be to an address
-  /// that is still listed. An inbound one must be encrypted if all of the peer's addresses are, and
-  /// the peer must not have rejected this member.
-  boolean canSendOn(MessageConnection connection) {
-    return connection
-        .dialedAddress()
-        .map(addresses::contains)
-        .orElseGet(
-            () -> !isRejected && (connection.isTls() || PeerAddress.allowsPlaintext(addresses)));
+  /// Whether messages can be sent on a connection that the peer has opened.
+  boolean canSendOn(MessageConnection inbound) {
+    return !isRejected && (inbound.isTls() || links.allowsPlaintext(peer));
   }
 
   /// Resets the backoff and dials immediately, because the peer is known to be up.
@@ -183,8 +177,8 @@ final class PeerDialer {
     /// Resolves the hostname, then connects. Blocks, so it must run on a dedicated thread.
     void run(int round) {
       try {
-        PeerSockets.Destination destination = links.sockets().resolve(address, round);
-        links.sockets().runOnLoop(() -> connect(destination));
+        List<PeerSockets.Destination> destinations = links.sockets().resolve(address);
+        links.sockets().runOnLoop(() -> connect(destinations.get(round % destinations.size())));
       } catch (UnknownHostException e) {
         links.sockets().runOnLoop(() -> fail("unknown host"));
       } catch (IOException | RuntimeException e) {

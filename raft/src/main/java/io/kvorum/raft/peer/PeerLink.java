@@ -157,14 +157,11 @@ final class PeerLink {
     }
   }
 
-  /// Updates the peer's addresses.
+  /// Updates the peer's addresses. An open connection stays, because the peer may not listen on the
+  /// new ones until it restarts.
   void updateAddresses(List<PeerAddress> addresses) {
-    if (isClosed) {
-      return;
-    }
-    dialer.updateAddresses(addresses);
-    if (connection != null && !dialer.canSendOn(connection)) {
-      connection.close("peer addresses changed");
+    if (!isClosed) {
+      dialer.updateAddresses(addresses);
     }
   }
 

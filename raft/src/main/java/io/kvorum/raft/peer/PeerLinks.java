@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -143,9 +144,8 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /// Replaces the set of peers and their addresses. Dials new peers, and closes connections to
-  /// removed peers and to addresses that are no longer listed. Encrypted addresses are tried first.
-  /// Pass hostnames unresolved so that they are resolved on each attempt. An entry for this member
-  /// is ignored.
+  /// removed peers. Encrypted addresses are tried first. Pass hostnames unresolved so that they are
+  /// resolved on each attempt. This member is not dialed.
   public void update(Map<MemberId, List<PeerAddress>> peers) {
     synchronized (lock) {
       if (isClosed) {
@@ -201,6 +201,14 @@ public final class PeerLinks implements AutoCloseable {
   /// The peer's addresses as of the last update; empty for an unknown peer.
   public List<PeerAddress> peerAddresses(MemberId peer) {
     return addresses.getOrDefault(peer, List.of());
+  }
+
+  /// Whether plaintext can be sent on a connection that `peer` has opened. While a cluster moves to
+  /// TLS, that is how a member without certificates reaches the others.
+  boolean allowsPlaintext(MemberId peer) {
+    return Stream.of(peer, self.member())
+        .flatMap(member -> peerAddresses(member).stream())
+        .anyMatch(address -> address.security() == PeerAddress.Security.PLAINTEXT);
   }
 
   /// Closes all links. Does not shut down the event loop.

@@ -3,17 +3,18 @@ package io.kvorum.raft.peer;
 import io.kvorum.raft.peer.PeerAddress.Security;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.channel.unix.UnixChannelOption;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -37,9 +38,13 @@ public final class PeerPort implements AutoCloseable {
   ///
   /// @throws IOException if any address cannot be bound, in which case none remains bound
   public static PeerPort bind(List<PeerAddress> addresses) throws IOException {
+    return bind(addresses, /* reusePort= */ false);
+  }
+
+  private static PeerPort bind(List<PeerAddress> addresses, boolean reusePort) throws IOException {
     PeerPort port = new PeerPort();
     for (PeerAddress address : addresses) {
-      ChannelFuture bound = port.listen(address).awaitUninterruptibly();
+      ChannelFuture bound = port.listen(address, reusePort).awaitUninterruptibly();
       if (!bound.isSuccess()) {
         port.close();
         throw new IOException("cannot listen on " + address, bound.cause());
@@ -49,9 +54,14 @@ public final class PeerPort implements AutoCloseable {
     return port;
   }
 
+  /// Like [#bind(List)], with `SO_REUSEPORT` where it is available.
+  public static PeerPort bindShared(List<PeerAddress> addresses) throws IOException {
+    return bind(addresses, Epoll.isAvailable());
+  }
+
   /// The bootstrap's own acceptor, which would register a connection with this loop, is never
   /// reached.
-  private ChannelFuture listen(PeerAddress address) {
+  private ChannelFuture listen(PeerAddress address, boolean reusePort) {
     ChannelInboundHandlerAdapter acceptor =
         new ChannelInboundHandlerAdapter() {
           @Override
@@ -68,8 +78,12 @@ public final class PeerPort implements AutoCloseable {
               isEpoll ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class)
           .bind(isEpoll ? new DomainSocketAddress(file.getPath().toFile()) : file);
     }
+    if (reusePort) {
+      bootstrap.option(UnixChannelOption.SO_REUSEPORT, true);
+    }
+    ChannelFactory<ServerChannel> channels = () -> TcpChannels.newServerChannel(address.socket());
     return bootstrap
-        .channel(isEpoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
+        .channelFactory(channels)
         .option(ChannelOption.SO_REUSEADDR, true)
         .bind(address.socket());
   }

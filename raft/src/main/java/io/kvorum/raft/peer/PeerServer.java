@@ -259,7 +259,7 @@ public final class PeerServer implements AutoCloseable {
   /// Sends a snapshot over a reverse connection that the peer opened on request. Returns false if
   /// no snapshot can be sent on it.
   boolean sendSnapshot(MemberId peer, SnapshotChannel connection) {
-    return (connection.isTls() || PeerAddress.allowsPlaintext(links.peerAddresses(peer)))
+    return (connection.isTls() || links.allowsPlaintext(peer))
         && snapshots.onReverseConnection(peer, connection);
   }
 

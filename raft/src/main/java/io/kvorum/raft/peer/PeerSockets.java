@@ -6,6 +6,7 @@ import io.kvorum.raft.peer.PeerTransport.ChannelHook;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -27,6 +28,7 @@ import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -90,15 +92,15 @@ final class PeerSockets {
   record Destination(PeerAddress address, Consumer<Channel> tlsInitializer) {}
 
   /// Resolves an address. Blocks on DNS, so it must not be called on an event loop.
-  ///
-  /// @param round selects among the hostname's addresses
-  Destination resolve(PeerAddress address, int round) throws IOException {
-    return new Destination(
-        address.resolve(round),
+  List<Destination> resolve(PeerAddress address) throws IOException {
+    Consumer<Channel> tlsInitializer =
         switch (address.security()) {
           case PLAINTEXT -> channel -> {};
           case TLS -> tlsProvider.newClientInitializer(address);
-        });
+        };
+    return address.resolve().stream()
+        .map(resolved -> new Destination(resolved, tlsInitializer))
+        .toList();
   }
 
   /// Connects to an address.
@@ -127,8 +129,11 @@ final class PeerSockets {
     if (isEpoll()) {
       bootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, tcpUserTimeoutMillis());
     }
+    ChannelFactory<Channel> channels =
+        () ->
+            isEpoll() ? new EpollSocketChannel(TcpChannels.family(target)) : new NioSocketChannel();
     return bootstrap
-        .channel(isEpoll() ? EpollSocketChannel.class : NioSocketChannel.class)
+        .channelFactory(channels)
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.SO_KEEPALIVE, true)
         .connect(target);

@@ -109,7 +109,13 @@ final class SnapshotDialer implements SnapshotConnector {
     IOException failure = new IOException("member " + peer + " has no address");
     for (PeerAddress address : addresses.apply(peer)) {
       try {
-        return open(peer, address, purpose);
+        for (PeerSockets.Destination destination : sockets.resolve(address)) {
+          try {
+            return open(peer, destination, purpose);
+          } catch (IOException e) {
+            failure = e;
+          }
+        }
       } catch (IOException e) {
         failure = e;
       }
@@ -117,13 +123,15 @@ final class SnapshotDialer implements SnapshotConnector {
     throw failure;
   }
 
-  private DialResult open(MemberId peer, PeerAddress address, Purpose purpose) throws IOException {
+  private DialResult open(MemberId peer, PeerSockets.Destination destination, Purpose purpose)
+      throws IOException {
+    PeerAddress address = destination.address();
     PeerLimits limits = sockets.limits();
     FrameDecoder decoder = new FrameDecoder();
     ChannelFuture connectFuture =
         sockets
             .connect(
-                sockets.resolve(address, 0),
+                destination,
                 channel ->
                     channel
                         .pipeline()

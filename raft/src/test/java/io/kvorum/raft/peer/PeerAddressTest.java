@@ -26,7 +26,8 @@ class PeerAddressTest {
 
   @Test
   void tlsHostName_resolved_preservesTlsFlagAndHostName() throws Exception {
-    PeerAddress resolved = PeerAddress.parse("https://localhost:2380").orElseThrow().resolve();
+    PeerAddress resolved =
+        PeerAddress.parse("https://localhost:2380").orElseThrow().resolve().getFirst();
 
     assertThat(resolved.security()).isEqualTo(Security.TLS);
     assertThat(((InetSocketAddress) resolved.socket()).isUnresolved()).isFalse();

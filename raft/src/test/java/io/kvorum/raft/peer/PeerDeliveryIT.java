@@ -230,16 +230,19 @@ class PeerDeliveryIT {
   }
 
   @Test
-  void addressChanged_connectsToNewAddress() throws Exception {
+  void addressChanged_connectionIsLost_connectsToNewAddress() throws Exception {
     PeerServer old = fixture.server(directory.resolve("old"));
     PeerServer moved = fixture.server(directory.resolve("moved"));
     PeerLinks links = fixture.links(SECOND_IDENTITY, addressOf(old), LIMITS, linkEvents);
     linkEvents.await("connected 1 OUTGOING");
 
     links.update(Map.of(FIRST, List.of(PeerAddress.plaintext(addressOf(moved)))));
+    links.send(numberedMessage(SECOND, 3));
+    assertThat(numberOf(fixture.nextDelivered())).isEqualTo(3);
+    assertThat(linkEvents.count("disconnected 1 OUTGOING")).isZero();
+    old.close();
     linkEvents.await("disconnected 1 OUTGOING");
     linkEvents.await("connected 1 OUTGOING");
-    old.close();
     links.send(numberedMessage(SECOND, 17));
 
     assertThat(numberOf(fixture.nextDelivered())).isEqualTo(17);

@@ -181,19 +181,27 @@ class UnreachablePeerIT {
   }
 
   @Test
-  void tlsOnlyPeer_getsNothingInPlaintext() throws Exception {
+  void tlsOnlyPeer_ofMemberWithPlaintextUrl_isServedOnItsConnection() throws Exception {
     first.setPeer(SECOND, List.of(TransportNode.unreachableAddress(Security.TLS)));
+
+    RawPeer plain = dialManually();
+
+    assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
+  }
+
+  @Test
+  void tlsOnlyPeer_ofTlsOnlyMember_getsNothingInPlaintext() throws Exception {
+    List<PeerAddress> tlsOnly = List.of(TransportNode.unreachableAddress(Security.TLS));
+    first.transport().links().update(Map.of(FIRST, tlsOnly, SECOND, tlsOnly));
 
     RawPeer plain = dialManually();
     assertThat(first.nextDelivered()).isEqualTo(3);
     awaitTwoMoreFailures();
     assertThat(first.send(SECOND, 17)).isFalse();
 
-    first.setPeer(
-        SECOND,
-        List.of(
-            TransportNode.unreachableAddress(Security.TLS),
-            TransportNode.unreachableAddress(Security.PLAINTEXT)));
+    List<PeerAddress> both =
+        List.of(tlsOnly.getFirst(), TransportNode.unreachableAddress(Security.PLAINTEXT));
+    first.transport().links().update(Map.of(FIRST, tlsOnly, SECOND, both));
     assertThat(WireCodec.decode(plain.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
   }
 

@@ -116,6 +116,9 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
       throw new InvalidUrlException("URL must not contain a path: " + value);
     }
     String host = authority.substring(start, colon);
+    if (host.contains(":") && !host.startsWith("[")) {
+      throw new InvalidUrlException("URL address does not have the form \"host:port\": " + value);
+    }
     String unbracketedHost =
         host.startsWith("[") ? host.substring(1, host.length() - 1).replace("%25", "%") : host;
     return new ListenUrl(

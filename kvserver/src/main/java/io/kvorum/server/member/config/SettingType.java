@@ -27,7 +27,8 @@ public record SettingType<T>(
     Syntax syntax, List<String> choices, boolean isSecret, Function<Input, T> parser) {
   private static final Logger log = LoggerFactory.getLogger(SettingType.class);
   private static final Pattern BINDABLE_HOST =
-      Pattern.compile("localhost|[0-9]{1,3}(\\.[0-9]{1,3}){3}|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(%.+)?");
+      Pattern.compile(
+          "localhost|(0|[1-9][0-9]{0,2})(\\.(0|[1-9][0-9]{0,2})){3}|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
 
   public static final SettingType<String> TEXT = of(Syntax.TEXT, Input::text);
   public static final SettingType<List<String>> LIST = of(Syntax.TEXT, Input::items);

@@ -11,11 +11,13 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.raft.peer.TcpChannels;
 import io.kvorum.server.pipeline.admission.ClientBudget;
 import io.kvorum.server.transport.tls.Tls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.socket.SocketChannelConfig;
 import io.netty.channel.unix.UnixChannelOption;
@@ -112,10 +114,14 @@ public final class ClientPort implements AutoCloseable {
                     ? Optional.of(tls.orElseThrow())
                     : Optional.empty()),
             isTlsOptional);
+    SocketAddress address = listener.address(loops);
     NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(
-                listener.address(loops), InternalNettyServerCredentials.create(negotiator))
-            .channelType(loops.channelType(listener.url()))
+        NettyServerBuilder.forAddress(address, InternalNettyServerCredentials.create(negotiator))
+            .channelFactory(
+                () ->
+                    listener.url().scheme().isUnixSocket()
+                        ? new EpollServerDomainSocketChannel()
+                        : TcpChannels.newServerChannel(address))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .directExecutor()

@@ -4,13 +4,12 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
+import io.kvorum.raft.peer.TcpChannels;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.api.RpcTable;
 import io.netty.channel.unix.DomainSocketAddress;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
@@ -114,7 +113,7 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
       return unixSocketAddress(loops);
     }
     try {
-      return new InetSocketAddress(InetAddress.getByName(url.host()), url.port());
+      return TcpChannels.listenAddress(url.host(), url.port());
     } catch (UnknownHostException e) {
       throw new IOException("cannot listen on " + url + ": unknown host", e);
     }

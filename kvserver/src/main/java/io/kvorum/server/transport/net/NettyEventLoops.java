@@ -2,19 +2,14 @@ package io.kvorum.server.transport.net;
 
 import io.kvorum.common.Invariant;
 import io.kvorum.common.Threads;
-import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.pipeline.admission.FairExecutor;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerDomainSocketChannel;
-import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,10 +30,8 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   private final ExecutorService handshakeThreads;
   private final FairExecutor handshakeExecutor;
   private final List<ClientEventLoop> loops = new ArrayList<>();
-  private final Class<? extends ServerChannel> channelType;
 
-  private NettyEventLoops(
-      int count, IoHandlerFactory ioHandlerFactory, Class<? extends ServerChannel> channelType) {
+  private NettyEventLoops(int count, IoHandlerFactory ioHandlerFactory) {
     this.group =
         new MultiThreadIoEventLoopGroup(
             count, Threads.poolFactory("client", FastThreadLocalThread::new), ioHandlerFactory) {
@@ -52,7 +45,6 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
         Executors.newFixedThreadPool(
             count, Threads.poolFactory("handshake", FastThreadLocalThread::new));
     this.handshakeExecutor = new FairExecutor(handshakeThreads, System::nanoTime);
-    this.channelType = channelType;
     group.forEach(loop -> loops.add((ClientEventLoop) loop));
   }
 
@@ -64,9 +56,8 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   }
 
   public static NettyEventLoops start(int count) {
-    return Epoll.isAvailable()
-        ? new NettyEventLoops(count, EpollIoHandler.newFactory(), EpollServerSocketChannel.class)
-        : new NettyEventLoops(count, NioIoHandler.newFactory(), NioServerSocketChannel.class);
+    return new NettyEventLoops(
+        count, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   }
 
   @Override
@@ -101,7 +92,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
 
   /// Returns whether the loops use epoll, which some socket options require.
   boolean usesEpoll() {
-    return channelType == EpollServerSocketChannel.class;
+    return Epoll.isAvailable();
   }
 
   EventLoopGroup group() {
@@ -110,11 +101,6 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
 
   FairExecutor handshakeExecutor() {
     return handshakeExecutor;
-  }
-
-  /// Returns the server channel type for a URL.
-  Class<? extends ServerChannel> channelType(ListenUrl url) {
-    return url.scheme().isUnixSocket() ? EpollServerDomainSocketChannel.class : channelType;
   }
 
   /// Shuts down the loops after their current tasks, waiting up to a few seconds. Connections must

@@ -8,6 +8,7 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -34,6 +35,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -85,11 +87,15 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
     Channel channel = null;
     try {
       ResponseHandler handler = new ResponseHandler();
-      PeerAddress resolved = await(loop.submit(() -> address.get().resolve()), timeout);
-      channel = connect(loop, resolved.socket(), handler, timeout);
+      List<PeerAddress> resolved = await(loop.submit(() -> address.get().resolve()), timeout);
+      channel = connectToAny(loop, resolved, timeout);
+      channel
+          .pipeline()
+          .addLast(new HttpClientCodec(), new HttpObjectAggregator(MAX_BODY_BYTES), handler);
       if (isTls) {
         channel.pipeline().addFirst(Tls.peerClientHandler(tls, channel, address.get().host()));
       }
+      channel.config().setAutoRead(true);
       send(channel, path, isTls ? timeout.plus(SERVER_HELLO_GRACE_PERIOD) : timeout);
       return Optional.of(await(handler.response, timeout));
     } catch (IOException | ExecutionException e) {
@@ -114,8 +120,20 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
     }
   }
 
-  private static Channel connect(
-      EventLoopGroup loop, SocketAddress address, ResponseHandler handler, Duration timeout)
+  private static Channel connectToAny(
+      EventLoopGroup loop, List<PeerAddress> addresses, Duration timeout)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    for (PeerAddress address : addresses.subList(0, addresses.size() - 1)) {
+      try {
+        return connect(loop, address.socket(), timeout);
+      } catch (ExecutionException e) {
+        // Try the remaining addresses.
+      }
+    }
+    return connect(loop, addresses.getLast().socket(), timeout);
+  }
+
+  private static Channel connect(EventLoopGroup loop, SocketAddress address, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     ChannelFuture connection =
         new Bootstrap()
@@ -126,12 +144,11 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
                     ? NioDomainSocketChannel.class
                     : NioSocketChannel.class)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()))
-            .handler(handler)
+            .option(ChannelOption.AUTO_READ, false) // until the handlers are in place
+            .handler(new ChannelInboundHandlerAdapter())
             .connect(address);
     await(connection, timeout);
-    Channel channel = connection.channel();
-    channel.pipeline().addFirst(new HttpClientCodec(), new HttpObjectAggregator(MAX_BODY_BYTES));
-    return channel;
+    return connection.channel();
   }
 
   private static <T> T await(Future<T> future, Duration timeout)

@@ -8,13 +8,14 @@ import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerPort;
 import io.kvorum.raft.peer.PeerTransport;
 import io.kvorum.raft.peer.StartupPeerServer;
+import io.kvorum.raft.peer.TcpChannels;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.Settings;
 import io.kvorum.server.transport.tls.PeerTls;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +71,10 @@ public final class PeerEndpoint implements AutoCloseable {
   public PeerPort port() throws IOException {
     PeerPort bound = port;
     if (bound == null) {
-      bound = PeerPort.bind(prepareAddresses());
+      bound =
+          config.get(Settings.SOCKET_REUSE_PORT)
+              ? PeerPort.bindShared(prepareAddresses())
+              : PeerPort.bind(prepareAddresses());
       port = bound;
     }
     return bound;
@@ -87,7 +91,7 @@ public final class PeerEndpoint implements AutoCloseable {
           new PeerAddress(
               url.scheme().isUnixSocket()
                   ? UnixDomainSocketAddress.of(url.host())
-                  : new InetSocketAddress(url.host(), url.port()),
+                  : TcpChannels.listenAddress(url.host(), url.port()),
               url.scheme().usesTls() ? Security.TLS : Security.PLAINTEXT));
     }
     return addresses;
