@@ -8,8 +8,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
@@ -64,14 +68,21 @@ public final class TestCertificateAuthority {
         template(commonName, expiry)
             .addExtendedKeyUsageServerAuth()
             .addExtendedKeyUsageClientAuth();
-    for (String host : hosts) {
-      certificate =
-          host.matches(IP_ADDRESS)
-              ? certificate.addSanIpAddress(host)
-              : certificate.addSanDnsName(host);
+    if (hosts.length > 0) { // the builder's own methods reject wildcards and underscores
+      GeneralName[] names =
+          Stream.of(hosts)
+              .map(
+                  host ->
+                      new GeneralName(
+                          host.matches(IP_ADDRESS) ? GeneralName.iPAddress : GeneralName.dNSName,
+                          host))
+              .toArray(GeneralName[]::new);
+      certificate.addExtensionOctetString(
+          Extension.subjectAlternativeName.getId(),
+          false,
+          unchecked(() -> new GeneralNames(names).getEncoded()));
     }
-    CertificateBuilder configured = certificate;
-    return unchecked(() -> configured.buildIssuedBy(root));
+    return unchecked(() -> certificate.buildIssuedBy(root));
   }
 
   private static CertificateBuilder template(String commonName, Instant expiry) {
