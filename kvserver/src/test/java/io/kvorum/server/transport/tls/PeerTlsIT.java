@@ -105,7 +105,7 @@ class PeerTlsIT {
 
     /// Listens on a free port at a URL such as `https://127.0.0.1`.
     Node listen(String url) throws IOException {
-      PeerAddress free = PeerAddress.parse(url + ":0").orElseThrow().resolve();
+      PeerAddress free = PeerAddress.parse(url + ":0").orElseThrow().resolve().getFirst();
       PeerServer server =
           transport.listen(
               List.of(free),
