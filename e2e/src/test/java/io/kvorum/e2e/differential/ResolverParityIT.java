@@ -192,6 +192,11 @@ class ResolverParityIT {
     try (IsolatedHost host = new IsolatedHost(directory)) {
       host.run("hostname n1.b.test; ip address add fe80::1/64 dev lo nodad");
       host.write("resolv.conf", file + "\n");
+      if (file.contains(" nameserver") || file.contains("attempts:0")) {
+        // A listed difference: the C library then finds no host in DNS. SRV lookups must still
+        // match.
+        host.write("hosts", "127.0.0.1 localhost n1." + String.join(" n1.", ZONES) + "\n");
+      }
       host.startNameServer("127.0.0.1,127.0.0.53,::1,fe80::1", records());
       host.startNameServer("127.0.0.54", List.of());
       List<String> flags =

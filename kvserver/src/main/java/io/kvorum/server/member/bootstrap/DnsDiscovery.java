@@ -92,7 +92,7 @@ final class DnsDiscovery {
     ListenUrl url = toUrl(scheme, record);
     InetSocketAddress address = new InetSocketAddress(record.host(), record.port());
     if (address.isUnresolved()) {
-      errors.add("cannot resolve " + url);
+      errors.add("cannot resolve " + url + " (check that `getent hosts` finds the host)");
       return;
     }
     ListenUrl localUrl = localUrls.get(address);
