@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Kvorum and etcd start with the same listen URLs, and are then reachable at the same addresses.
+@Tag("full")
 class ListenAddressParityIT {
   private static final List<String> LISTENERS = List.of("client", "peer", "metrics");
   private static final List<String> DESTINATIONS =
@@ -69,20 +70,17 @@ class ListenAddressParityIT {
   }
 
   @Test
-  @Tag("slow")
   void wildcards_withoutIpv6_listenOnIpv4() throws Exception {
     assertThat(compare(Network.NO_IPV6, PORTABLE_HOSTS)).contains("peer [::] at 127.0.0.2: 200");
   }
 
   @ParameterizedTest
   @MethodSource("cases")
-  @Tag("full")
   void listenUrls_bound_areReachableAsInEtcd(Network network, String hosts) throws Exception {
     var _ = compare(network, hosts);
   }
 
   @Test
-  @Tag("full")
   void overlappingAddresses_withReusePort_areBound() throws Exception {
     assertThat(compare(Network.DUAL_STACK, "0.0.0.0+[::]", "--socket-reuse-port"))
         .isNotEqualTo(IsolatedHost.EXITS);
