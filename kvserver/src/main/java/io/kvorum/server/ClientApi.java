@@ -146,6 +146,9 @@ final class ClientApi {
             self,
             threads.pools().bulkReads(),
             replica::clusterState,
+            new WriteExecutor.Throttle(
+                member.watches::dispatchDelayNanos,
+                task -> threads.scheduleAtFixedRate(TICK_MILLIS, now -> task.run())),
             config.requestTimeout(),
             CLOCK);
     submitter =

@@ -105,6 +105,6 @@ final class TinyLimits implements ServerHooks {
         new WatchLimits.Slice(pick(2, 1_000), pick(1_000, 100_000)),
         new WatchLimits.LargeRevision((long) chunkBytes * pick(1, 8), chunkBytes, pick(1, 4)),
         pick(20, 100_000),
-        new WatchLimits.RunBudget(pick(1, 256), pick(1, 16)));
+        new WatchLimits.RunBudget(pick(1, 256), pick(1, 16), blockBytes));
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.server.pipeline;
 
 import com.google.protobuf.Message;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -20,6 +21,7 @@ import io.kvorum.server.transport.net.CallStream;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// Wraps a service so that its requests are decoded by [RequestMarshaller]. An oversized, too
@@ -27,7 +29,7 @@ import java.util.function.Supplier;
 /// instead of a stream reset.
 ///
 /// Also performs admission control: a call is attributed to its user, rejected if that client
-/// exceeds its memory share, and given a [UnaryDeadline].
+/// exceeds its memory share or the call has waited too long, and given a [UnaryDeadline].
 ///
 /// Each method's [MethodAuthPolicy] is enforced in both directions: unauthorized requests do not
 /// reach the handler, and unauthorized responses do not reach the client. If the audit log is
@@ -130,15 +132,29 @@ final class RequestDecoder {
           new AbortableCall<>(call, method, authorizationCheck(row.auth().responseAccess()));
       DecodingListener<ReqT, RespT> listener =
           new DecodingListener<>(
-              abortable,
-              handler.startCall(abortable, headers),
-              authorizationCheck(row.auth().requestAccess()),
-              account);
+              abortable, handler.startCall(abortable, headers), requestCheck(account), account);
       Optional<CallStream> stream = StreamResetTracer.currentStream();
       if (stream.isPresent()) {
         listener.enforceLimits(stream.get());
       }
       return listener;
+    }
+
+    private Supplier<Optional<Status>> requestCheck(CallAccount account) {
+      Supplier<Optional<Status>> authorization = authorizationCheck(row.auth().requestAccess());
+      Deadline deadline = Context.current().getDeadline();
+      Optional<CallStream> stream = StreamResetTracer.currentStream();
+      if (deadline == null || stream.isEmpty() || !row.is(RpcTable.Trait.SHEDDABLE)) {
+        return authorization;
+      }
+      long timeoutNanos = Math.max(0, deadline.timeRemaining(TimeUnit.NANOSECONDS));
+      return () -> {
+        long nowNanos = System.nanoTime();
+        account.allowShedding(nowNanos - stream.get().queuedNanos(), timeoutNanos);
+        return account.tryShed(nowNanos)
+            ? Optional.of(GrpcErrors.TOO_MANY_REQUESTS)
+            : authorization.get();
+      };
     }
 
     /// Returns a reusable authorization check for the current call. The client's token is allowed

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -31,7 +32,8 @@ import java.util.function.Predicate;
 ///
 /// The Raft log is FIFO, so this class bounds the total cost in flight and holds the remaining
 /// commands in fair queues. Liveness-critical commands (leases and cluster maintenance), small
-/// writes and bulk writes each have a separate queue and capacity.
+/// writes and bulk writes each have a separate queue and capacity. The last two are throttled while
+/// this member is behind in getting committed changes to its watchers.
 ///
 /// Costs are in bytes. Work that is independent of a command's size is expressed as the number of
 /// bytes that would take about as long to replicate and apply. Thread-safe.
@@ -57,6 +59,8 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// A value compare reads and decompresses a stored value of unknown size.
   private static final long VALUE_COMPARE_COST = CAPACITY / 128;
 
+  private static final long MAX_DELAY_NANOS = Duration.ofMillis(100).toNanos();
+
   private final WriteExecutor.Submitter delegate;
   private final Predicate<List<RangeQuery>> smallRangeCheck;
   private final FairLimiter livenessLimiter;
@@ -64,16 +68,19 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private final FairLimiter bulkWriteLimiter;
 
   /// @param smallRangeCheck tests whether the ranges contain only a few keys
+  /// @param delayNanos how long committed changes have been waiting to be applied and dispatched
   WriteAdmissionController(
       WriteExecutor.Submitter delegate,
       Predicate<List<RangeQuery>> smallRangeCheck,
+      LongSupplier delayNanos,
       Duration requestTimeout,
       LongSupplier nanoClock) {
     this.delegate = delegate;
     this.smallRangeCheck = smallRangeCheck;
+    BooleanSupplier isBehind = () -> delayNanos.getAsLong() > MAX_DELAY_NANOS;
     this.livenessLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
-    this.smallWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
-    this.bulkWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
+    this.smallWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock, isBehind);
+    this.bulkWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock, isBehind);
   }
 
   @Override
@@ -95,6 +102,11 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         CallAccount.current(),
         cost,
         new PendingWrite(limiter, cost, principal, command, loop, callback));
+  }
+
+  void tick() {
+    smallWriteLimiter.tick();
+    bulkWriteLimiter.tick();
   }
 
   private static boolean isLivenessCritical(LogCommand.Builder command) {

@@ -77,6 +77,11 @@ public final class WriteExecutor {
     this.rejectsGrowth = rejectsGrowth;
   }
 
+  /// What slows client writes down for the sake of watchers.
+  ///
+  /// @param timer runs the task that it is given ten times per second
+  public record Throttle(LongSupplier dispatchDelayNanos, Consumer<Runnable> timer) {}
+
   /// Returns the submitter for client commands, which pass through [WriteAuthorizer],
   /// [WriteAdmissionController] and [QuotaEnforcer] on their way to `proposals`.
   ///
@@ -89,16 +94,23 @@ public final class WriteExecutor {
       MemberId self,
       Executor reads,
       Supplier<ClusterState> clusterState,
+      Throttle throttle,
       Duration requestTimeout,
       LongSupplier nanoClock) {
-    return new WriteAuthorizer(
+    var admission =
         new WriteAdmissionController(
             new QuotaEnforcer(proposals::submit, quota, self, access::valueSize, reads),
             access::canReadInline,
+            () ->
+                proposals.backlog().ageNanos(nanoClock.getAsLong())
+                    + throttle.dispatchDelayNanos().getAsLong(),
             requestTimeout,
-            nanoClock),
+            nanoClock);
+    throttle.timer().accept(admission::tick);
+    return new WriteAuthorizer(
+        admission,
         new WriteAdmissionController(
-            proposals::submit, access::canReadInline, requestTimeout, nanoClock),
+            proposals::submit, access::canReadInline, () -> 0, requestTimeout, nanoClock),
         access,
         readIndex,
         (principal, command) ->

@@ -36,10 +36,12 @@ class WriteAdmissionControllerTest {
 
   private final List<LogCommand> log = new ArrayList<>();
   private boolean shortRanges;
+  private Duration delay = Duration.ZERO;
   private final WriteAdmissionController admission =
       new WriteAdmissionController(
           (_, command, _, _) -> log.add(command.build()),
           _ -> shortRanges,
+          () -> delay.toNanos(),
           Duration.ofSeconds(7),
           new ManualClock());
 
@@ -50,6 +52,28 @@ class WriteAdmissionControllerTest {
     submit(REVOKE, 1);
 
     assertThat(log).hasSizeBetween(400, 600).endsWith(REVOKE);
+  }
+
+  @Test
+  void watchersBehind_putsSubmitted_trickleUntilTheyHaveCaughtUp() {
+    delay = Duration.ofMillis(300);
+
+    submit(PUT, 100);
+    assertThat(log).hasSize(8);
+    admission.tick();
+    assertThat(log).hasSize(16);
+    delay = Duration.ZERO;
+    admission.tick();
+    assertThat(log).hasSize(100);
+  }
+
+  @Test
+  void watchersBehind_revokesSubmitted_areNotSlowed() {
+    delay = Duration.ofMillis(300);
+
+    submit(REVOKE, 100);
+
+    assertThat(log).hasSize(100);
   }
 
   @Test

@@ -1,20 +1,20 @@
 package io.kvorum.mvcc.watch;
 
 import io.kvorum.mvcc.watch.WatcherGroup.State;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /// Schedules catch-up for an event loop's unsynced watcher groups. A group first sends its pending
 /// events, then reads from the ring buffer, falling back to history for evicted revisions.
 ///
-/// Groups are served round-robin, one slice at a time, and only while their stream is ready, so a
-/// slow client does not affect others. The last slice read is cached while there are readers, and a
-/// group waits for an in-flight read that covers its next revision. A thousand streams that resume
-/// together therefore read history about once.
+/// Groups are served in turns ([CatchUpQueue]), one slice at a time, and only while their stream is
+/// ready, so a slow client does not affect others. The last slice read is cached while there are
+/// readers, and a group waits for an in-flight read that covers its next revision. A thousand
+/// streams that resume together therefore read history about once.
 final class CatchUpScheduler {
   private static final int MAX_CONCURRENT_READS = 2;
 
@@ -25,7 +25,8 @@ final class CatchUpScheduler {
   private final Runnable wakeup;
   private final PendingEventLimiter pendingLimiter;
   private final LargeRevisionHandler largeRevisionHandler;
-  private final ArrayDeque<WatcherGroup> queue = new ArrayDeque<>();
+  private final LongSupplier nanoClock;
+  private final CatchUpQueue queue = new CatchUpQueue();
   private final List<WatcherGroup> waitingGroups = new ArrayList<>();
   private final Set<Long> inFlightReads = new HashSet<>();
   private List<RevisionBlock> cachedSlice = List.of();
@@ -36,7 +37,9 @@ final class CatchUpScheduler {
       AsyncHistoryReader history,
       WatchLimits limits,
       Executor loop,
-      Runnable wakeup) {
+      Runnable wakeup,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.feed = feed;
     this.history = history;
     this.limits = limits;
@@ -56,7 +59,7 @@ final class CatchUpScheduler {
   void schedule(WatcherGroup group) {
     if (group.state() == State.IDLE) {
       group.state(State.QUEUED);
-      queue.add(group);
+      queue.add(group, nanoClock.getAsLong());
       wakeup.run();
     }
   }
@@ -73,10 +76,14 @@ final class CatchUpScheduler {
     group.state(State.REMOVED);
   }
 
-  /// Runs up to `maxSteps` catch-up steps.
-  void run(int maxSteps) {
-    for (int steps = 0; steps < maxSteps && !queue.isEmpty(); steps++) {
-      WatcherGroup group = queue.remove();
+  /// Runs up to `maxSteps` catch-up steps, or until it is the turn of a tenant that has had its
+  /// share.
+  void run(int maxSteps, TenantShares shares) {
+    shares.reset();
+    for (int steps = 0;
+        steps < maxSteps && !queue.isEmpty() && !shares.isExhausted(queue.nextTenant());
+        steps++) {
+      WatcherGroup group = queue.remove(nanoClock.getAsLong());
       if (group.state() == State.QUEUED) {
         group.state(State.IDLE);
         step(group);
@@ -210,5 +217,10 @@ final class CatchUpScheduler {
   /// Returns an upper bound on the heap used by matched events for streams that are not ready.
   long pendingBytes() {
     return pendingLimiter.bytes();
+  }
+
+  /// See [CatchUpQueue#waitNanos].
+  long waitNanos(long nowNanos) {
+    return queue.waitNanos(nowNanos);
   }
 }

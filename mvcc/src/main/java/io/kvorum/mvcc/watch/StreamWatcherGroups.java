@@ -3,7 +3,9 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.common.Invariant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /// The watcher groups of one stream. The *live* group follows new revisions as fast as the stream
 /// accepts them. A few *unsynced* groups read history, and merge into the live group once they
@@ -29,6 +31,7 @@ final class StreamWatcherGroups {
   private final int maxSliceEvents;
   private final WatcherGroup liveGroup;
   private final List<WatcherGroup> unsyncedGroups = new ArrayList<>(0);
+  private final Set<Watcher> suspendedWatchers = new LinkedHashSet<>();
   private boolean liveGroupSynced = true;
 
   StreamWatcherGroups(
@@ -107,7 +110,7 @@ final class StreamWatcherGroups {
     if (group == null) {
       return;
     }
-    if (group == liveGroup) {
+    if (group == liveGroup && !suspendedWatchers.remove(watcher)) {
       syncedWatchers.remove(watcher);
     }
     group.remove(watcher);
@@ -116,17 +119,26 @@ final class StreamWatcherGroups {
     }
   }
 
-  /// Sends the events from the revision that was just matched. If the stream cannot accept them,
-  /// the live group becomes unsynced.
+  /// Sends the events from the revision that was just matched. If the stream cannot accept them, or
+  /// its tenant has had its share, the live group becomes unsynced.
   void deliverLive(WatchEventBatch batch, RevisionBlock block) {
-    if (liveGroupSynced && stream.tryAccept(batch)) {
+    if (liveGroupSynced && stream.isWithinShare() && stream.tryAccept(batch)) {
       stream.deliver(batch, block.revision());
       return;
     }
     liveGroupSynced = false;
     liveGroup.defer(batch, block);
     catchUpScheduler.trackPending(liveGroup);
+    if (stream.isReady()) {
+      catchUpScheduler.schedule(liveGroup);
+    }
     stream.updateStats();
+  }
+
+  /// Takes a watcher out of the synced index until the live group has caught up.
+  void suspend(Watcher watcher) {
+    syncedWatchers.remove(watcher);
+    suspendedWatchers.add(watcher);
   }
 
   /// Called when the event loop has fallen behind. The live group catches up separately from
@@ -153,6 +165,8 @@ final class StreamWatcherGroups {
   void onCaughtUp(WatcherGroup group) {
     if (group == liveGroup) {
       liveGroupSynced = true;
+      suspendedWatchers.forEach(syncedWatchers::add);
+      suspendedWatchers.clear();
       return;
     }
     for (Watcher watcher : stream.watchersInGroup(group)) {

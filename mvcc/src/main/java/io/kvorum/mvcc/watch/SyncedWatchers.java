@@ -2,12 +2,14 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.common.Invariant;
 import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.Set;
 
 /// An index of an event loop's synced watchers, and their shared position. All revisions below the
 /// position have been matched.
 ///
-/// A stream that cannot accept an event becomes unsynced. Its watchers stay in the index but are
-/// skipped until their group catches up.
+/// A stream that cannot accept an event becomes unsynced. Each of its watchers leaves the index at
+/// the next match, so that a lagging stream costs the others nothing, until its group catches up.
 final class SyncedWatchers {
   private final WatcherIndex index = new WatcherIndex();
   private long position;
@@ -46,8 +48,18 @@ final class SyncedWatchers {
         "revision %d does not match the synced position %d",
         block.revision(),
         position);
-    EventMatcher matcher = new EventMatcher(index, watcher -> watcher.stream().isSynced());
+    Set<Watcher> lagging = new LinkedHashSet<>();
+    EventMatcher matcher =
+        new EventMatcher(
+            index,
+            watcher -> {
+              if (!watcher.stream().isSynced()) {
+                lagging.add(watcher);
+              }
+              return watcher.stream().isSynced();
+            });
     matcher.add(block);
+    lagging.forEach(watcher -> watcher.stream().groups().suspend(watcher));
     position++;
     return matcher.batches();
   }

@@ -17,6 +17,7 @@ public final class WatchHub implements AutoCloseable {
   private final WatchFeed feed;
   private final AsyncHistoryReader history;
   private final WatchLimits limits;
+  private final LongSupplier nanoClock;
   private final WatchStats stats = new WatchStats();
   // One per client event loop, created on first use.
   private final CopyOnWriteArrayList<WatchLoop> loops = new CopyOnWriteArrayList<>();
@@ -44,6 +45,7 @@ public final class WatchHub implements AutoCloseable {
     this.feed = new WatchFeed(limits.ring(), store.currentRevision(), compactedRevision);
     this.history = new AsyncHistoryReader(store, limits.slice(), catchUpExecutor, nanoClock);
     this.limits = limits;
+    this.nanoClock = nanoClock;
   }
 
   /// Publishes an applied batch. Must be called on the `apply` thread, after the revisions are
@@ -83,9 +85,19 @@ public final class WatchHub implements AutoCloseable {
       }
     }
     // No race: each event loop only registers its own executor.
-    WatchLoop loop = new WatchLoop(executor, feed, history, limits);
+    WatchLoop loop = new WatchLoop(executor, feed, history, limits, nanoClock);
     loops.add(loop);
     return loop;
+  }
+
+  /// Returns how long events have been waiting for the busiest event loop. This excludes waits for
+  /// a client to read, for history, and behind other streams of the same tenant. Thread-safe.
+  public long dispatchDelayNanos() {
+    long delayNanos = 0;
+    for (WatchLoop loop : loops) {
+      delayNanos = Math.max(delayNanos, loop.delayNanos());
+    }
+    return delayNanos;
   }
 
   public WatchStats stats() {

@@ -25,7 +25,7 @@ public record WatchLimits(
           new Slice(1_000, 4 * MIB),
           new LargeRevision(4 * MIB, 512 * KIB, 16),
           8 * MIB,
-          new RunBudget(256, 16));
+          new RunBudget(256, 16, 4 * MIB));
 
   public WatchLimits {
     Invariant.check(maxPendingBytes > 0, "invalid pending event limit: %d bytes", maxPendingBytes);
@@ -87,13 +87,15 @@ public record WatchLimits(
   ///
   /// @param maxBlocks the maximum number of revisions sent to synced watchers
   /// @param maxSteps the maximum number of slices sent to unsynced watchers
-  public record RunBudget(int maxBlocks, int maxSteps) {
+  /// @param shareBytes how much a tenant is sent in each of those phases before it has to wait
+  public record RunBudget(int maxBlocks, int maxSteps, long shareBytes) {
     public RunBudget {
       Invariant.check(
-          maxBlocks > 0 && maxSteps > 0,
-          "invalid run budget: %d blocks, %d steps",
+          maxBlocks > 0 && maxSteps > 0 && shareBytes > 0,
+          "invalid run budget: %d blocks, %d steps, %d bytes",
           maxBlocks,
-          maxSteps);
+          maxSteps,
+          shareBytes);
     }
   }
 }

@@ -6,19 +6,25 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /// Drives the watch streams of one event loop. Each run sends newly published revisions to the
 /// synced streams, then performs catch-up steps for the unsynced ones.
 ///
-/// Confined to the event loop, except for [#wakeup], [#hasStreams] and [#executor]. Reentrant calls
-/// from a sink are queued and run afterward, so state never changes during iteration.
+/// Confined to the event loop, except for [#wakeup], [#hasStreams], [#delayNanos] and [#executor].
+/// Reentrant calls from a sink are queued and run afterward, so state never changes during
+/// iteration.
 final class WatchLoop {
+  private static final long NOT_SCHEDULED = Long.MIN_VALUE;
+
   private final Executor executor;
   private final WatchFeed feed;
   private final AsyncHistoryReader history;
   private final WatchLimits limits;
+  private final LongSupplier nanoClock;
+  private final TenantShares shares;
   private final SyncedWatchers syncedWatchers;
   private final CatchUpScheduler catchUpScheduler;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
@@ -28,17 +34,25 @@ final class WatchLoop {
   private boolean draining;
 
   // May be accessed from any thread.
-  private final AtomicBoolean runScheduled = new AtomicBoolean();
+  private final AtomicLong scheduledNanos = new AtomicLong(NOT_SCHEDULED);
   private final AtomicInteger openStreams = new AtomicInteger();
+  private volatile long carriedOverNanos; // the age of the work that the last run left undone
 
-  WatchLoop(Executor executor, WatchFeed feed, AsyncHistoryReader history, WatchLimits limits) {
+  WatchLoop(
+      Executor executor,
+      WatchFeed feed,
+      AsyncHistoryReader history,
+      WatchLimits limits,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.shares = new TenantShares(limits.runBudget().shareBytes());
     this.executor = executor;
     this.feed = feed;
     this.history = history;
     this.limits = limits;
     this.syncedWatchers = new SyncedWatchers(feed.latest().currentRevision() + 1);
     this.catchUpScheduler =
-        new CatchUpScheduler(feed, history, limits, this::dispatch, this::wakeup);
+        new CatchUpScheduler(feed, history, limits, this::dispatch, this::wakeup, nanoClock);
   }
 
   Executor executor() {
@@ -52,7 +66,7 @@ final class WatchLoop {
 
   /// Schedules a run. Pending wakeups are coalesced. Thread-safe.
   void wakeup() {
-    if (runScheduled.compareAndSet(false, true)) {
+    if (scheduledNanos.compareAndSet(NOT_SCHEDULED, nanoClock.getAsLong())) {
       try {
         executor.execute(this::run);
       } catch (RejectedExecutionException e) {
@@ -118,16 +132,34 @@ final class WatchLoop {
   }
 
   private void run() {
-    runScheduled.set(false);
+    long sinceNanos = scheduledNanos.getAndSet(NOT_SCHEDULED) - carriedOverNanos;
     execute(
         () -> {
+          long published = latest().currentRevision();
           notifySyncedWatchers();
-          catchUpScheduler.run(limits.runBudget().maxSteps());
+          catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
+          long nowNanos = nanoClock.getAsLong();
+          carriedOverNanos =
+              syncedRevision() < published
+                  ? nowNanos - sinceNanos
+                  : catchUpScheduler.waitNanos(nowNanos);
         });
+  }
+
+  /// Returns about how long new revisions, or a tenant's next turn, have been waiting for this
+  /// loop.
+  long delayNanos() {
+    long sinceNanos = scheduledNanos.get();
+    return sinceNanos == NOT_SCHEDULED ? 0 : carriedOverNanos + nanoClock.getAsLong() - sinceNanos;
+  }
+
+  TenantShares shares() {
+    return shares;
   }
 
   /// Sends published revisions to the synced streams, up to the per-run budget.
   void notifySyncedWatchers() {
+    shares.reset();
     long currentRevision = latest().currentRevision();
     for (int delivered = 0; syncedWatchers.position() <= currentRevision; delivered++) {
       if (delivered == limits.runBudget().maxBlocks()) {

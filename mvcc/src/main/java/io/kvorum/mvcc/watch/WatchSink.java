@@ -2,6 +2,15 @@ package io.kvorum.mvcc.watch;
 
 /// The transport for one client stream. All methods are called on the stream's event loop.
 public interface WatchSink {
+  /// Whose share of the event loop a stream uses (decision 13).
+  ///
+  /// @param tenant equal for all connections of one user or address
+  record Owner(Object tenant, long connectionId) {}
+
+  /// Returns the owner, which by default is the member itself. Called once.
+  default Owner owner() {
+    return new Owner("member", 0);
+  }
 
   /// Returns whether the transport can accept more messages without buffering.
   /// [WatchStream#onReady()] must be called whenever this changes from false to true.

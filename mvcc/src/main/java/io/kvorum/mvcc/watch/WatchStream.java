@@ -25,6 +25,7 @@ public final class WatchStream {
 
   private final WatchLoop loop;
   private final WatchSink sink;
+  private final WatchSink.Owner owner;
   private final StreamWatcherGroups groups;
   // In creation order. A compacted watcher stays here until the client cancels it.
   private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
@@ -40,6 +41,7 @@ public final class WatchStream {
   WatchStream(WatchLoop loop, WatchSink sink, WatchStats stats) {
     this.loop = loop;
     this.sink = sink;
+    this.owner = sink.owner();
     this.groups = loop.newWatcherGroups(this);
     this.streamStats = stats.registerStream();
   }
@@ -295,7 +297,20 @@ public final class WatchStream {
 
   /// Returns whether the sink can accept these events now. If so, they must be delivered next.
   boolean tryAccept(WatchEventBatch batch) {
-    return isReady() && sink.tryReserve(batch.eventBytes());
+    long bytes = batch.eventBytes();
+    boolean isAccepted = isReady() && sink.tryReserve(bytes);
+    if (isAccepted) {
+      loop.shares().charge(owner.tenant(), bytes);
+    }
+    return isAccepted;
+  }
+
+  WatchSink.Owner owner() {
+    return owner;
+  }
+
+  boolean isWithinShare() {
+    return !loop.shares().isExhausted(owner.tenant());
   }
 
   /// Reserves the sink while a chunked delivery is being opened.

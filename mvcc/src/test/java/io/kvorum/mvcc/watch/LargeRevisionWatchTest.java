@@ -23,7 +23,7 @@ class LargeRevisionWatchTest {
           new WatchLimits.Slice(100, 5_000),
           new WatchLimits.LargeRevision(20_000, 5_000, MAX_CONCURRENT_OPENS),
           50_000,
-          new WatchLimits.RunBudget(16, 16));
+          new WatchLimits.RunBudget(16, 16, 1 << 20));
 
   private final WatchHubFixture member = new WatchHubFixture(SMALL, 20);
   private final List<RecordingSink> sinks = new ArrayList<>();

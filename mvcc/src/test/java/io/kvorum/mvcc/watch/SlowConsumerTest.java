@@ -23,7 +23,7 @@ class SlowConsumerTest {
           new WatchLimits.Slice(10, 10_000),
           new WatchLimits.LargeRevision(4_000, 1_000, 2),
           2_000,
-          new WatchLimits.RunBudget(4, 4));
+          new WatchLimits.RunBudget(4, 4, 1 << 20));
 
   private static List<Events> events(RecordingSink sink) {
     return sink.take().stream().filter(Events.class::isInstance).map(Events.class::cast).toList();

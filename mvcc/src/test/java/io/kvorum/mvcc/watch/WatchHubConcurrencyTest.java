@@ -29,7 +29,7 @@ class WatchHubConcurrencyTest {
           new WatchLimits.Slice(100, 1 << 20),
           new WatchLimits.LargeRevision(1 << 20, 1 << 20, 2),
           1 << 20,
-          new WatchLimits.RunBudget(16, 4));
+          new WatchLimits.RunBudget(16, 4, 32 << 10));
 
   /// A precomputed history in which only the current revision advances.
   private record PrecomputedHistory(List<ChangeSet> revisions, AtomicLong latest)

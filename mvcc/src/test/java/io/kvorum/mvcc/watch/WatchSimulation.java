@@ -30,7 +30,7 @@ final class WatchSimulation {
           new WatchLimits.Slice(5, 2_000),
           new WatchLimits.LargeRevision(900, 500, 2),
           2_000,
-          new WatchLimits.RunBudget(4, 3));
+          new WatchLimits.RunBudget(4, 3, 32 << 10));
 
   private final SplittableRandom random;
   private final SimulatedHistory history = new SimulatedHistory(2);

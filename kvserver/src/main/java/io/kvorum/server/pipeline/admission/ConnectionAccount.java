@@ -19,6 +19,7 @@ public final class ConnectionAccount {
   private final ClientBudget budget;
   private final ConnectionActivity activity;
   private final Runnable disconnect;
+  private final LoadShedder shedder = new LoadShedder();
   private final AtomicInteger openCalls = new AtomicInteger();
   private final AtomicInteger tasks = new AtomicInteger();
   private volatile ClientId client;
@@ -71,9 +72,12 @@ public final class ConnectionAccount {
     return new CallAccount(this);
   }
 
-  /// Counts a call that was rejected because the member is overloaded.
-  public void recordShedCall() {
-    budget.recordRejection();
+  boolean tryShed(long waitedNanos, long timeoutNanos, long nowNanos) {
+    boolean isShed = shedder.tryShed(waitedNanos, timeoutNanos, nowNanos);
+    if (isShed) {
+      budget.recordRejection();
+    }
+    return isShed;
   }
 
   void onCallFinished() {

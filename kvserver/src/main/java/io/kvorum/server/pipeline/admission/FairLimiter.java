@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -16,9 +17,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Operations are started without the lock held.
 public final class FairLimiter {
+  /// While throttled, this fraction of the capacity is admitted per [#tick].
+  private static final int FLOOR_DIVISOR = 64;
+
   private final long capacity;
   private final long maxWaitNanos;
   private final LongSupplier nanoClock;
+  private final BooleanSupplier isThrottled;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -26,6 +31,9 @@ public final class FairLimiter {
 
   @GuardedBy("lock")
   private long inFlight;
+
+  @GuardedBy("lock")
+  private long throttledCost; // admitted while throttled, since the last tick
 
   /// An operation that needs capacity. Exactly one of its methods is called, from an arbitrary
   /// thread.
@@ -45,6 +53,13 @@ public final class FairLimiter {
   /// @param maxWait an operation that has waited this long by the time it is dequeued is rejected,
   ///   as is one that has used up half of the time until its call's deadline
   public FairLimiter(long capacity, Duration maxWait, LongSupplier nanoClock) {
+    this(capacity, maxWait, nanoClock, () -> false);
+  }
+
+  /// @param isThrottled whether to admit only a trickle for now; requires calls of [#tick]
+  public FairLimiter(
+      long capacity, Duration maxWait, LongSupplier nanoClock, BooleanSupplier isThrottled) {
+    this.isThrottled = isThrottled;
     this.capacity = capacity;
     this.maxWaitNanos = maxWait.toNanos();
     this.nanoClock = nanoClock;
@@ -53,16 +68,38 @@ public final class FairLimiter {
   /// Starts an operation on behalf of `call`, immediately if there is capacity.
   public void submit(CallAccount call, long cost, Operation operation) {
     synchronized (lock) {
-      if (inFlight >= capacity || !queue.isEmpty()) {
+      if (!queue.isEmpty() || !hasRoom()) {
         call.retain();
         queue.add(
             call.client(),
             new Waiter(call, cost, operation, nanoClock.getAsLong() + maxWaitNanos()));
         return;
       }
-      inFlight += cost;
+      admit(cost);
     }
     operation.start();
+  }
+
+  @GuardedBy("lock")
+  private boolean hasRoom() {
+    return inFlight < capacity
+        && (throttledCost <= capacity / FLOOR_DIVISOR || !isThrottled.getAsBoolean());
+  }
+
+  @GuardedBy("lock")
+  private void admit(long cost) {
+    inFlight += cost;
+    if (isThrottled.getAsBoolean()) {
+      throttledCost += cost;
+    }
+  }
+
+  /// Admits the next operations of a throttled limiter.
+  public void tick() {
+    synchronized (lock) {
+      throttledCost = 0;
+    }
+    release(0);
   }
 
   /// An operation that started just before its call's deadline would use capacity, and still fail.
@@ -91,17 +128,22 @@ public final class FairLimiter {
   private @Nullable Decision dequeue(long releasedCost) {
     synchronized (lock) {
       inFlight -= releasedCost;
-      if (inFlight >= capacity || queue.isEmpty()) {
+      if (queue.isEmpty() || !hasRoom()) {
         return null;
       }
       FairQueue<Waiter>.Entry next = queue.take();
       Waiter waiter = next.item();
-      boolean isAdmitted =
-          !waiter.call().isFinished() && nanoClock.getAsLong() - waiter.expiryNanos() < 0;
+      boolean isAdmitted = !isExpired(waiter, nanoClock.getAsLong());
       long cost = isAdmitted ? waiter.cost() : 0;
-      inFlight += cost;
+      admit(cost);
       queue.complete(next, cost);
       return new Decision(waiter, isAdmitted);
     }
+  }
+
+  private static boolean isExpired(Waiter waiter, long nowNanos) {
+    return waiter.call().isFinished()
+        || waiter.call().tryShed(nowNanos)
+        || nowNanos - waiter.expiryNanos() >= 0;
   }
 }

@@ -15,6 +15,7 @@ import static io.kvorum.server.pipeline.api.RpcTable.Trait.NEEDS_DEADLINES;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.NO_QUORUM;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.NO_QUORUM_READ;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.ON_LEARNER;
+import static io.kvorum.server.pipeline.api.RpcTable.Trait.SHEDDABLE;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.WITHOUT_USERS;
 
 import com.google.protobuf.MessageLite;
@@ -45,6 +46,8 @@ public final class RpcTable {
     ON_LEARNER,
     /// It is admitted even if the client exceeds its share of memory.
     CRITICAL,
+    /// It is rejected if overload has delayed it for too long.
+    SHEDDABLE,
     /// Although it has a single request, it stays open indefinitely, so shutdown does not wait for
     /// it.
     LONG_LIVED,
@@ -85,11 +88,11 @@ public final class RpcTable {
 
   private static List<Service> serverServices() {
     var kv = new Service("etcdserverpb.KV", "/v3/");
-    kv.add("Range", "kv/range", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ);
-    kv.add("RangeStream", "", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ);
-    kv.add("Txn", "kv/txn", ON_READ, ALWAYS);
-    kv.add("Put", "kv/put", ON_APPLY, ALWAYS);
-    kv.add("DeleteRange", "kv/deleterange", ON_APPLY, ALWAYS);
+    kv.add("Range", "kv/range", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ, SHEDDABLE);
+    kv.add("RangeStream", "", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ, SHEDDABLE);
+    kv.add("Txn", "kv/txn", ON_READ, ALWAYS, SHEDDABLE);
+    kv.add("Put", "kv/put", ON_APPLY, ALWAYS, SHEDDABLE);
+    kv.add("DeleteRange", "kv/deleterange", ON_APPLY, ALWAYS, SHEDDABLE);
     kv.add("Compact", "kv/compaction", ROOT_MUTATION, ALWAYS);
 
     var watch = new Service("etcdserverpb.Watch", "/v3/");

@@ -83,6 +83,11 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     return account.connection();
   }
 
+  @Override
+  public Owner owner() {
+    return new Owner(account.client().tenant(), account.client().connectionId());
+  }
+
   WatchStream stream() {
     return stream;
   }

@@ -27,7 +27,7 @@ public interface CallStream {
 
   /// The reason the transport stopped accepting a call's messages.
   enum Rejection {
-    /// The client has exceeded its memory share, or sends more than the member can process.
+    /// The client has exceeded its memory share.
     OVER_BUDGET,
     /// A message was not fully received within [#DEADLINE_TICKS].
     TIMED_OUT
@@ -48,6 +48,11 @@ public interface CallStream {
 
   /// Returns the account that the call is charged to.
   CallAccount account();
+
+  /// Returns how long the first request waited in the client behind those of other calls.
+  default long queuedNanos() {
+    return 0;
+  }
 
   /// Sets the listener that fails the call when its input is rejected. It runs on the event loop,
   /// immediately if the input has already been rejected.

@@ -33,10 +33,14 @@ final class GrpcStream implements CallStream {
   private final Http2ConnectionEncoder encoder;
   private final Http2Stream stream;
   private final CallAccount account;
+  private final ClientSendQueue sendQueue;
+  private final long headersNanos = System.nanoTime();
   private final InboundState inboundState = new InboundState();
   private Consumer<Rejection> rejectionListener = rejection -> {};
   private @Nullable Rejection rejection; // null unless the input was rejected
   private Runnable tickAction = () -> {};
+  private boolean hasData;
+  private long queuedNanos;
 
   /// The parse position in the current message, and the amount charged for it.
   private static final class InboundState {
@@ -53,16 +57,23 @@ final class GrpcStream implements CallStream {
       ChannelHandlerContext context,
       Http2ConnectionEncoder encoder,
       Http2Stream stream,
-      CallAccount account) {
+      CallAccount account,
+      ClientSendQueue sendQueue) {
     this.context = context;
     this.encoder = encoder;
     this.stream = stream;
     this.account = account;
+    this.sendQueue = sendQueue;
   }
 
   @Override
   public CallAccount account() {
     return account;
+  }
+
+  @Override
+  public long queuedNanos() {
+    return queuedNanos;
   }
 
   @Override
@@ -80,6 +91,10 @@ final class GrpcStream implements CallStream {
   boolean accept(ByteBuf data, int maxMessageBytes) {
     if (rejection != null) {
       return false;
+    }
+    if (!hasData) {
+      hasData = true;
+      queuedNanos = sendQueue.onMessage(headersNanos, System.nanoTime());
     }
     boolean startsMessage = advance(data);
     // Each frame still queued for the handler has at least one unconsumed byte.
@@ -156,7 +171,7 @@ final class GrpcStream implements CallStream {
   }
 
   /// Discards the rest of the call's input.
-  void reject(Rejection reason) {
+  private void reject(Rejection reason) {
     rejection = reason;
     rejectionListener.accept(reason);
   }

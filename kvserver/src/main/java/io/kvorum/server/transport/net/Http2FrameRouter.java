@@ -50,7 +50,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private final Http2Connection.PropertyKey streamKey; // a GrpcStream or an HttpStream
   private final HttpExchange.ListenerContext http;
   private final ConnectionAdmitter admitter;
-  private final LoadShedder shedder;
+  private final ClientSendQueue sendQueue = new ClientSendQueue(System.nanoTime());
   private @Nullable Future<?> tickTask; // null until the first call
 
   Http2FrameRouter(
@@ -62,13 +62,11 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     this.connection = grpc.connection();
     this.streamKey = connection.newKey();
     this.http = http;
-    this.shedder = new LoadShedder(encoder, System::nanoTime);
     this.admitter = admitter;
     connection.addListener(
         new Http2ConnectionAdapter() {
           @Override
           public void onStreamClosed(Http2Stream stream) {
-            shedder.onStreamClosed(stream.id());
             switch (stream.<Object>getProperty(streamKey)) {
               case GrpcStream call -> call.onClosed();
               case HttpStream request -> request.exchange.onClosed();
@@ -92,13 +90,6 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   public void onPingRead(ChannelHandlerContext context, long data) throws Http2Exception {
     if (http.tls().isEmpty()) {
       super.onPingRead(context, data);
-    }
-  }
-
-  @Override
-  public void onPingAckRead(ChannelHandlerContext context, long data) throws Http2Exception {
-    if (!shedder.onPingAcknowledged(context, data)) {
-      super.onPingAckRead(context, data);
     }
   }
 
@@ -139,7 +130,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
         CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null && isGrpc(type)) {
           account.activity().recordUserAgent(headers.get(HttpHeaderNames.USER_AGENT));
-          GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall());
+          GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall(), sendQueue);
           stream.setProperty(streamKey, call);
           startTickTask(context);
           startCall(context, call, streamId, headers, endOfStream);
@@ -163,8 +154,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   }
 
   private void tick(ChannelHandlerContext context) {
-    shedder.resetShedStreams(context);
-    context.flush();
+
     List<GrpcStream> calls = new ArrayList<>();
     try {
       connection.forEachActiveStream(
@@ -192,11 +182,6 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
             PortLimits.requestHeapBytes(headers)
                 + length(headers.path())
                 + length(headers.authority()));
-    if (shedder.tryShed(context, streamId, headers)) {
-      call.account().connection().recordShedCall();
-      call.reject(CallStream.Rejection.OVER_BUDGET);
-      return;
-    }
     Context callContext = Context.current().withValue(CallStream.CONTEXT_KEY, call);
     Context previous = callContext.attach();
     try {
@@ -229,7 +214,6 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     Http2Stream stream = connection.stream(streamId);
-    shedder.onData(streamId);
     int frameBytes = data.readableBytes() + padding;
     if (stream == null
         || ConnectionAdmitter.getAccount(context.channel()).isClosed()

@@ -48,8 +48,10 @@ public record PortLimits(
   /// The maximum size of a request's headers. A JWT takes a few KiB.
   static final int MAX_HEADER_BYTES = 64 << 10;
 
-  /// The HTTP/2 flow-control window, per stream and per connection.
-  static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 20;
+  /// The HTTP/2 flow-control window, per stream and per connection. It bounds the requests that
+  /// wait in a socket, and thus the delay of the credit for watch events, which arrives behind
+  /// them.
+  static final int FLOW_CONTROL_WINDOW_BYTES = 256 << 10;
 
   /// The maximum number of stream resets per connection in [#RESET_WINDOW_SECONDS]. Far above the
   /// rate of a client that cancels every call, and far below that of a rapid reset attack.

@@ -41,7 +41,6 @@ final class ReadScheduler {
   /// Starts scheduling a connection's reads. Must be called before its first read.
   void register(Channel channel, ConnectionAccount account) {
     Reader reader = new Reader(channel, account);
-    channel.attr(SocketBacklog.KEY).set(reader.backlog);
     channel.config().setRecvByteBufAllocator(() -> new CappedRecvHandle(reader));
     channel.pipeline().addFirst(reader);
   }
@@ -72,7 +71,6 @@ final class ReadScheduler {
   private final class Reader extends ChannelDuplexHandler {
     private final Channel channel;
     private final ConnectionAccount account;
-    private final SocketBacklog backlog = new SocketBacklog(nanoClock);
     private int maxReadBytes = MIN_READ_BYTES;
     private int readBytes; // in the current loop iteration
     private long processingNanos; // time spent processing those bytes
@@ -95,7 +93,6 @@ final class ReadScheduler {
         return;
       }
       readBytes += ((ByteBuf) message).readableBytes();
-      backlog.onRead(!((ByteBuf) message).isWritable());
       long startNanos = nanoClock.getAsLong();
       context.fireChannelRead(message);
       processingNanos += nanoClock.getAsLong() - startNanos;
