@@ -78,8 +78,8 @@ public final class ApplyBatch {
   }
 
   /// Records a change made by the open transaction.
-  void onChange(KeyWriter.Update update, ByteString value) {
-    collector.add(update, value);
+  void onChange(KeyWriter.Update update) {
+    collector.add(update);
     if (view.rows.spillableBytes() > store.options().spillThresholdBytes()) {
       view.rows.spill();
       view.rows.spillDeletesAbove(store.options().maxPendingDeleteBytes());

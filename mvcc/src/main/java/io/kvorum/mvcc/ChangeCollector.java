@@ -1,6 +1,5 @@
 package io.kvorum.mvcc;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
@@ -25,8 +24,7 @@ final class ChangeCollector {
   private long currentBytes;
 
   /// A change whose previous value has not been loaded.
-  private record PendingChange(
-      KeyWriter.Update update, ByteString value, @Nullable StoredRecord previous) {}
+  private record PendingChange(KeyWriter.Update update, @Nullable StoredRecord previous) {}
 
   /// @param history the history in the applier's view
   ChangeCollector(HistoryTable history) {
@@ -34,16 +32,14 @@ final class ChangeCollector {
   }
 
   /// Adds a change to the current revision.
-  ///
-  /// @param value the value that was put; empty for a delete
-  void add(KeyWriter.Update update, ByteString value) {
+  void add(KeyWriter.Update update) {
     StoredRecord previous = PrevKvResolver.resolve(history, update.newRecord(), update.oldRecord());
-    currentBytes += CHANGE_OVERHEAD_BYTES + update.key().length + value.size();
+    currentBytes += CHANGE_OVERHEAD_BYTES + update.key().length + update.value().size();
     if (previous != null) {
       currentBytes += (long) update.key().length + previous.valueSize();
     }
     if (fits()) {
-      currentChanges.add(new PendingChange(update, value, previous));
+      currentChanges.add(new PendingChange(update, previous));
     } else {
       currentChanges = new ArrayList<>();
     }
@@ -76,7 +72,7 @@ final class ChangeCollector {
             Change.of(
                 update.key(),
                 update.newRecord(),
-                change.value(),
+                update.value(),
                 PrevKvResolver.load(view, update.key(), change.previous())));
       }
       changeSets.add(new ChangeSet(changes.getFirst().keyValue().modRevision(), changes));

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.LatestRecordLookup.LatestRecord;
 import io.kvorum.mvcc.rocks.BlockCountTracker;
@@ -51,28 +52,37 @@ final class KeyWriter {
   /// A put or delete that has been applied.
   ///
   /// @param oldRecord the record that `newRecord` links to (mvcc-K1)
+  /// @param value empty for a delete. A large one is the store's copy, which retains nothing else
   @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
-  record Update(byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord) {}
+  record Update(
+      byte[] key, StoredRecord newRecord, @Nullable StoredRecord oldRecord, ByteString value) {}
 
   /// Puts a key at the given revision.
   Update put(byte[] key, ByteString value, long lease, Revision revision) {
     LatestRecord previous = latestRecords.get(key);
     StoredRecord predecessor = predecessor(key, previous.record());
+    StoredValue stored = store(value);
     StoredRecord newRecord =
         RecordEncoder.forRevision(revision.main(), revision.sub(), counters.retention.revision())
             .writtenBy(metadata)
-            .encodePut(predecessor, store(value), lease);
+            .encodePut(predecessor, stored.field(), lease);
 
     appendHistory(key, newRecord, predecessor);
     putLiveRecord(key, newRecord, previous);
-    return new Update(key, newRecord, predecessor);
+    return new Update(key, newRecord, predecessor, stored.bytes());
   }
 
-  /// Writes a large value to the value table, and returns what the record holds in its place.
-  private ValueField store(ByteString value) {
-    return value.size() < ValueTable.MIN_VALUE_BYTES
-        ? ValueField.inline(value)
-        : ValueField.of(ValueTable.put(rows, ++counters.lastValueId, value));
+  /// @param field what the record holds
+  private record StoredValue(ValueField field, ByteString bytes) {}
+
+  /// Writes a value to the value table if it is large.
+  private StoredValue store(ByteString value) {
+    if (value.size() < ValueTable.MIN_VALUE_BYTES) {
+      return new StoredValue(ValueField.inline(value), value);
+    }
+    byte[] copy = value.toByteArray();
+    ValueRef ref = ValueTable.put(rows, ++counters.lastValueId, copy);
+    return new StoredValue(ValueField.of(ref), UnsafeByteOperations.unsafeWrap(copy));
   }
 
   /// Lets a compaction past `revision` delete the value of a record that is no longer live.
@@ -122,7 +132,7 @@ final class KeyWriter {
     counters.lastDeleteRevision = revision.main();
     onKeyRemoved(key, liveRecord, revision.main());
     updateLatest(key, tombstone, oldHash);
-    return new Update(key, tombstone, liveRecord);
+    return new Update(key, tombstone, liveRecord, ByteString.EMPTY);
   }
 
   /// Updates the value, counters and lease attachment after a key is removed from the `latest`
@@ -179,7 +189,7 @@ final class KeyWriter {
             kv.version());
     StoredRecord newRecord =
         RecordEncoder.forRevision(modRevision, subRevision, counters.compactedRevision)
-            .encodeRestoredPut(generation, store(kv.value()), kv.lease());
+            .encodeRestoredPut(generation, store(kv.value()).field(), kv.lease());
     if (modRevision == counters.compactedRevision) {
       appendHistory(key, newRecord, null);
     }

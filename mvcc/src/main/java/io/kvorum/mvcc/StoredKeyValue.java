@@ -19,6 +19,8 @@ public record StoredKeyValue(
     long modRevision,
     long version,
     long lease) {
+  /// The store gives each value of at least this size an array of its own.
+  public static final int LARGE_VALUE_BYTES = ValueTable.MIN_VALUE_BYTES;
 
   /// Returns the key-value of a live record, loading a large value from `view`.
   public static StoredKeyValue load(StateView view, byte[] key, StoredRecord record) {

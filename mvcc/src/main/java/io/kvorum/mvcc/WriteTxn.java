@@ -84,7 +84,7 @@ public final class WriteTxn {
   /// Puts a key and attaches it to `lease`, where 0 means no lease.
   public void put(ByteString key, ByteString value, long lease) {
     checkOpen();
-    recordChange(keyWriter.put(key.toByteArray(), value, lease, nextRevision()), value);
+    recordChange(keyWriter.put(key.toByteArray(), value, lease, nextRevision()));
   }
 
   /// Deletes the live keys in a range, in ascending order, and returns their number.
@@ -122,16 +122,16 @@ public final class WriteTxn {
   }
 
   private void delete(LiveKey key) {
-    recordChange(keyWriter.delete(key.key(), key.record(), nextRevision()), ByteString.EMPTY);
+    recordChange(keyWriter.delete(key.key(), key.record(), nextRevision()));
   }
 
   private Revision nextRevision() {
     return new Revision(revision, changeCount);
   }
 
-  private void recordChange(KeyWriter.Update update, ByteString value) {
+  private void recordChange(KeyWriter.Update update) {
     changeCount++;
-    batch.onChange(update, value);
+    batch.onChange(update);
   }
 
   /// Ends the transaction and returns the current revision, which has advanced if anything was

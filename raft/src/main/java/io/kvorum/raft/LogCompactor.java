@@ -19,7 +19,7 @@ final class LogCompactor {
   /// later call.
   void onStateDurable(long index) {
     LogView log = state.log();
-    long target = Math.min(index, log.lastEvictedIndex());
+    long target = Math.min(index, log.lastCompactableIndex());
     if (metadataSequence.isEmpty()
         && target > log.base().index()
         && target >= state.configurationIndex()) {

@@ -11,9 +11,17 @@ import java.util.List;
 ///
 /// Appending here does not make an entry durable; [WriteTracker] tracks what has been persisted.
 final class LogView {
+  /// Only this fraction of the retained bytes stays in memory. Followers rarely need the rest, and
+  /// the garbage collector would have to promote every payload.
+  private static final int MEMORY_DIVISOR = 8;
+
   private LogTerms terms;
   private EntryWindow window;
   private final Deque<Long> unappliedConfigurations = new ArrayDeque<>();
+
+  // The payload sizes of the entries before the window that are retained only on disk.
+  private final Deque<Integer> evictedSizes = new ArrayDeque<>();
+  private long evictedBytes;
 
   /// Creates a log that starts after `base`, the ID of the last compacted entry. Payloads are held
   /// in memory starting at `windowIndex`.
@@ -81,6 +89,8 @@ final class LogView {
     terms = new LogTerms(newBase, List.of());
     window = new EntryWindow(newBase.index() + 1);
     unappliedConfigurations.clear();
+    evictedSizes.clear();
+    evictedBytes = 0;
   }
 
   /// Whether the payload of `index` is in memory.
@@ -155,12 +165,24 @@ final class LogView {
     while (window.size() > 0
         && window.firstIndex() <= index
         && (index - window.firstIndex() + 1 > retention.entries()
-            || window.payloadBytes() > retention.bytes())) {
+            || window.payloadBytes() > retention.bytes() / MEMORY_DIVISOR)) {
+      evictedSizes.addLast(window.get(window.firstIndex()).payloadBytes());
+      evictedBytes += evictedSizes.getLast();
       window.evictFirst();
+    }
+    while (!evictedSizes.isEmpty()
+        && (index - lastCompactableIndex() > retention.entries()
+            || evictedBytes + window.payloadBytes() > retention.bytes())) {
+      evictedBytes -= evictedSizes.removeFirst();
     }
   }
 
-  /// The last index whose payload has been evicted. The log can be compacted up to this index.
+  /// The last index that is not retained for slow followers.
+  long lastCompactableIndex() {
+    return lastEvictedIndex() - evictedSizes.size();
+  }
+
+  /// The last index whose payload has been evicted.
   long lastEvictedIndex() {
     return window.firstIndex() - 1;
   }

@@ -88,8 +88,8 @@ public record RaftOptions(
     }
   }
 
-  /// How many applied entries are retained, in memory and on disk, so that a slow follower can
-  /// catch up without a snapshot (raft-S10). Both limits apply.
+  /// How many applied entries are retained, so that a slow follower can catch up without a snapshot
+  /// (raft-S10). Both limits apply.
   public record Retention(int entries, long bytes) {
     public Retention {
       Invariant.check(entries >= 0 && bytes >= 0, "retention limits must not be negative");

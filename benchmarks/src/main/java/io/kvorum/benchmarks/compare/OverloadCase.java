@@ -14,12 +14,13 @@ import java.util.Locale;
 import java.util.Map;
 
 /// Offers a cluster twice the rate that it can sustain, and then half of it. Measures how many
-/// requests succeed during the overload, and the latency ten seconds after it.
+/// requests succeed during the overload, how late their events are, and the latency ten seconds
+/// after it.
 final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
   private static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
 
-  private static final double FIRST_RATE = 1_000;
+  private static final double FIRST_RATE = 800;
   private static final double RATE_STEP = 1.2;
   private static final Duration STEP_TIME = Duration.ofSeconds(6);
   private static final double MAX_P99_MILLIS = 500;
@@ -75,6 +76,8 @@ final class OverloadCase implements BenchmarkCase {
           100 * during.successes() / sustainableCount,
           BenchmarkMetric.OFFERED,
           100 * (during.successes() + during.failures()) / sustainableCount,
+          BenchmarkMetric.WATCH_P99,
+          Stats.millis(during.watchLag(), 99),
           BenchmarkMetric.P50_BEFORE,
           Stats.millis(before.writes(), 50),
           BenchmarkMetric.P50_AFTER,

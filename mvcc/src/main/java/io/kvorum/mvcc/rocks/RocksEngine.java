@@ -21,6 +21,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.Holder;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -446,12 +447,27 @@ final class RocksEngine implements StorageEngine {
 
     @Override
     public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key, ReadLimit.Tier tier) {
+      if (columnFamily == ColumnFamily.VALUE && tier == ReadLimit.Tier.MEMORY) {
+        return getUnflushedValue(key);
+      }
       try {
         return db.get(handle(columnFamily), optionsFor(columnFamily, tier), key);
       } catch (RocksDBException e) {
         ReadLimit.throwIfExceeded(e);
         throw reportFailure("read", e);
       }
+    }
+
+    /// Most large values are in blob files. A `get` would report that with an exception, which
+    /// costs more than reading the value.
+    private byte[] getUnflushedValue(byte[] key) {
+      Holder<byte[]> value = new Holder<>();
+      if (!db.keyMayExist(handle(ColumnFamily.VALUE), readOptions, key, value)
+          || value.getValue() == null
+          || value.getValue().length == 0) {
+        throw new ReadLimit.ExceededException(); // the retry also reports any error
+      }
+      return value.getValue();
     }
 
     /// RocksJava reports a key that cannot be read as missing, so such a key is read again by

@@ -30,9 +30,9 @@ public final class ValueTable {
 
   private ValueTable() {}
 
-  /// Stores a value under an unused ID and returns the reference to it.
-  public static ValueRef put(StateBatch rows, long id, ByteString value) {
-    byte[] bytes = value.toByteArray();
+  /// Stores a value under an unused ID and returns the reference to it. The array must not be
+  /// modified afterward.
+  public static ValueRef put(StateBatch rows, long id, byte[] bytes) {
     rows.put(ColumnFamily.VALUE, valueKey(id), bytes);
     return ValueRef.of(id, bytes);
   }

@@ -3,7 +3,10 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.mvcc.watch.WatcherGroup.State;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -25,10 +28,12 @@ final class CatchUpScheduler {
   private final Runnable wakeup;
   private final PendingEventLimiter pendingLimiter;
   private final LargeRevisionHandler largeRevisionHandler;
+  private final LongSupplier syncedRevision;
   private final LongSupplier nanoClock;
   private final CatchUpQueue queue = new CatchUpQueue();
   private final List<WatcherGroup> waitingGroups = new ArrayList<>();
   private final Set<Long> inFlightReads = new HashSet<>();
+  private final SequencedMap<WatcherGroup, Long> behindSince = new LinkedHashMap<>();
   private List<RevisionBlock> cachedSlice = List.of();
 
   /// @param wakeup schedules another run on the event loop
@@ -38,7 +43,9 @@ final class CatchUpScheduler {
       WatchLimits limits,
       Executor loop,
       Runnable wakeup,
+      LongSupplier syncedRevision,
       LongSupplier nanoClock) {
+    this.syncedRevision = syncedRevision;
     this.nanoClock = nanoClock;
     this.feed = feed;
     this.history = history;
@@ -59,6 +66,7 @@ final class CatchUpScheduler {
   void schedule(WatcherGroup group) {
     if (group.state() == State.IDLE) {
       group.state(State.QUEUED);
+      behindSince.putIfAbsent(group, syncedRevision.getAsLong());
       queue.add(group, nanoClock.getAsLong());
       wakeup.run();
     }
@@ -66,6 +74,7 @@ final class CatchUpScheduler {
 
   /// Tracks a group whose pending events are blocked by backpressure.
   void trackPending(WatcherGroup group) {
+    behindSince.putIfAbsent(group, syncedRevision.getAsLong());
     pendingLimiter.track(group);
   }
 
@@ -74,6 +83,7 @@ final class CatchUpScheduler {
     group.dropPending();
     pendingLimiter.release(group);
     group.state(State.REMOVED);
+    behindSince.remove(group);
   }
 
   /// Runs up to `maxSteps` catch-up steps, or until it is the turn of a tenant that has had its
@@ -108,6 +118,7 @@ final class CatchUpScheduler {
       group.skipTo(end);
     }
     if (group.position() >= end) {
+      behindSince.remove(group);
       groups.onCaughtUp(group);
     } else if (group.stream().isReady()) {
       advance(group, end);
@@ -222,5 +233,12 @@ final class CatchUpScheduler {
   /// See [CatchUpQueue#waitNanos].
   long waitNanos(long nowNanos) {
     return queue.waitNanos(nowNanos);
+  }
+
+  /// Returns the earliest revision at which one of the groups fell behind, or was created.
+  OptionalLong neededRevision() {
+    return behindSince.isEmpty()
+        ? OptionalLong.empty()
+        : OptionalLong.of(behindSince.firstEntry().getValue());
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.mvcc.watch;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.StoredKeyValue;
 import java.io.IOException;
@@ -20,10 +21,11 @@ import java.util.Optional;
 ///
 /// For a DELETE, the key-value contains only the key and mod revision.
 public record EncodedEvent(ByteString key, Change.Kind kind, ByteString body, ByteString previous) {
-  private static final int TYPE_FIELD = 1;
   private static final int KV_FIELD = 2;
   private static final int PREV_KV_FIELD = 3;
-  private static final int DELETE_TYPE = 1;
+
+  /// Field 1, with the value 1.
+  private static final ByteString DELETE_TYPE = ByteString.fromHex("0801");
 
   /// `WatchResponse.events` is field 11.
   private static final int ELEMENT_TAG_BYTES = 1;
@@ -64,29 +66,15 @@ public record EncodedEvent(ByteString key, Change.Kind kind, ByteString body, By
   }
 
   private static ByteString body(Change change) {
-    StoredKeyValue kv = change.keyValue();
-    int kvSize = kvSize(kv);
+    ByteString kv = encode(KV_FIELD, change.keyValue());
     return switch (change.kind()) {
-      case PUT -> encode(messageSize(KV_FIELD, kvSize), out -> write(out, KV_FIELD, kv));
-      case DELETE -> {
-        int typeSize = CodedOutputStream.computeEnumSize(TYPE_FIELD, DELETE_TYPE);
-        yield encode(
-            typeSize + messageSize(KV_FIELD, kvSize),
-            out -> {
-              out.writeEnum(TYPE_FIELD, DELETE_TYPE);
-              write(out, KV_FIELD, kv);
-            });
-      }
+      case PUT -> kv;
+      case DELETE -> DELETE_TYPE.concat(kv);
     };
   }
 
   private static ByteString previous(Optional<StoredKeyValue> previous) {
-    return previous
-        .map(
-            kv ->
-                encode(
-                    messageSize(PREV_KV_FIELD, kvSize(kv)), out -> write(out, PREV_KV_FIELD, kv)))
-        .orElse(ByteString.EMPTY);
+    return previous.map(kv -> encode(PREV_KV_FIELD, kv)).orElse(ByteString.EMPTY);
   }
 
   private static int messageSize(int field, int size) {
@@ -104,16 +92,37 @@ public record EncodedEvent(ByteString key, Change.Kind kind, ByteString body, By
         + sizeOf(LEASE_FIELD, kv.lease());
   }
 
-  private static void write(CodedOutputStream out, int field, StoredKeyValue kv)
-      throws IOException {
-    out.writeTag(field, 2);
-    out.writeUInt32NoTag(kvSize(kv));
-    writeField(out, KEY_FIELD, kv.key());
-    writeField(out, CREATE_REVISION_FIELD, kv.createRevision());
-    writeField(out, MOD_REVISION_FIELD, kv.modRevision());
-    writeField(out, VERSION_FIELD, kv.version());
-    writeField(out, VALUE_FIELD, kv.value());
-    writeField(out, LEASE_FIELD, kv.lease());
+  /// Shares a large value. A small one is copied, because it can be part of a whole log entry.
+  private static ByteString encode(int field, StoredKeyValue kv) {
+    int sharedBytes = kv.value().size() < StoredKeyValue.LARGE_VALUE_BYTES ? 0 : kv.value().size();
+    byte[] bytes = new byte[messageSize(field, kvSize(kv)) - sharedBytes];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    try {
+      out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(kvSize(kv));
+      writeField(out, KEY_FIELD, kv.key());
+      writeField(out, CREATE_REVISION_FIELD, kv.createRevision());
+      writeField(out, MOD_REVISION_FIELD, kv.modRevision());
+      writeField(out, VERSION_FIELD, kv.version());
+      if (sharedBytes == 0) {
+        writeField(out, VALUE_FIELD, kv.value());
+      } else {
+        out.writeTag(VALUE_FIELD, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        out.writeUInt32NoTag(sharedBytes);
+      }
+      writeField(out, LEASE_FIELD, kv.lease());
+    } catch (IOException e) {
+      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
+    }
+    out.checkNoSpaceLeft();
+    ByteString encoded = UnsafeByteOperations.unsafeWrap(bytes);
+    int valueOffset = bytes.length - sizeOf(LEASE_FIELD, kv.lease());
+    return sharedBytes == 0
+        ? encoded
+        : encoded
+            .substring(0, valueOffset)
+            .concat(kv.value())
+            .concat(encoded.substring(valueOffset));
   }
 
   private static int sizeOf(int field, long value) {
@@ -135,22 +144,5 @@ public record EncodedEvent(ByteString key, Change.Kind kind, ByteString body, By
     if (!value.isEmpty()) {
       out.writeBytes(field, value);
     }
-  }
-
-  private static ByteString encode(int size, Encoder encoder) {
-    byte[] bytes = new byte[size];
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    try {
-      encoder.writeTo(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
-    }
-    out.checkNoSpaceLeft();
-    return UnsafeByteOperations.unsafeWrap(bytes);
-  }
-
-  @FunctionalInterface
-  private interface Encoder {
-    void writeTo(CodedOutputStream out) throws IOException;
   }
 }

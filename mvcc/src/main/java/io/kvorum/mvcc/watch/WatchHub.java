@@ -56,11 +56,14 @@ public final class WatchHub implements AutoCloseable {
     Subscribers subscribers = hasStreams() ? Subscribers.PRESENT : Subscribers.NONE;
     feed.publish(
         changes, new WatchFeed.PublishedState(currentRevision, compactedRevision), subscribers);
+    long neededRevision = currentRevision;
     for (WatchLoop loop : loops) {
       if (loop.hasStreams()) {
         loop.wakeup();
+        neededRevision = Math.min(neededRevision, loop.neededRevision());
       }
     }
+    feed.ring().releaseBelow(neededRevision);
   }
 
   /// Returns whether any watch stream is open. If not, [#publish] does not need the changes.

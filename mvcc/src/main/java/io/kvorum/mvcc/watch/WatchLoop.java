@@ -36,6 +36,7 @@ final class WatchLoop {
   // May be accessed from any thread.
   private final AtomicLong scheduledNanos = new AtomicLong(NOT_SCHEDULED);
   private final AtomicInteger openStreams = new AtomicInteger();
+  private volatile long neededRevision;
   private volatile long carriedOverNanos; // the age of the work that the last run left undone
 
   WatchLoop(
@@ -52,7 +53,8 @@ final class WatchLoop {
     this.limits = limits;
     this.syncedWatchers = new SyncedWatchers(feed.latest().currentRevision() + 1);
     this.catchUpScheduler =
-        new CatchUpScheduler(feed, history, limits, this::dispatch, this::wakeup, nanoClock);
+        new CatchUpScheduler(
+            feed, history, limits, this::dispatch, this::wakeup, this::syncedRevision, nanoClock);
   }
 
   Executor executor() {
@@ -138,6 +140,7 @@ final class WatchLoop {
           long published = latest().currentRevision();
           notifySyncedWatchers();
           catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
+          neededRevision = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
           long nowNanos = nanoClock.getAsLong();
           carriedOverNanos =
               syncedRevision() < published
@@ -151,6 +154,11 @@ final class WatchLoop {
   long delayNanos() {
     long sinceNanos = scheduledNanos.get();
     return sinceNanos == NOT_SCHEDULED ? 0 : carriedOverNanos + nanoClock.getAsLong() - sinceNanos;
+  }
+
+  /// Returns the first revision that the ring buffer should keep for this loop. Thread-safe.
+  long neededRevision() {
+    return neededRevision;
   }
 
   TenantShares shares() {

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// The `apply` thread is the only writer and never blocks; reads are lock-free from any thread. On
 /// a miss, readers fall back to history.
 final class WatchRing {
+  /// What is kept for watchers that are yet to be created.
+  private static final long MIN_BYTES = 1 << 20;
+
   private final AtomicReferenceArray<@Nullable RevisionBlock> slots;
   private final long maxBytes;
   private final long maxBlockBytes;
@@ -47,6 +50,16 @@ final class WatchRing {
     }
     next++;
     slots.setRelease(slotIndex(block.revision()), block);
+    bytes = totalBytes;
+  }
+
+  /// Evicts most of the blocks below `revision`, so that they die young. Otherwise the garbage
+  /// collector would copy every event to the old generation.
+  void releaseBelow(long revision) {
+    long totalBytes = bytes;
+    while (first < revision && totalBytes > MIN_BYTES) {
+      totalBytes -= evictFirst();
+    }
     bytes = totalBytes;
   }
 

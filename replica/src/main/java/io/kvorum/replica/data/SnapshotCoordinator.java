@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 public final class SnapshotCoordinator implements AutoCloseable {
   /// The default number of applied entries that Raft retains for slow followers, subject to a byte
   /// limit. If more are configured, the log retains them on disk regardless of their size.
-  private static final long IN_MEMORY_ENTRIES = RaftOptions.defaults().retention().entries();
+  private static final long DEFAULT_ENTRIES = RaftOptions.defaults().retention().entries();
 
   private final StoreSnapshots snapshots;
   private final RaftNode raft;
@@ -77,7 +77,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
   public void onStateDurable(long index) {
     long discardIndex =
         Math.min(retention.onFlush(index, raft.followers()), outgoing.pinnedIndex());
-    if (catchUpEntries > IN_MEMORY_ENTRIES) {
+    if (catchUpEntries > DEFAULT_ENTRIES) {
       discardIndex = Math.min(discardIndex, Math.max(0, store.appliedIndex() - catchUpEntries));
     }
     raft.reportStateDurable(discardIndex);

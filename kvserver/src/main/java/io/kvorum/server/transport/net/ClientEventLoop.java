@@ -16,8 +16,12 @@ import org.jspecify.annotations.Nullable;
 /// Netty runs tasks until the queue is empty, and a write backlog produces new tasks as fast as
 /// they run. This loop instead polls for I/O after every millisecond of task time. Keep-alives and
 /// write results also get separate queues, which are served round-robin with Netty's.
+///
+/// While tasks pile up, they get twice the time that I/O has taken, so that responses and watch
+/// events go out before more requests come in.
 final class ClientEventLoop extends SingleThreadIoEventLoop {
-  private static final long TASK_QUANTUM_NANOS = 1_000_000;
+  private static final long MIN_QUANTUM_NANOS = 1_000_000;
+  private static final long MAX_QUANTUM_NANOS = 20_000_000;
   private static final int QUEUE_COUNT = 3;
 
   final TaskQueue livenessQueue = new TaskQueue();
@@ -25,6 +29,8 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
 
   private final Promise<Boolean> termination;
   private long quantumEndNanos;
+  private long tasksEndNanos;
+  private boolean hasLeftTasks;
   private int queueIndex;
 
   ClientEventLoop(IoEventLoopGroup group, Executor executor, IoHandlerFactory ioHandlerFactory) {
@@ -76,8 +82,13 @@ final class ClientEventLoop extends SingleThreadIoEventLoop {
 
   @Override
   protected boolean runAllTasks(long timeoutNanos) {
-    quantumEndNanos = System.nanoTime() + TASK_QUANTUM_NANOS;
-    return super.runAllTasks(timeoutNanos);
+    long nowNanos = System.nanoTime();
+    long ioNanos = hasLeftTasks ? nowNanos - tasksEndNanos : 0;
+    quantumEndNanos = nowNanos + Math.clamp(2 * ioNanos, MIN_QUANTUM_NANOS, MAX_QUANTUM_NANOS);
+    boolean hasRun = super.runAllTasks(timeoutNanos);
+    tasksEndNanos = System.nanoTime();
+    hasLeftTasks = hasTasks();
+    return hasRun;
   }
 
   @Override

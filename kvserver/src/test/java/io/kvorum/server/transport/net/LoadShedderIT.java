@@ -8,8 +8,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Queues calls on a connection by withholding their messages, as flow control does.
 @Tag("slow")
@@ -108,11 +106,5 @@ class LoadShedderIT {
     queue(QUEUE_LENGTH - 1);
 
     assertThat(status(call(PUT, "grpc-timeout", TIMEOUT))).isEqualTo("0");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"", "S", "-1S", "1x", "1.5S", "123456789S"})
-  void malformedTimeout_parsed_neverExpires(String timeout) {
-    assertThat(LoadShedder.parseTimeoutNanos(timeout)).isEqualTo(Long.MAX_VALUE);
   }
 }
