@@ -39,6 +39,12 @@ class ClusterSimulationIT {
     assertThat(lastTrace("--archive", "--seeds", "5")).isNotEmpty();
   }
 
+  @Test
+  @Tag("full")
+  void overloadSeeds_run_keepWatchersCurrent() throws Exception {
+    assertThat(lastTrace("--overload", "--seeds", "6")).isNotEmpty();
+  }
+
   private String lastTrace(String... arguments) throws IOException, InterruptedException {
     Path log = directory.resolve("log");
     Process runner =

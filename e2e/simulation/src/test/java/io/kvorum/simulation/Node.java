@@ -14,6 +14,7 @@ import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.server.KvorumServer;
+import io.kvorum.server.ServerHooks;
 import io.kvorum.server.member.StartupException;
 import io.kvorum.server.member.lifecycle.FailureKind;
 import io.kvorum.simulation.check.AppliedHistory;
@@ -48,6 +49,7 @@ final class Node {
   private final Supplier<Consumer<MemoryRows>> observers;
   private Optional<SimulatedProcess> process = Optional.empty();
   private Optional<KvorumServer> server = Optional.empty();
+  private ServerHooks hooks;
   private int holds;
   private boolean mayRefuse;
   private ArchiveProvider archives = ArchiveProvider.BUILT_IN;
@@ -56,6 +58,7 @@ final class Node {
   Node(SimulatedHost host, TinyLimits limits, Supplier<Consumer<MemoryRows>> observers) {
     this.host = host;
     this.limits = limits;
+    this.hooks = limits;
     this.observers = observers;
     this.settings = limits.settings();
     settings.put("name", host.name());
@@ -90,6 +93,10 @@ final class Node {
 
   void setArchives(ArchiveProvider provider) {
     archives = provider;
+  }
+
+  void setHooks(ServerHooks replacement) {
+    hooks = replacement;
   }
 
   int leaderPriority() {
@@ -128,7 +135,7 @@ final class Node {
                       new ArchiveFeature(archives),
                       new AdminFeature()))
               .setAll(settings)
-              .hooks(limits)
+              .hooks(hooks)
               .onFailure(cause -> exit(self, cause))
               .onRemoval(self::kill)
               .start();

@@ -26,7 +26,7 @@ final class SeedRunner {
   private static final int MAX_LOAD = 100;
 
   private static final List<String> SCENARIOS =
-      List.of("--standby", "--promotion", "--in-place", "--archive");
+      List.of("--standby", "--promotion", "--in-place", "--archive", "--overload");
   private static final List<String> OPTIONS =
       List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
@@ -149,6 +149,7 @@ final class SeedRunner {
     Outcome outcome =
         switch (scenario) {
           case "--standby" -> StandbySimulation.run(seed, timeline);
+          case "--overload" -> OverloadSimulation.run(seed, timeline);
           case "--promotion" ->
               SimulatedPlatform.run(
                   seed, timeline, it -> new MigrationRun(it, MigrationRun.Method.PROMOTION)::run);

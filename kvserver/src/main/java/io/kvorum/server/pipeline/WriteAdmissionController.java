@@ -24,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -59,7 +58,12 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// A value compare reads and decompresses a stored value of unknown size.
   private static final long VALUE_COMPARE_COST = CAPACITY / 128;
 
-  private static final long MAX_DELAY_NANOS = Duration.ofMillis(100).toNanos();
+  /// From this delay on, writes are limited to one [#CAPACITY] per tick. Each further step halves
+  /// that, down to a floor of about 80 small writes per second.
+  private static final long MAX_DELAY_NANOS = Duration.ofMillis(50).toNanos();
+
+  private static final long DELAY_STEP_NANOS = Duration.ofMillis(25).toNanos();
+  private static final int MAX_HALVINGS = 6;
 
   private final WriteExecutor.Submitter delegate;
   private final Predicate<List<RangeQuery>> smallRangeCheck;
@@ -77,10 +81,10 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
       LongSupplier nanoClock) {
     this.delegate = delegate;
     this.smallRangeCheck = smallRangeCheck;
-    BooleanSupplier isBehind = () -> delayNanos.getAsLong() > MAX_DELAY_NANOS;
+    LongSupplier rate = () -> costPerTick(delayNanos.getAsLong());
     this.livenessLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
-    this.smallWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock, isBehind);
-    this.bulkWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock, isBehind);
+    this.smallWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock, rate);
+    this.bulkWriteLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock, rate);
   }
 
   @Override
@@ -102,6 +106,12 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         CallAccount.current(),
         cost,
         new PendingWrite(limiter, cost, principal, command, loop, callback));
+  }
+
+  private static long costPerTick(long delayNanos) {
+    return delayNanos < MAX_DELAY_NANOS
+        ? Long.MAX_VALUE
+        : CAPACITY >> Math.min(MAX_HALVINGS, (delayNanos - MAX_DELAY_NANOS) / DELAY_STEP_NANOS);
   }
 
   void tick() {

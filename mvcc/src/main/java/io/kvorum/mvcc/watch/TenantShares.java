@@ -10,6 +10,7 @@ final class TenantShares {
 
   private final long shareBytes;
   private final Map<Object, Long> sentBytes = new HashMap<>();
+  private long totalBytes;
 
   TenantShares(long shareBytes) {
     this.shareBytes = shareBytes;
@@ -17,10 +18,16 @@ final class TenantShares {
 
   void charge(Object tenant, long eventBytes) {
     sentBytes.merge(tenant, RESPONSE_COST_BYTES + eventBytes, Long::sum);
+    totalBytes += eventBytes;
   }
 
   boolean isExhausted(Object tenant) {
     return sentBytes.getOrDefault(tenant, 0L) >= shareBytes;
+  }
+
+  /// Returns the size of all events ever sent.
+  long totalBytes() {
+    return totalBytes;
   }
 
   void reset() {

@@ -32,12 +32,13 @@ final class WatchLoop {
   private final OwnerThread owner = new OwnerThread("WatchLoop");
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private boolean draining;
+  private long carriedOverNanos; // the age of the work that the last run left undone
 
   // May be accessed from any thread.
   private final AtomicLong scheduledNanos = new AtomicLong(NOT_SCHEDULED);
   private final AtomicInteger openStreams = new AtomicInteger();
   private volatile long neededRevision;
-  private volatile long carriedOverNanos; // the age of the work that the last run left undone
+  private final DispatchDelay delay = new DispatchDelay();
 
   WatchLoop(
       Executor executor,
@@ -137,6 +138,7 @@ final class WatchLoop {
     long sinceNanos = scheduledNanos.getAndSet(NOT_SCHEDULED) - carriedOverNanos;
     execute(
         () -> {
+          long sentBytes = shares.totalBytes();
           long published = latest().currentRevision();
           notifySyncedWatchers();
           catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
@@ -146,14 +148,16 @@ final class WatchLoop {
               syncedRevision() < published
                   ? nowNanos - sinceNanos
                   : catchUpScheduler.waitNanos(nowNanos);
+          if (shares.totalBytes() > sentBytes) {
+            // This runs after the tasks in which the transport flushes.
+            executor.execute(() -> delay.record(sinceNanos, nanoClock.getAsLong()));
+          }
         });
   }
 
-  /// Returns about how long new revisions, or a tenant's next turn, have been waiting for this
-  /// loop.
+  /// See [DispatchDelay].
   long delayNanos() {
-    long sinceNanos = scheduledNanos.get();
-    return sinceNanos == NOT_SCHEDULED ? 0 : carriedOverNanos + nanoClock.getAsLong() - sinceNanos;
+    return delay.nanos(nanoClock.getAsLong());
   }
 
   /// Returns the first revision that the ring buffer should keep for this loop. Thread-safe.

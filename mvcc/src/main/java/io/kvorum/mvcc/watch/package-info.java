@@ -5,17 +5,17 @@
 /// (`WatchLoop`). It serves *synced* streams, which are fully caught up, from the ring buffer, with
 /// a single index lookup per event (`SyncedWatchers`).
 ///
-/// A stream under backpressure stops advancing, and its watchers become *unsynced*. They catch up
-/// from the ring buffer or from history slices loaded by worker threads (`CatchUpScheduler`,
-/// `AsyncHistoryReader`). A slow watcher therefore costs little more than its position, never
-/// blocks a writer and never misses an event. Revisions too large to buffer are streamed from
-/// history (`LargeRevisionHandler`).
+/// A stream under backpressure, or whose tenant has had its share, stops advancing, and its
+/// watchers become *unsynced*. They catch up from the ring buffer or from history slices loaded by
+/// worker threads (`CatchUpScheduler`, `AsyncHistoryReader`). A slow watcher therefore costs little
+/// more than its position, never blocks a writer and never misses an event. Revisions too large to
+/// buffer are streamed from history (`LargeRevisionHandler`).
 ///
 /// The `apply` thread writes to the ring buffer, all stream state is confined to the stream's event
 /// loop, and history readers own no state. Only `WatchHub`, `AsyncHistoryReader`,
 /// `ChunkedEventReader` and the `WatchLoop` wakeup involve multiple threads; the rest is
-/// single-threaded and free of clocks, randomness and I/O. The package depends only on
-/// [io.kvorum.mvcc]. Start with [io.kvorum.mvcc.watch.WatchHub].
+/// single-threaded and free of randomness and I/O. The package depends only on [io.kvorum.mvcc].
+/// Start with [io.kvorum.mvcc.watch.WatchHub].
 @NullMarked
 package io.kvorum.mvcc.watch;
 

@@ -44,4 +44,14 @@ class EncodedEventTest {
     assertThat(hex(event.body())).isEqualTo("0801" + "1205" + "0a016b" + "1805");
     assertThat(event.previous()).isEqualTo(ByteString.EMPTY);
   }
+
+  @Test
+  void largeValue_encoded_precedesTheLease() {
+    var keyValue = new StoredKeyValue(KEY, ByteString.copyFromUtf8("v".repeat(2048)), 3, 3, 1, 7);
+
+    EncodedEvent event = EncodedEvent.of(new Change(Change.Kind.PUT, keyValue, Optional.empty()));
+
+    assertThat(hex(event.body()))
+        .isEqualTo("128e10" + "0a016b100318032001" + "2a8010" + "76".repeat(2048) + "3007");
+  }
 }

@@ -16,6 +16,7 @@ final class RecordingSink implements WatchSink {
   private final ArrayDeque<WatchMessage> deferred = new ArrayDeque<>();
   private Consumer<WatchMessage> observer = _ -> {};
   private Runnable onReadyCallback = () -> {};
+  private String tenant = "";
   private int capacity;
   private int maxChunkEvents;
   private WatchMessage.@Nullable ChunkedEvents sending; // null when idle
@@ -23,6 +24,15 @@ final class RecordingSink implements WatchSink {
 
   RecordingSink(int capacity) {
     this.capacity = capacity;
+  }
+
+  void setTenant(String name) {
+    tenant = name;
+  }
+
+  @Override
+  public Owner owner() {
+    return new Owner(tenant, 1);
   }
 
   void observe(Consumer<WatchMessage> next) {

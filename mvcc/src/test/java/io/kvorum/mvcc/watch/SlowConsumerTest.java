@@ -323,4 +323,46 @@ class SlowConsumerTest {
     member.settle();
     assertThat(sinks).allSatisfy(sink -> assertThat(count(events(sink))).isEqualTo(1));
   }
+
+  @Test
+  void tenantWithManyStreams_keyChanges_anotherTenantDoesNotWaitForThem() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    List<String> recipients = new ArrayList<>();
+    for (int i = 0; i <= 5_000; i++) {
+      String tenant = i < 5_000 ? "greedy" : "modest";
+      RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
+      sink.setTenant(tenant);
+      member.hub.open(sink, member.loop).create(fromNow("a"));
+      sink.observe(_ -> recipients.add(tenant));
+    }
+
+    member.put("a");
+    member.settle();
+
+    assertThat(recipients).hasSize(5_001);
+    assertThat(recipients.indexOf("modest")).isLessThan(600);
+    assertThat(member.hub.stats().slowWatchers()).isZero();
+  }
+
+  @Test
+  void ringBuffer_streamStalls_keepsOnlyWhatItStillNeeds() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    RecordingSink sink = new RecordingSink(1 + 10_000);
+    WatchStream stream = member.hub.open(sink, member.loop);
+    stream.create(fromNow("a"));
+    for (int i = 0; i < 20_000; i++) {
+      member.put("a");
+      member.settle();
+      if (sink.isReady()) {
+        assertThat(member.hub.ringBytes()).isLessThanOrEqualTo(1 << 20);
+      }
+    }
+
+    sink.allow(RecordingSink.UNBOUNDED);
+    stream.onReady();
+    member.settle();
+
+    assertThat(count(events(sink))).isEqualTo(20_000);
+    assertThat(member.history.readCount()).isZero();
+  }
 }

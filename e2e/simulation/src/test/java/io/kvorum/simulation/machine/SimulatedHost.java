@@ -17,6 +17,8 @@ public final class SimulatedHost {
   private final List<SimulatedProcess> processes = new ArrayList<>();
   private SimulatedDisk disk = new SimulatedDisk();
   private long wallOffsetNanos;
+  private int costlyPort;
+  private long nanosPerByte;
   private boolean hasPower = true;
 
   SimulatedHost(SimulatedNetwork network, String name, InetAddress address, double clockRate) {
@@ -73,6 +75,18 @@ public final class SimulatedHost {
   /// Sets how far the time of day is off. The monotonic clock is not affected.
   public void setWallClockError(long nanos) {
     wallOffsetNanos = nanos;
+  }
+
+  /// Makes a thread that sends from `port` take time for it. All other computing takes none.
+  public void setSendCost(int port, long nanosPerByte) {
+    this.costlyPort = port;
+    this.nanosPerByte = nanosPerByte;
+  }
+
+  void chargeSend(int port, int bytes) {
+    if (port == costlyPort) {
+      scheduler.sleep(bytes * nanosPerByte);
+    }
   }
 
   private long uptimeNanos() {

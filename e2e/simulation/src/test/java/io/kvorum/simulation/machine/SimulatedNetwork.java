@@ -23,7 +23,7 @@ public final class SimulatedNetwork {
   private final List<SimulatedListener> listeners = new ArrayList<>();
   private final List<SimulatedSocket> sockets = new ArrayList<>();
   private final long maxLatencyNanos = scheduler.logUniform(50_000, 5_000_000);
-  private final int windowBytes = (int) scheduler.logUniform(4 << 10, 1 << 20);
+  private int windowBytes = (int) scheduler.logUniform(4 << 10, 1 << 20);
   private double spikeProbability;
   private int lastPort = 30_000;
 
@@ -50,6 +50,11 @@ public final class SimulatedNetwork {
 
   public void unblockAll() {
     blocked.clear();
+  }
+
+  /// Makes the network fast enough not to be a bottleneck.
+  public void widenWindows() {
+    windowBytes = 1 << 20;
   }
 
   /// Sets how often a packet is delayed by up to two seconds.

@@ -120,6 +120,7 @@ final class SimulatedSocket extends SocketChannel implements SimulatedSelector.S
     if (bytes.capacity() > 0) {
       unreadByPeerBytes += bytes.capacity();
       send(Kind.DATA, bytes.flip());
+      process.host().chargeSend(requireNonNull(local).getPort(), bytes.capacity());
     }
     return bytes.capacity();
   }

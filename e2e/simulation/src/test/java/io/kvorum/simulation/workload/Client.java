@@ -50,7 +50,7 @@ public final class Client {
       new SingleThreadIoEventLoop(null, Threads.factory("grpc"), NioIoHandler.newFactory());
   private final Map<SimulatedHost, ManagedChannel> channels = new LinkedHashMap<>();
   private final Set<SimulatedHost> unavailable = new HashSet<>();
-  private final int windowBytes = (int) scheduler.logUniform(2 << 10, 128 << 10);
+  private int windowBytes = (int) scheduler.logUniform(2 << 10, 128 << 10);
   private final Supplier<List<SimulatedHost>> members;
   private final String user;
   private Optional<String> token = Optional.empty();
@@ -77,6 +77,12 @@ public final class Client {
   /// Makes the error of a CORRUPT alarm an ordinary failure, and returns this client.
   public Client expectingFence() {
     expectsFence = true;
+    return this;
+  }
+
+  /// Gives this client a flow-control window that is no bottleneck, and returns it.
+  Client withLargeWindow() {
+    windowBytes = 4 << 20;
     return this;
   }
 

@@ -5,7 +5,6 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +16,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Operations are started without the lock held.
 public final class FairLimiter {
-  /// While throttled, this fraction of the capacity is admitted per [#tick].
-  private static final int FLOOR_DIVISOR = 64;
 
   private final long capacity;
   private final long maxWaitNanos;
   private final LongSupplier nanoClock;
-  private final BooleanSupplier isThrottled;
+  private final LongSupplier costPerTick;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -33,7 +30,7 @@ public final class FairLimiter {
   private long inFlight;
 
   @GuardedBy("lock")
-  private long throttledCost; // admitted while throttled, since the last tick
+  private long costSinceTick;
 
   /// An operation that needs capacity. Exactly one of its methods is called, from an arbitrary
   /// thread.
@@ -53,13 +50,13 @@ public final class FairLimiter {
   /// @param maxWait an operation that has waited this long by the time it is dequeued is rejected,
   ///   as is one that has used up half of the time until its call's deadline
   public FairLimiter(long capacity, Duration maxWait, LongSupplier nanoClock) {
-    this(capacity, maxWait, nanoClock, () -> false);
+    this(capacity, maxWait, nanoClock, () -> Long.MAX_VALUE);
   }
 
-  /// @param isThrottled whether to admit only a trickle for now; requires calls of [#tick]
+  /// @param costPerTick the current limit on the cost that is admitted between two [ticks][#tick]
   public FairLimiter(
-      long capacity, Duration maxWait, LongSupplier nanoClock, BooleanSupplier isThrottled) {
-    this.isThrottled = isThrottled;
+      long capacity, Duration maxWait, LongSupplier nanoClock, LongSupplier costPerTick) {
+    this.costPerTick = costPerTick;
     this.capacity = capacity;
     this.maxWaitNanos = maxWait.toNanos();
     this.nanoClock = nanoClock;
@@ -82,22 +79,19 @@ public final class FairLimiter {
 
   @GuardedBy("lock")
   private boolean hasRoom() {
-    return inFlight < capacity
-        && (throttledCost <= capacity / FLOOR_DIVISOR || !isThrottled.getAsBoolean());
+    return inFlight < capacity && costSinceTick < costPerTick.getAsLong();
   }
 
   @GuardedBy("lock")
   private void admit(long cost) {
     inFlight += cost;
-    if (isThrottled.getAsBoolean()) {
-      throttledCost += cost;
-    }
+    costSinceTick += cost;
   }
 
   /// Admits the next operations of a throttled limiter.
   public void tick() {
     synchronized (lock) {
-      throttledCost = 0;
+      costSinceTick = 0;
     }
     release(0);
   }
