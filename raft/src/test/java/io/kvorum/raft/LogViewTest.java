@@ -13,7 +13,7 @@ class LogViewTest {
 
     for (int index = 1; index <= 100; index++) {
       log.append(
-          new Entry(new EntryId(3, index), EntryKind.COMMAND, ByteString.copyFrom(new byte[10])));
+          new Entry(new EntryId(3, index), EntryKind.NORMAL, ByteString.copyFrom(new byte[10])));
       log.onApplied(index, new RaftOptions.Retention(1_000, 160));
     }
 

@@ -1,25 +1,47 @@
 package io.kvorum.mvcc.watch;
 
+import java.time.Duration;
+import java.util.OptionalLong;
+
 /// How long the events of a [WatchLoop] take from their turn being due to being flushed.
 ///
-/// One slow run, such as after a garbage collection, does not count. A measurement stays valid for
-/// twice its length, by when a loop that is still busy has made another. Written by the event loop,
-/// and read by any thread.
+/// It rises at once, but falls slowly, so that the writes that it has held back do not return in
+/// one burst. Written by the event loop, and read by any thread.
 final class DispatchDelay {
-  private record Measurement(long delayNanos, long atNanos) {}
+  /// Bounds the time to recover. Writes have reached their floor by this delay.
+  private static final long MAX_NANOS = Duration.ofMillis(200).toNanos();
+
+  private static final int DECAY_DIVISOR = 16;
+
+  private record Peak(long delayNanos, long atNanos) {}
 
   private long previousNanos;
-  private volatile Measurement latest = new Measurement(0, 0);
+  private volatile Peak peak;
+  private volatile OptionalLong unflushedSinceNanos = OptionalLong.empty();
 
-  void record(long dueNanos, long nowNanos) {
-    latest = new Measurement(Math.min(previousNanos, nowNanos - dueNanos), nowNanos);
+  DispatchDelay(long nowNanos) {
+    this.peak = new Peak(0, nowNanos);
+  }
+
+  void onSent(long dueNanos) {
+    unflushedSinceNanos = OptionalLong.of(dueNanos);
+  }
+
+  /// One slow run, such as after a garbage collection, is not remembered.
+  void onFlushed(long dueNanos, long nowNanos) {
+    unflushedSinceNanos = OptionalLong.empty();
+    long delayNanos = Math.min(previousNanos, nowNanos - dueNanos);
     previousNanos = nowNanos - dueNanos;
+    peak = new Peak(Math.clamp(delayNanos, remembered(nowNanos), MAX_NANOS), nowNanos);
   }
 
   long nanos(long nowNanos) {
-    Measurement measurement = latest;
-    return nowNanos - measurement.atNanos() < 2 * measurement.delayNanos()
-        ? measurement.delayNanos()
-        : 0;
+    return Math.max(remembered(nowNanos), nowNanos - unflushedSinceNanos.orElse(nowNanos));
+  }
+
+  private long remembered(long nowNanos) {
+    Peak last = peak;
+    return Math.clamp(
+        last.delayNanos() - (nowNanos - last.atNanos()) / DECAY_DIVISOR, 0, MAX_NANOS);
   }
 }

@@ -38,7 +38,7 @@ final class WatchLoop {
   private final AtomicLong scheduledNanos = new AtomicLong(NOT_SCHEDULED);
   private final AtomicInteger openStreams = new AtomicInteger();
   private volatile long neededRevision;
-  private final DispatchDelay delay = new DispatchDelay();
+  private final DispatchDelay delay;
 
   WatchLoop(
       Executor executor,
@@ -47,6 +47,7 @@ final class WatchLoop {
       WatchLimits limits,
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
+    this.delay = new DispatchDelay(nanoClock.getAsLong());
     this.shares = new TenantShares(limits.runBudget().shareBytes());
     this.executor = executor;
     this.feed = feed;
@@ -149,8 +150,9 @@ final class WatchLoop {
                   ? nowNanos - sinceNanos
                   : catchUpScheduler.waitNanos(nowNanos);
           if (shares.totalBytes() > sentBytes) {
+            delay.onSent(sinceNanos);
             // This runs after the tasks in which the transport flushes.
-            executor.execute(() -> delay.record(sinceNanos, nanoClock.getAsLong()));
+            executor.execute(() -> delay.onFlushed(sinceNanos, nanoClock.getAsLong()));
           }
         });
   }
