@@ -107,6 +107,10 @@ public interface DurableMember extends AutoCloseable {
     /// that [joins][#join] a cluster uses the password to authenticate instead.
     Builder rootPassword(String password);
 
+    /// Lets the member listen beyond loopback without both [#tls] and a [#rootPassword], which
+    /// [#start] otherwise rejects. Without TLS, anyone who can reach its ports controls the store.
+    Builder allowInsecure();
+
     /// Compacts history that is older than `retention`, which must be positive. Default: one hour.
     /// To keep all history, [#set] `auto-compaction-retention` to `0`.
     Builder historyRetention(Duration retention);

@@ -140,6 +140,27 @@ class MisuseIT {
   }
 
   @Test
+  void beyondLoopbackWithoutTlsAndPassword_started_isRejected() {
+    Path pem = directory.resolve("any.pem");
+    URI plain = URI.create("http://0.0.0.0:0");
+
+    for (DurableMember.Builder exposed :
+        List.of(
+            durable().clientUrl(plain),
+            durable().peerUrl(plain),
+            durable().clientUrl(plain).rootPassword("secret"),
+            durable().peerUrl(URI.create("https://0.0.0.0:0")).tls(pem, pem, pem),
+            durable().set("listen-client-urls", HTTP + ",http://[::]:0"),
+            durable()
+                .peerUrl(HTTPS)
+                .tls(pem, pem, pem)
+                .rootPassword("secret")
+                .set("listen-client-http-urls", plain.toString()))) {
+      assertRejected(exposed::start, "allowInsecure()");
+    }
+  }
+
+  @Test
   void unclearBootstrap_started_isRejected() {
     URI url = URI.create("http://127.0.0.1:2380");
     Map<String, URI> members = Map.of("kvorum", url);

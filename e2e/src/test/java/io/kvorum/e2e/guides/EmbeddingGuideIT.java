@@ -50,11 +50,11 @@ class EmbeddingGuideIT {
         DurableMember.builder().dataDirectory(directory).initialMembers(Map.of("kvorum", peerUrl));
 
     builder
-        .clientUrl(clientUrl) // such as http://a.example.com:2379
+        .clientUrl(clientUrl) // such as https://a.example.com:2379
         .clientListenAddress(new InetSocketAddress(clientPort))
         .peerListenAddress(new InetSocketAddress(peerPort));
 
-    try (DurableMember member = builder.start();
+    try (DurableMember member = builder.allowInsecure().start();
         KvorumClient client = connect(member)) {
       assertThat(client.get("greeting")).isEmpty();
     }
@@ -65,8 +65,8 @@ class EmbeddingGuideIT {
         DurableMember.builder()
             .name("a")
             .dataDirectory(directory)
-            .clientUrl(clientUrl) // such as http://10.0.0.1:2379
-            .initialMembers(peerUrls) // by name, such as "a" to http://10.0.0.1:2380
+            .clientUrl(clientUrl) // such as http://localhost:2379
+            .initialMembers(peerUrls) // by name, such as "a" to http://localhost:2380
             .onFailure(alert)
             .start();
     return member;

@@ -9,8 +9,10 @@ import static java.util.stream.Collectors.joining;
 
 import io.kvorum.embedded.DurableMember;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.member.config.GoDuration;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -35,6 +37,7 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
   private List<URI> joinEndpoints = List.of();
   private Map<String, Path> tlsFiles = Map.of();
   private Duration historyRetention = Duration.ofHours(1);
+  private boolean allowsInsecure;
 
   /// Called reflectively, across the class loader boundary.
   public DurableMemberBuilder() {}
@@ -124,6 +127,12 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
   }
 
   @Override
+  public DurableMember.Builder allowInsecure() {
+    allowsInsecure = true;
+    return this;
+  }
+
+  @Override
   public DurableMember.Builder set(String name, String value) {
     settings.setFlag(name, value);
     return this;
@@ -150,6 +159,11 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
             dataDirectory.orElseThrow(),
             launcher.reserve(settings.clientUrl(scheme()), clientListenAddress),
             launcher.reserve(effectivePeerUrl(), peerListenAddress));
+    if (!allowsInsecure) {
+      checkSecured("listen-client-urls", spec.client().listenUrl());
+      checkSecured("listen-client-http-urls", "");
+      checkSecured("listen-peer-urls", spec.peer().listenUrl());
+    }
     MemberSupervisor member = launcher.newMember(spec, flags(), Optional.empty());
     boolean isJoining = !joinEndpoints.isEmpty() || settings.flags.containsKey("join");
     var rootPasswordHash = launcher.hashRootPassword(BCRYPT_COST).filter(hash -> !isJoining);
@@ -214,6 +228,21 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
     checkState(
         peerListenAddress.isEmpty() || peer.getPort() != 0,
         "peerListenAddress() requires a peerUrl() with a fixed port");
+  }
+
+  /// @param impliedUrls the flag's value, unless the application has set it
+  private void checkSecured(String flag, String impliedUrls) throws IOException {
+    try {
+      for (ListenUrl url : ListenUrl.parseList(settings.flags.getOrDefault(flag, impliedUrls))) {
+        checkState(
+            (url.scheme().usesTls() && !tlsFiles.isEmpty() && settings.rootPassword.isPresent())
+                || url.scheme().isUnixSocket()
+                || (!url.host().isEmpty() && InetAddress.getByName(url.host()).isLoopbackAddress()),
+            "listening on " + url + " requires tls() and rootPassword(), or else allowInsecure()");
+      }
+    } catch (ListenUrl.InvalidUrlException e) {
+      throw new IOException(e);
+    }
   }
 
   /// A member that can have peers must know them, or it would form a second cluster after losing

@@ -26,7 +26,7 @@ record MemberSpec(String name, Path dataDirectory, Listener client, Listener pee
 
   /// A URL that the member advertises, and the local address behind it.
   record Listener(URI url, String host, int port) {
-    private String listenUrl() throws UnknownHostException {
+    String listenUrl() throws UnknownHostException {
       InetAddress address = InetAddress.getByName(host);
       String literal =
           address instanceof Inet6Address
