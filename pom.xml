@@ -129,6 +129,7 @@
     <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <spring.version>6.2.19</spring.version>
     <spring-integration.version>6.5.10</spring-integration.version>
+    <jakarta-annotation.version>3.0.0</jakarta-annotation.version>
     <spring-security.version>7.2.0</spring-security.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>
@@ -966,6 +967,7 @@
                     <!-- Loaded through ServiceLoader by JUnit and SLF4J, or needed only on test class paths. -->
                     <ignored>org.junit.jupiter:junit-jupiter-engine</ignored>
                     <ignored>ch.qos.logback:logback-classic</ignored>
+                    <ignored>org.slf4j:slf4j-jdk14</ignored>
                     <!-- The native library, loaded by netty-transport-classes-epoll. -->
                     <ignored>io.netty:netty-transport-native-epoll</ignored>
                     <!-- The same for netty-handler and kvorum-embedded. -->

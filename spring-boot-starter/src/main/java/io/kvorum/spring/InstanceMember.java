@@ -3,23 +3,27 @@ package io.kvorum.spring;
 import static java.util.stream.Collectors.toMap;
 
 import io.kvorum.embedded.DurableMember;
-import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
-import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationEventPublisher;
-import org.springframework.context.event.EventListener;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.log.LogAccessor;
+import org.springframework.util.Assert;
 
 /// The member that this instance runs. The bean exists only if the instance is listed in
 /// `kvorum.embedded.members`. It is closed after the client, which can therefore still release its
 /// locks. Thread-safe.
-public final class InstanceMember {
-  private static final System.Logger log = System.getLogger(InstanceMember.class.getName());
+@Order(Ordered.HIGHEST_PRECEDENCE)
+final class InstanceMember implements ApplicationRunner {
+  private static final LogAccessor log = new LogAccessor(InstanceMember.class);
 
   private final MemberAddress address;
   private final KvorumProperties.Embedded properties;
@@ -38,13 +42,12 @@ public final class InstanceMember {
     this.properties = properties;
     this.events = events;
     DurableMember.Builder builder = newBuilder();
-    starter = new Thread(() -> run(builder), "kvorum-member-start");
+    starter = new Thread(() -> startMember(builder), "kvorum-member-start");
     starter.setDaemon(true);
   }
 
-  /// Whether the member has started, is a voter, and has not stopped since. A rollout must wait for
-  /// this before it restarts the next instance.
-  public boolean isRunning() {
+  /// Whether the member has started, is a voter, and has not stopped since.
+  boolean isRunning() {
     DurableMember started = member;
     return started != null && started.isRunning();
   }
@@ -78,6 +81,12 @@ public final class InstanceMember {
     if (tls != null) {
       builder.tls(Path.of(tls.certificate()), Path.of(tls.privateKey()), Path.of(tls.trustedCas()));
     }
+    if (properties.rootPassword() != null) {
+      builder.rootPassword(properties.rootPassword());
+    }
+    if (properties.allowInsecure()) {
+      builder.allowInsecure();
+    }
     properties.settings().forEach(builder::set);
     return builder;
   }
@@ -86,7 +95,7 @@ public final class InstanceMember {
   ///
   /// @throws IllegalStateException if it fails by then
   void start() throws InterruptedException {
-    log.log(Level.INFO, "starting the member " + address.name() + " at " + address.clientUrl());
+    log.info("starting the member " + address.name() + " at " + address.clientUrl());
     starter.start();
     try {
       starter.join(Math.max(1, properties.startupTimeout().toMillis()));
@@ -94,23 +103,40 @@ public final class InstanceMember {
       close();
       throw e;
     }
-    Throwable cause = failure;
-    if (cause != null) {
-      close();
-      throw new IllegalStateException("the embedded member failed: " + cause.getMessage(), cause);
-    }
+    checkNotFailed();
     if (member == null) {
-      log.log(Level.WARNING, address.name() + " is still starting; continuing without it");
+      log.warn(address.name() + " is still starting, so the application is not ready yet");
     }
   }
 
-  private void run(DurableMember.Builder builder) {
+  /// Waits until the member is a voter, so that a rollout does not stop the next one too early.
+  /// While its runners run, Spring Boot reports an application as live, but not as ready.
+  @Override
+  public void run(ApplicationArguments unused) throws InterruptedException {
+    starter.join();
+    checkNotFailed();
+    Assert.state(!isClosed, "the application was stopped before its member had started");
+  }
+
+  private void checkNotFailed() {
+    Throwable cause = failure;
+    if (cause != null) {
+      close();
+      String message =
+          String.valueOf(cause.getMessage())
+              .replace("tls()", "kvorum.embedded.tls")
+              .replace("rootPassword()", "kvorum.embedded.root-password")
+              .replace("allowInsecure()", "kvorum.embedded.allow-insecure");
+      throw new IllegalStateException("the embedded member failed: " + message, cause);
+    }
+  }
+
+  private void startMember(DurableMember.Builder builder) {
     try {
       member = builder.start();
-      log.log(Level.INFO, "the member " + address.name() + " is running");
+      log.info("the member " + address.name() + " is running");
     } catch (RuntimeException | Error e) {
       if (!isClosed) {
-        log.log(Level.ERROR, e.getMessage());
         fail(e);
       }
     } finally {
@@ -120,14 +146,7 @@ public final class InstanceMember {
 
   private void fail(Throwable cause) {
     failure = cause;
-    reportFailure();
-  }
-
-  /// Also runs after startup, during which Spring Boot declares the application live regardless.
-  @EventListener(ApplicationReadyEvent.class)
-  void reportFailure() {
-    Throwable cause = failure;
-    if (cause != null && !isClosed) {
+    if (!isClosed) {
       AvailabilityChangeEvent.publish(events, cause, LivenessState.BROKEN);
     }
   }

@@ -5,7 +5,9 @@ import io.kvorum.client.ClientBuilder;
 import io.kvorum.client.KvorumClient;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -23,7 +25,7 @@ import org.springframework.context.annotation.Role;
 /// The client connects in the background, so the application starts even if the cluster is down. It
 /// reports to the application's [CallListener] bean, if there is one.
 ///
-/// Depending on the properties, it also creates the [InstanceMember] and the [LeaderElection].
+/// Depending on the properties, it also creates an embedded member and the [LeaderElection].
 @AutoConfiguration
 @EnableConfigurationProperties(KvorumProperties.class)
 @Import({IntegrationConfiguration.class, MetricsConfiguration.class})
@@ -79,8 +81,16 @@ public final class KvorumAutoConfiguration {
   }
 
   @Bean
+  @ConditionalOnProperty("kvorum.election")
+  SmartInitializingSingleton kvorumTransactionGuard(
+      LeaderElection election, ApplicationContext beans) {
+    return () -> election.guardTransactions(beans);
+  }
+
+  @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static LeaderOnlyPostProcessor kvorumLeaderOnlyPostProcessor(ApplicationContext beans) {
+  static LeaderOnlyPostProcessor kvorumLeaderOnlyPostProcessor(
+      ConfigurableListableBeanFactory beans) {
     return new LeaderOnlyPostProcessor(beans);
   }
 }

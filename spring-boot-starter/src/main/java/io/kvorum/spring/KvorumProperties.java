@@ -17,7 +17,7 @@ import org.springframework.util.unit.DataSize;
 /// The `kvorum.*` configuration properties. IDEs show their descriptions as plain text.
 ///
 /// @param endpoints Addresses of the members, each a host, a host and port, or a URL. If set, the
-///   embedded cluster is not used. If neither is set, the client connects to localhost:2379.
+///   embedded cluster is not used. One of the two is required.
 /// @param namespace Prefix for all keys, locks, semaphores, and elections.
 /// @param discoverMembers Whether to also use the URLs that the members advertise.
 /// @param sslBundle Name of the SSL bundle with the trusted CAs and any client certificate.
@@ -37,7 +37,7 @@ import org.springframework.util.unit.DataSize;
 /// @param shutdownTimeout How long a leader that shuts down waits for its running methods before it
 ///   interrupts them.
 /// @param embedded The cluster that the application's instances form among themselves.
-@ConfigurationProperties("kvorum")
+@ConfigurationProperties(prefix = "kvorum", ignoreUnknownFields = false)
 record KvorumProperties(
     @DefaultValue List<String> endpoints,
     @Nullable String namespace,
@@ -63,10 +63,14 @@ record KvorumProperties(
   /// @param dataDirectory Directory for this instance's member.
   /// @param listenAddress Local address to listen on, such as 0.0.0.0, instead of the member's
   ///   host.
-  /// @param startupTimeout How long startup waits for the member, which then continues to start in
-  ///   the background.
+  /// @param startupTimeout How long the creation of other beans waits for the member. Readiness
+  ///   waits for it without a timeout.
   /// @param historyRetention Age at which history is compacted.
   /// @param tls PEM files for mutual TLS between all instances.
+  /// @param rootPassword Turns on authentication, with this password for the user root. The client
+  ///   uses it too, unless it has other credentials.
+  /// @param allowInsecure Whether a member may listen beyond loopback without both TLS and a root
+  ///   password.
   /// @param settings Further server flags, by their names without the leading dashes.
   record Embedded(
       @DefaultValue List<String> members,
@@ -75,6 +79,8 @@ record KvorumProperties(
       @DefaultValue("30s") Duration startupTimeout,
       @DefaultValue("1h") Duration historyRetention,
       @Nullable Tls tls,
+      @Nullable String rootPassword,
+      boolean allowInsecure,
       @DefaultValue Map<String, String> settings) {
 
     /// @throws IllegalArgumentException if an entry is malformed, or two have the same name

@@ -6,19 +6,26 @@ import io.kvorum.client.KvorumClient;
 import io.kvorum.client.Leadership;
 import io.kvorum.client.LeadershipListener;
 import io.kvorum.client.Permit;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.log.LogAccessor;
 import org.springframework.util.ClassUtils;
 
 /// This instance's candidacy in the election that `kvorum.election` names. The leader runs the
 /// [LeaderOnly] methods. It campaigns while the application context is running. Thread-safe.
 public final class LeaderElection implements SmartLifecycle {
-  private static final System.Logger log = System.getLogger(LeaderElection.class.getName());
+  /// Not a `System.Logger`, whose default backend discards messages once the JVM starts to exit.
+  private static final LogAccessor log = new LogAccessor(LeaderElection.class);
+
+  private static final boolean HAS_TRANSACTIONS =
+      ClassUtils.isPresent(
+          "org.springframework.transaction.TransactionManager",
+          LeaderElection.class.getClassLoader());
 
   /// Stops after the web server, but before the task scheduler waits for its running tasks.
   private static final int PHASE = DEFAULT_PHASE - 4096;
@@ -76,6 +83,14 @@ public final class LeaderElection implements SmartLifecycle {
     return Optional.ofNullable(failure);
   }
 
+  /// Keeps [LeaderOnly] methods from committing after their term.
+  void guardTransactions(ListableBeanFactory beans) {
+    if (HAS_TRANSACTIONS) {
+      Runnable check = () -> Optional.ofNullable(termOfThread.get()).ifPresent(Term::checkCurrent);
+      new TransactionGuard(check).addToManagers(beans);
+    }
+  }
+
   void runIfLeader(MethodInvocation invocation) throws Throwable {
     if (termOfThread.get() != null) { // called by another @LeaderOnly method
       invocation.proceed();
@@ -88,12 +103,15 @@ public final class LeaderElection implements SmartLifecycle {
     }
     termOfThread.set(current);
     try {
+      if (HAS_TRANSACTIONS) { // the caller's, which commits after the thread has left the term
+        new TransactionGuard(current::checkCurrent).addToCurrentTransaction();
+      }
       invocation.proceed();
-    } catch (InterruptedException | ClientException e) {
+    } catch (InterruptedException | Term.EndedException | ClientException e) {
       if (current.isCurrent() || !isCausedByEndOfTerm(e)) {
         throw e;
       }
-      log.log(Level.INFO, method + " was cut short by the end of its term: " + e);
+      log.warn(method + " was cut short by the end of its term: " + e);
     } finally {
       termOfThread.remove();
       current.leave();
@@ -151,7 +169,7 @@ public final class LeaderElection implements SmartLifecycle {
       Term started = new Term(permit);
       own = started;
       term = started;
-      log.log(Level.INFO, instance + " leads " + name + " with the token " + permit.fencingToken());
+      log.info(instance + " leads " + name + " with the token " + permit.fencingToken());
       observers.forEach(observer -> observer.onElected(name, started));
     }
 
@@ -162,7 +180,7 @@ public final class LeaderElection implements SmartLifecycle {
         return;
       }
       ended.end();
-      log.log(Level.INFO, instance + " no longer leads " + name);
+      log.info(instance + " no longer leads " + name);
       try {
         observers.forEach(observer -> observer.onRevoked(name, ended));
       } finally {

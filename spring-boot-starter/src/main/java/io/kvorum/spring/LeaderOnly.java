@@ -12,9 +12,11 @@ import java.lang.annotation.Target;
 /// If leadership is lost, the method's thread is interrupted, and the instance does not campaign
 /// again until the method has returned. Another instance can lead meanwhile, so the method must
 /// fence its writes with [LeaderElection#permit]. An [InterruptedException], or a call to the
-/// client that fails because the term has ended, is logged and not rethrown.
+/// client that fails because the term has ended, is logged and not rethrown. A Spring transaction
+/// on the method's thread rolls back if the term has ended by the time it would commit.
 ///
-/// The method must return `void`, and must not be private, static, or final. Otherwise, or if
+/// The method must return `void`, have no parameters, and be overridable in the bean's package. It
+/// must not be a listener, a request handler, or a lifecycle callback. Otherwise, or if
 /// `kvorum.election` is not set, the application fails to start. As with `@Transactional`, the
 /// annotation has no effect on calls from within the same bean.
 @Documented

@@ -2,16 +2,16 @@ package io.kvorum.spring;
 
 import io.kvorum.client.ClientBuilder;
 import io.kvorum.client.KvorumClient;
-import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.core.log.LogAccessor;
+import org.springframework.util.Assert;
 
 /// Takes the connection details from the configuration properties.
 final class PropertiesConnectionDetails implements KvorumConnectionDetails {
-  private static final System.Logger log =
-      System.getLogger(PropertiesConnectionDetails.class.getName());
+  private static final LogAccessor log = new LogAccessor(PropertiesConnectionDetails.class);
 
   private final KvorumProperties properties;
   private final ObjectProvider<SslBundles> sslBundles;
@@ -35,13 +35,13 @@ final class PropertiesConnectionDetails implements KvorumConnectionDetails {
 
   private ClientBuilder externalCluster() {
     List<String> endpoints = properties.endpoints();
-    return KvorumClient.builder(endpoints.isEmpty() ? "localhost" : String.join(",", endpoints));
+    Assert.state(!endpoints.isEmpty(), "set kvorum.endpoints or kvorum.embedded.members");
+    return KvorumClient.builder(String.join(",", endpoints));
   }
 
   private ClientBuilder embeddedCluster() {
     if (properties.localMember().isEmpty()) {
-      log.log(
-          Level.INFO,
+      log.info(
           properties.effectiveInstanceName()
               + " is not in kvorum.embedded.members, so it is only a client");
     }
@@ -53,6 +53,10 @@ final class PropertiesConnectionDetails implements KvorumConnectionDetails {
       builder
           .trustedCertificates(Path.of(tls.trustedCas()))
           .certificate(Path.of(tls.certificate()), Path.of(tls.privateKey()));
+    }
+    String rootPassword = properties.embedded().rootPassword();
+    if (rootPassword != null && properties.username() == null && properties.token() == null) {
+      builder.credentials("root", rootPassword);
     }
     return builder;
   }

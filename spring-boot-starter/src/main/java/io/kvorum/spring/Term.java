@@ -3,14 +3,14 @@ package io.kvorum.spring;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.kvorum.client.Permit;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import org.springframework.core.log.LogAccessor;
 
 /// One period of leadership, and the [LeaderOnly] methods that are running in it. Thread-safe.
 final class Term {
-  private static final System.Logger log = System.getLogger(Term.class.getName());
+  private static final LogAccessor log = new LogAccessor(Term.class);
   private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(2);
 
   private final Permit permit;
@@ -19,6 +19,13 @@ final class Term {
   private final Map<Thread, String> running = new HashMap<>();
 
   private boolean hasEnded;
+
+  /// Vetoes the commit of a transaction that has outlasted its term.
+  static final class EndedException extends IllegalStateException {
+    EndedException() {
+      super("the transaction is rolled back, because this instance no longer leads");
+    }
+  }
 
   Term(Permit permit) {
     this.permit = permit;
@@ -30,6 +37,12 @@ final class Term {
 
   synchronized boolean isCurrent() {
     return !hasEnded && permit.isHeld();
+  }
+
+  void checkCurrent() {
+    if (!isCurrent()) {
+      throw new EndedException();
+    }
   }
 
   /// Admits the calling thread, which must then [#leave], unless the term is over.
@@ -60,8 +73,7 @@ final class Term {
     if (!awaitIdle(INTERRUPT_GRACE)) {
       running.forEach(
           (thread, method) ->
-              log.log(
-                  Level.WARNING,
+              log.warn(
                   method
                       + " is still running on the thread "
                       + thread.getName()

@@ -2,10 +2,12 @@ package io.kvorum.spring;
 
 import static io.kvorum.spring.Instances.eventually;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.KvorumClient;
+import io.kvorum.spring.Instances.Launch;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -16,7 +18,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterEach;
@@ -27,15 +31,18 @@ import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.util.FileSystemUtils;
 
 /// Runs instances that form a cluster among themselves. The example `spring-cluster` adds faults.
 @Tag("slow")
 class EmbeddedClusterIT {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+  private static final List<String> THREE = List.of("a", "b", "c");
 
   @TempDir private Path directory;
   private final Instances instances = new Instances();
   private final List<String> properties = new ArrayList<>();
+  private final Map<String, Integer> ports = new TreeMap<>();
   private int nextPort = ThreadLocalRandom.current().nextInt(20_000, 30_000);
 
   @AfterEach
@@ -43,10 +50,180 @@ class EmbeddedClusterIT {
     instances.close();
   }
 
-  private ConfigurableApplicationContext start(String name) {
+  private List<String> propertiesOf(String name) {
     List<String> own = new ArrayList<>(properties);
     own.add("kvorum.embedded.data-directory=" + directory.resolve(name));
-    return instances.start(name, own, ApplicationAvailabilityBean.class);
+    return own;
+  }
+
+  private ConfigurableApplicationContext start(String name) {
+    return instances.start(name, propertiesOf(name), ApplicationAvailabilityBean.class);
+  }
+
+  private Launch launch(String name) {
+    return instances.launch(name, propertiesOf(name));
+  }
+
+  /// Lists the members for the instances that start from now on, which do not wait for them.
+  private void listMembers(List<String> names) {
+    properties.add("kvorum.embedded.startup-timeout=0s");
+    properties.add(
+        "kvorum.embedded.members="
+            + names.stream().map(name -> name + "=127.0.0.1:" + port(name)).collect(joining(",")));
+  }
+
+  private int port(String name) {
+    return ports.computeIfAbsent(name, _ -> freePorts());
+  }
+
+  private Map<String, Launch> bootstrapWithAuth() {
+    properties.add("kvorum.embedded.root-password=secret");
+    properties.add("kvorum.allow-plaintext-credentials=true");
+    listMembers(THREE);
+    Map<String, Launch> running = new TreeMap<>();
+    THREE.forEach(name -> running.put(name, launch(name)));
+    running.values().forEach(Launch::awaitReady);
+    return running;
+  }
+
+  private void rollOut(Map<String, Launch> running, List<String> members) {
+    listMembers(members);
+    running.replaceAll(
+        (name, old) -> {
+          old.context().close();
+          Launch next = launch(name);
+          next.awaitReady();
+          return next;
+        });
+  }
+
+  private static KvorumClient client(Launch instance) {
+    return instance.context().getBean(KvorumClient.class);
+  }
+
+  @Test
+  @Tag("full")
+  void ephemeralDisks_rolloutWaitsForReadiness_keepsTheQuorum() throws IOException {
+    Map<String, Launch> running = bootstrapWithAuth();
+    client(running.get("a")).put("key", "value");
+
+    for (String name : THREE) {
+      running.get(name).context().close();
+      FileSystemUtils.deleteRecursively(directory.resolve(name));
+      running.put(name, launch(name));
+      eventually(running.get(name)::isReady);
+      assertThat(running.get(name).context().getBean(InstanceMember.class).isRunning()).isTrue();
+      new Operator(port(name), "secret").assertVoters(3);
+    }
+
+    assertThat(client(running.get("a")).get("key")).isPresent();
+  }
+
+  @Test
+  @Tag("full")
+  void twoMembers_quorumGainedAndLost_isAlwaysLiveAndStaysReady() {
+    listMembers(List.of("a", "b"));
+    Launch a = launch("a");
+    eventually(() -> a.availability().getLivenessState() == LivenessState.CORRECT);
+    assertThat(a.isReady()).isFalse();
+    Launch b = launch("b");
+    a.awaitReady();
+
+    b.context().close();
+
+    assertThat(health(a.context()).failure()).isPresent();
+    assertThat(a.isReady()).isTrue();
+    assertThat(a.availability().getLivenessState()).isEqualTo(LivenessState.CORRECT);
+  }
+
+  /// Follows the steps in the guide.
+  @Test
+  @Tag("full")
+  void threeMembers_grownToFiveAndShrunk_keepTheirData() {
+    Map<String, Launch> running = bootstrapWithAuth();
+    client(running.get("a")).put("key", "value");
+    Operator operator = new Operator(port("a"), "secret");
+    Map<String, String> added = new TreeMap<>();
+
+    rollOut(running, List.of("a", "b", "c", "d", "e"));
+    for (String name : List.of("d", "e")) {
+      running.put(name, launch(name));
+      added.put(name, operator.addLearner(port(name) + 1));
+      assertThat(running.get(name).isReady()).isFalse();
+      operator.promote(added.get(name));
+      running.get(name).awaitReady();
+    }
+    operator.assertVoters(5);
+    assertThat(client(running.get("e")).get("key")).isPresent();
+
+    for (String name : List.of("e", "d")) {
+      running.remove(name).context().close();
+      operator.remove(added.get(name));
+    }
+    rollOut(running, THREE);
+    operator.assertVoters(3);
+    assertThat(client(running.get("a")).get("key")).isPresent();
+  }
+
+  @Test
+  @Tag("full")
+  void member_droppedFromTheList_failsToStart() {
+    listMembers(List.of("a"));
+    Launch a = launch("a");
+    a.awaitReady();
+    a.context().close();
+
+    listMembers(List.of("b"));
+
+    assertThatThrownBy(() -> start("a")).hasStackTraceContaining("has a member's data");
+  }
+
+  @Test
+  @Tag("full")
+  void allInterfacesWithoutSecurity_started_failsUnlessWaived() {
+    listMembers(List.of("a"));
+    properties.add("kvorum.embedded.listen-address=0.0.0.0");
+
+    assertThatThrownBy(launch("a")::awaitReady)
+        .hasStackTraceContaining("kvorum.embedded.allow-insecure");
+
+    properties.add("kvorum.embedded.allow-insecure=true");
+    launch("a").awaitReady();
+  }
+
+  @Test
+  @Tag("full")
+  void allInterfacesWithTlsAndPassword_started_rejectsAnonymousClients() throws Exception {
+    listMembers(List.of("a"));
+    addTls();
+    KvorumClient anonymous = start("b").getBean(KvorumClient.class);
+    properties.add("kvorum.embedded.listen-address=0.0.0.0");
+    properties.add("kvorum.embedded.root-password=secret");
+
+    Launch a = launch("a");
+    a.awaitReady();
+
+    client(a).put("key", "value");
+    assertThatThrownBy(() -> anonymous.get("key")).hasStackTraceContaining("user name is empty");
+  }
+
+  @Test
+  @Tag("full")
+  void clientWithCredentials_authTurnedOnLater_keepsWorking() {
+    listMembers(List.of("a"));
+    properties.addAll(
+        List.of(
+            "kvorum.username=root",
+            "kvorum.password=secret",
+            "kvorum.allow-plaintext-credentials=true"));
+    Map<String, Launch> running = new TreeMap<>(Map.of("a", launch("a")));
+    KvorumClient client = start("b").getBean(KvorumClient.class);
+    client.put("key", "value");
+
+    properties.add("kvorum.embedded.root-password=secret");
+    rollOut(running, List.of("a"));
+
+    assertThat(client.get("key")).isPresent();
   }
 
   @Test

@@ -1,12 +1,20 @@
 package io.kvorum.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.springframework.boot.Banner;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
 /// Instances of an application, as contexts in the test's JVM. Thread-safe.
@@ -26,6 +34,40 @@ final class Instances implements AutoCloseable {
     context.register(KvorumAutoConfiguration.class);
     context.refresh();
     return context;
+  }
+
+  /// An application that Spring Boot is starting, or has started.
+  record Launch(ConfigurableApplicationContext context, CompletableFuture<?> startup) {
+    ApplicationAvailability availability() {
+      return context.getBean(ApplicationAvailability.class);
+    }
+
+    boolean isReady() {
+      return availability().getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC;
+    }
+
+    void awaitReady() {
+      eventually(startup::isDone);
+      startup.join();
+      assertThat(isReady()).isTrue();
+    }
+  }
+
+  /// Runs Spring Boot's whole startup in the background, and returns once the beans exist.
+  Launch launch(String name, List<String> properties) {
+    var context = new AnnotationConfigApplicationContext();
+    contexts.addFirst(context);
+    var application =
+        new SpringApplicationBuilder(
+                ApplicationAvailabilityBean.class, KvorumAutoConfiguration.class)
+            .contextFactory(_ -> context)
+            .bannerMode(Banner.Mode.OFF)
+            .registerShutdownHook(false)
+            .properties("kvorum.instance-name=" + name, "kvorum.timeout=1m")
+            .properties(properties.toArray(String[]::new));
+    var startup = CompletableFuture.runAsync(application::run, Thread.ofPlatform().daemon()::start);
+    eventually(() -> context.isRunning() || startup.isDone());
+    return new Launch(context, startup);
   }
 
   static void eventually(Callable<Boolean> condition) {

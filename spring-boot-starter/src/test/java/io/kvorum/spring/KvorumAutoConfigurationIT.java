@@ -100,7 +100,7 @@ class KvorumAutoConfigurationIT {
   @Test
   void usernameWithoutPassword_contextStarted_fails() {
     runner
-        .withPropertyValues("kvorum.username=alice")
+        .withPropertyValues("kvorum.endpoints=localhost:1", "kvorum.username=alice")
         .run(context -> assertThat(context).getFailure().hasMessageContaining("kvorum.password"));
   }
 

@@ -2,10 +2,10 @@ package com.example.billing;
 
 import io.kvorum.client.DistributedSemaphore;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.spring.InstanceMember;
 import java.time.Duration;
-import java.util.Optional;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.http.HttpStatus;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -14,21 +14,21 @@ import org.springframework.web.bind.annotation.RestController;
 
 /// Lets instances restart one at a time, so that planned restarts keep the quorum. An instance
 /// takes a durable permit and exits, its supervisor starts it again, and the new process releases
-/// the permit once its member is running. If that never happens, the others stay up.
+/// the permit once it is ready. If that never happens, the others stay up.
 @RestController
 class Restarts {
   private final DistributedSemaphore down;
-  private final Optional<InstanceMember> member;
+  private final ApplicationAvailability availability;
   private final String instance;
   private volatile boolean isRequested;
   private volatile boolean hasRejoined;
 
   Restarts(
       KvorumClient client,
-      Optional<InstanceMember> member,
+      ApplicationAvailability availability,
       @Value("${kvorum.instance-name}") String instance) {
     this.down = client.semaphore("restarts", 1);
-    this.member = member;
+    this.availability = availability;
     this.instance = instance;
   }
 
@@ -42,7 +42,7 @@ class Restarts {
   @Scheduled(fixedDelayString = "1s")
   void advance() {
     if (!hasRejoined) {
-      if (member.map(InstanceMember::isRunning).orElse(true)) {
+      if (availability.getReadinessState() == ReadinessState.ACCEPTING_TRAFFIC) {
         down.releaseDurable(instance);
         hasRejoined = true;
       }
