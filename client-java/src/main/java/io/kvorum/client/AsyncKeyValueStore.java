@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 public interface AsyncKeyValueStore<K, V> {
   CompletableFuture<Optional<KeyValue<K, V>>> get(K key);
 
-  CompletableFuture<Long> count(K prefix);
+  CompletableFuture<Long> countPrefix(K prefix);
 
   CompletableFuture<Long> put(K key, V value);
 

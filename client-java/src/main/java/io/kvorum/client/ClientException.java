@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Signals that a call failed. The [#reason()] tells why, and the [#outcome()] whether it took
 /// effect. If the server rejected the call, the message is the server's.
-public class ClientException extends RuntimeException {
+public final class ClientException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /// Why a call failed.
@@ -34,7 +34,8 @@ public class ClientException extends RuntimeException {
     /// The store has exceeded its quota. A write has the outcome `UNKNOWN`, because etcd, unlike
     /// Kvorum, can store it and still report this error.
     NO_SPACE,
-    /// The revision has been compacted; see [CompactedException].
+    /// The revision has been compacted. Scan the keys again and watch from the next revision, or
+    /// use a [Cache], which does that by itself.
     COMPACTED,
     /// The revision does not exist yet.
     FUTURE_REVISION,

@@ -13,7 +13,7 @@ record DefaultAsyncKeyValueStore<K, V>(StoreReader<K, V> reader, StoreWriter<K, 
   }
 
   @Override
-  public CompletableFuture<Long> count(K prefix) {
+  public CompletableFuture<Long> countPrefix(K prefix) {
     return submit(() -> reader.countCall(prefix));
   }
 

@@ -37,18 +37,18 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public long count(K prefix) {
-    return reader.count(prefix);
+  public long countPrefix(K prefix) {
+    return reader.countPrefix(prefix);
   }
 
   @Override
-  public Scan<K, V> scan(K prefix) {
-    return reader.scan(prefix);
+  public Scan<K, V> scanPrefix(K prefix) {
+    return reader.scanPrefix(prefix);
   }
 
   @Override
-  public Scan<K, V> scan(K from, K to) {
-    return reader.scan(from, to);
+  public Scan<K, V> scanRange(K from, K to) {
+    return reader.scanRange(from, to);
   }
 
   @Override
@@ -89,6 +89,22 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
+  public KeyValueStore<K, V> withNamespace(String prefix) {
+    return new DefaultKeyValueStore<>(runtime, keyspace.nested(prefix), timeout, fence);
+  }
+
+  @Override
+  public <W> KeyValueStore<K, W> withCodec(Codec<W> values) {
+    return withCodec(keyspace.keys(), values);
+  }
+
+  @Override
+  public <L, W> KeyValueStore<L, W> withCodec(Codec<L> keys, Codec<W> values) {
+    return new DefaultKeyValueStore<>(
+        runtime, new Keyspace<>(keyspace.namespace(), keys, values), timeout, fence);
+  }
+
+  @Override
   public KeyValueReader<K, V> atRevision(long revision) {
     if (revision <= 0) {
       throw new IllegalArgumentException("revision must be positive: " + revision);
@@ -97,7 +113,7 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public KeyValueReader<K, V> allowStale() {
+  public KeyValueReader<K, V> withStaleReads() {
     return reader.with(Get::serializable);
   }
 
@@ -117,8 +133,8 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public ConditionalTransaction<K, V> txn() {
-    return new DefaultConditionalTransaction<>(writer, timeout);
+  public Batch<K, V> newBatch() {
+    return new DefaultBatch<>(writer, timeout);
   }
 
   @Override
@@ -127,12 +143,12 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public Subscription watch(K key, WatchListener<K, V> listener) {
+  public Subscription watchKey(K key, WatchListener<K, V> listener) {
     return startWatch(WatchSpec.of(keyspace.keyRange(key)), listener);
   }
 
   @Override
-  public Subscription watch(K key, long fromRevision, WatchListener<K, V> listener) {
+  public Subscription watchKey(K key, long fromRevision, WatchListener<K, V> listener) {
     return startWatch(WatchSpec.of(keyspace.keyRange(key)).from(fromRevision), listener);
   }
 
@@ -151,7 +167,7 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public Cache<K, V> cache(K key) {
+  public Cache<K, V> cacheKey(K key) {
     return new DefaultCache<>(runtime, keyspace).start(keyspace.keyRange(key), timeout);
   }
 

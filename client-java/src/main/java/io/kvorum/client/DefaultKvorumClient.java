@@ -7,10 +7,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// The implementation of [KvorumClient], and of its views.
+/// The implementation of [KvorumClient].
 final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
     implements KvorumClient {
-  private final SharedSession session;
+  final SharedSession session;
 
   DefaultKvorumClient(
       ClientRuntime runtime,
@@ -19,22 +19,6 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
       Duration timeout) {
     super(runtime, keyspace, timeout, Fence.NONE);
     this.session = session;
-  }
-
-  @Override
-  public KvorumClient namespace(String prefix) {
-    return new DefaultKvorumClient(runtime, session, keyspace.nested(prefix), timeout);
-  }
-
-  @Override
-  public KvorumClient withTimeout(Duration timeout) {
-    return new DefaultKvorumClient(runtime, session, keyspace, timeout);
-  }
-
-  @Override
-  public <K, V> KeyValueStore<K, V> store(Codec<K> keys, Codec<V> values) {
-    return new DefaultKeyValueStore<>(
-        runtime, new Keyspace<>(keyspace.namespace(), keys, values), timeout, Fence.NONE);
   }
 
   @Override
@@ -53,12 +37,12 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
   }
 
   @Override
-  public DistributedLock lock(String name) {
+  public DistributedLock getLock(String name) {
     return new DefaultLock(coordinator(), exclusive(name, ""));
   }
 
   @Override
-  public DistributedSemaphore semaphore(String name, int permits) {
+  public DistributedSemaphore getSemaphore(String name, int permits) {
     return new DefaultSemaphore(
         coordinator(), Contender.semaphore(keyspace.encodeKey(name), permits));
   }
@@ -80,7 +64,7 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
   }
 
   @Override
-  public Optional<String> leader(String name) {
+  public Optional<String> getLeader(String name) {
     return coordinator().leader(exclusive(name, ""));
   }
 

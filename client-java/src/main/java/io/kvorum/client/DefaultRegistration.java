@@ -142,11 +142,6 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
         : new ClientException(Reason.CLOSED, outcome, "the registration was closed", null);
   }
 
-  @Override
-  public long leaseId() {
-    return leaseId;
-  }
-
   /// A new value takes the key over, typically from an earlier run of the process. Other writes
   /// only fill a gap, so that a process that resumes after a pause does not displace its successor.
   ///

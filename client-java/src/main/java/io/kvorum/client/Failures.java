@@ -26,11 +26,8 @@ final class Failures {
       return translated;
     }
     if (failure instanceof RpcException rpc) {
-      Reason reason = reasonOf(rpc);
       String message = String.valueOf(rpc.getMessage());
-      return reason == Reason.COMPACTED
-          ? new CompactedException(message)
-          : new ClientException(reason, outcomeOf(rpc), message, cause);
+      return new ClientException(reasonOf(rpc), outcomeOf(rpc), message, cause);
     }
     if (failure instanceof LockLostException) {
       return new ClientException(

@@ -12,11 +12,11 @@ public interface KeyValueReader<K, V> {
   Optional<KeyValue<K, V>> get(K key);
 
   /// Returns the number of keys that start with `prefix`.
-  long count(K prefix);
+  long countPrefix(K prefix);
 
   /// Returns the keys that start with `prefix`.
-  Scan<K, V> scan(K prefix);
+  Scan<K, V> scanPrefix(K prefix);
 
   /// Returns the keys in `[from, to)`.
-  Scan<K, V> scan(K from, K to);
+  Scan<K, V> scanRange(K from, K to);
 }

@@ -25,7 +25,7 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// by at least one and at most 60 seconds. That sum is rounded up to whole seconds and to the
   /// server's minimum. Revoking the lease deletes all of those keys.
   default long put(K key, V value, Duration ttl) {
-    return txn().then(branch -> branch.put(key, value, ttl)).commit().revision();
+    return newBatch().then(branch -> branch.put(key, value, ttl)).commit().revision();
   }
 
   /// Creates a key, and returns false if it already exists.
@@ -34,22 +34,26 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Creates a key that [expires][#put(Object, Object, Duration)] after `ttl`, and returns false if
   /// it already exists.
   default boolean putIfAbsent(K key, V value, Duration ttl) {
-    return txn().ifAbsent(key).then(branch -> branch.put(key, value, ttl)).commit().succeeded();
+    return newBatch()
+        .ifAbsent(key)
+        .then(branch -> branch.put(key, value, ttl))
+        .commit()
+        .succeeded();
   }
 
   /// Like [#put(Object, Object)], if the key's [KeyValue#modRevision] is `modRevision`. That of a
   /// missing key is 0.
   ///
   /// @return the revision of the write, or empty if the key has changed
-  default OptionalLong putIfUnchanged(K key, V value, long modRevision) {
-    ConditionalTransaction.Result<K, V> result =
-        txn().ifUnchanged(key, modRevision).then(branch -> branch.put(key, value)).commit();
+  default OptionalLong updateIfUnchanged(K key, V value, long modRevision) {
+    Batch.Result<K, V> result =
+        newBatch().ifUnchanged(key, modRevision).then(branch -> branch.put(key, value)).commit();
     return result.succeeded() ? OptionalLong.of(result.revision()) : OptionalLong.empty();
   }
 
   /// Deletes a key if its [KeyValue#modRevision] is `modRevision`, and returns false if it is not.
   default boolean deleteIfUnchanged(K key, long modRevision) {
-    return txn()
+    return newBatch()
         .ifUnchanged(key, modRevision)
         .then(branch -> branch.delete(key))
         .commit()
@@ -81,8 +85,8 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// [fenced][#fencedBy] view.
   <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function);
 
-  /// Starts an if-then-else transaction, which takes one request and is never run again.
-  ConditionalTransaction<K, V> txn();
+  /// Returns an empty batch, which has no effect until it is committed.
+  Batch<K, V> newBatch();
 
   /// Sets a key that exists for as long as this client is running and can reach the cluster. If its
   /// lease expires or the key is deleted, the client creates it again as soon as it can. Requires
@@ -101,30 +105,39 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Watches one key. Every change made after this method returns is delivered exactly once and in
   /// order, across reconnects, and none made before it was called. If this method throws, the
   /// listener is never called.
-  Subscription watch(K key, WatchListener<K, V> listener);
+  Subscription watchKey(K key, WatchListener<K, V> listener);
 
-  /// Like [#watch(Object, WatchListener)], starting at `fromRevision`, inclusive.
-  Subscription watch(K key, long fromRevision, WatchListener<K, V> listener);
+  /// Like [#watchKey(Object, WatchListener)], starting at `fromRevision`, inclusive.
+  Subscription watchKey(K key, long fromRevision, WatchListener<K, V> listener);
 
-  /// Like [#watch(Object, WatchListener)], for the keys that start with `prefix`.
+  /// Like [#watchKey(Object, WatchListener)], for the keys that start with `prefix`.
   Subscription watchPrefix(K prefix, WatchListener<K, V> listener);
 
   /// Like [#watchPrefix(Object, WatchListener)], starting at `fromRevision`, inclusive.
   Subscription watchPrefix(K prefix, long fromRevision, WatchListener<K, V> listener);
 
   /// Starts to maintain a local copy of one key. Does not block; see [Cache#awaitSynced].
-  Cache<K, V> cache(K key);
+  Cache<K, V> cacheKey(K key);
 
-  /// Like [#cache], for the keys that start with `prefix`.
+  /// Like [#cacheKey], for the keys that start with `prefix`.
   Cache<K, V> cachePrefix(K prefix);
 
-  /// Returns a view of the keys as of a past revision. Its reads throw [CompactedException] if that
-  /// revision has been compacted.
+  /// Returns a view in which all keys have `prefix` prepended.
+  KeyValueStore<K, V> withNamespace(String prefix);
+
+  /// Returns a view whose values are converted by `values`.
+  <W> KeyValueStore<K, W> withCodec(Codec<W> values);
+
+  /// Returns a view whose keys and values are converted by the given codecs.
+  <L, W> KeyValueStore<L, W> withCodec(Codec<L> keys, Codec<W> values);
+
+  /// Returns a view of the keys as of a past revision. Its reads fail with the reason `COMPACTED`
+  /// if that revision has been compacted.
   KeyValueReader<K, V> atRevision(long revision);
 
   /// Returns a view that reads a member's local state, which is available without a quorum but can
   /// be out of date. etcd calls these reads serializable.
-  KeyValueReader<K, V> allowStale();
+  KeyValueReader<K, V> withStaleReads();
 
   /// Returns a view whose writes take effect only while `permit` is held, as decided by the cluster
   /// atomically with each write. Otherwise, they fail with the reason `PERMIT_LOST`.

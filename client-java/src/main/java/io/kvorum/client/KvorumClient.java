@@ -46,22 +46,6 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
     return builder(String.join(",", endpoints.stream().map(URI::toString).toList()));
   }
 
-  /// Returns a view in which all keys, locks, semaphores, and elections have `prefix` prepended.
-  /// The view shares this client's connections, so closing it closes the client.
-  KvorumClient namespace(String prefix);
-
-  /// Returns a view with a different timeout for each call. Closing it closes the client.
-  @Override
-  KvorumClient withTimeout(Duration timeout);
-
-  /// Returns a view with string keys, whose values are converted by `values`.
-  default <V> KeyValueStore<String, V> store(Codec<V> values) {
-    return store(Codec.string(), values);
-  }
-
-  /// Returns a view whose keys and values are converted by the given codecs.
-  <K, V> KeyValueStore<K, V> store(Codec<K> keys, Codec<V> values);
-
   /// Grants a lease, and keeps it alive until it is closed.
   ///
   /// @param ttl how long the cluster retains the lease's keys without hearing from this client,
@@ -85,13 +69,13 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// @return empty if someone else holds the lock after `wait`, or is about to
   Optional<Permit> tryLock(String name, Duration wait);
 
-  /// Returns a reentrant view of the lock that [#tryLock] acquires. Does not contact the cluster.
-  DistributedLock lock(String name);
+  /// Returns a reentrant form of the lock that [#tryLock] acquires, without acquiring it.
+  DistributedLock getLock(String name);
 
   /// Returns a fair semaphore. All of its users must specify the same number of permits.
   ///
   /// @throws IllegalArgumentException if `permits` is not positive
-  DistributedSemaphore semaphore(String name, int permits);
+  DistributedSemaphore getSemaphore(String name, int permits);
 
   /// Campaigns in an election, and runs `task` on a daemon thread of its own during each term. Does
   /// not block.
@@ -104,7 +88,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// it throws, that is logged, and the candidate resigns and campaigns again after a backoff.
   ///
   /// @param name the name of the queue, as for [#tryLock]
-  /// @param value what [#leader] returns while this candidate leads, such as its address
+  /// @param value what [#getLeader] returns while this candidate leads, such as its address
   Leadership lead(String name, String value, LeaderTask task);
 
   /// Like [#lead], but tells `listener` about each term instead of running a task.
@@ -116,7 +100,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   }
 
   /// Returns the value of an election's current leader, or empty if there is none.
-  Optional<String> leader(String name);
+  Optional<String> getLeader(String name);
 
   /// Returns the current state of the client's connections.
   ConnectionState connectionState();

@@ -64,7 +64,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
           return result;
         }
       } catch (RuntimeException e) {
-        if (!attempt.compacted) { // otherwise, e is the CompactedException or a consequence of it
+        if (!attempt.compacted) { // otherwise, e is the failed read or a consequence of it
           throw e;
         }
       } finally {
@@ -152,8 +152,8 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
         revision = response.getHeader().getRevision();
       }
       return response;
-    } catch (CompactedException e) {
-      compacted = true;
+    } catch (ClientException e) {
+      compacted |= e.reason() == Reason.COMPACTED;
       throw e;
     }
   }

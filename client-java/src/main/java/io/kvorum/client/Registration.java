@@ -12,9 +12,6 @@ public interface Registration<V> extends Subscription {
   ///   which case the client keeps trying. If the cluster rejects the value, the previous one stays
   void update(V value);
 
-  /// The ID of the key's lease. It stays the same when the lease expires and is granted again.
-  long leaseId();
-
   /// Deletes the key, and waits up to the call timeout for that, except in a callback.
   @Override
   void close();

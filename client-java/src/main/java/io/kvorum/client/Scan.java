@@ -7,8 +7,8 @@ import java.util.stream.StreamSupport;
 
 /// A range of keys as of one revision, in key order. Nothing is read until the scan is first used,
 /// which fixes its revision. Iteration reads one page at a time, so its memory use is bounded and
-/// there is nothing to close. It throws [ClientException] if a read fails, and in particular
-/// [CompactedException] if the revision is compacted before the last page has been read.
+/// there is nothing to close. It throws [ClientException] if a read fails, and in particular with
+/// `COMPACTED` if the revision is compacted before the last page has been read.
 ///
 /// A scan can be iterated more than once. An iterator that has thrown remains usable: it retries a
 /// page that it could not read, and skips a key that it could not decode. A scan that is derived

@@ -25,21 +25,21 @@ record StoreReader<K, V>(
   }
 
   @Override
-  public long count(K prefix) {
+  public long countPrefix(K prefix) {
     return countCall(prefix).execute();
   }
 
   @Override
-  public Scan<K, V> scan(K prefix) {
-    return scanRange(keyspace.prefixRange(prefix));
+  public Scan<K, V> scanPrefix(K prefix) {
+    return newScan(keyspace.prefixRange(prefix));
   }
 
   @Override
-  public Scan<K, V> scan(K from, K to) {
-    return scanRange(keyspace.range(from, to));
+  public Scan<K, V> scanRange(K from, K to) {
+    return newScan(keyspace.range(from, to));
   }
 
-  private Scan<K, V> scanRange(RequestRange range) {
+  private Scan<K, V> newScan(RequestRange range) {
     return new PagedScan<>(this, options.apply(Get.of(range)), Long.MAX_VALUE);
   }
 

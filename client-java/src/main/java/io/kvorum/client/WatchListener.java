@@ -10,7 +10,7 @@ public interface WatchListener<K, V> {
   void onEvents(List<WatchEvent<K, V>> events) throws Exception;
 
   /// Called exactly once when the watch ends for any reason other than [Subscription#close]: its
-  /// revision was [compacted][CompactedException], the cluster has gone back to an earlier revision
+  /// revision was compacted (`COMPACTED`), the cluster has gone back to an earlier revision
   /// (`FUTURE_REVISION`), the server rejected it, a key could not be decoded, [#onEvents] threw, or
   /// the client was closed.
   void onError(ClientException error);

@@ -37,7 +37,7 @@ class CacheContractIT {
     assertThat(cache.get("a/1")).isEmpty();
     assertThat(cache.get("a/3")).isEqualTo(client.get("a/3"));
     assertThat(cache.contents().revision()).isGreaterThanOrEqualTo(revision);
-    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(client.scan("a/"));
+    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(client.scanPrefix("a/"));
   }
 
   @ContractTest
@@ -47,16 +47,17 @@ class CacheContractIT {
     }
     KvorumClient client = namespace.connect(builder -> builder.maxResponseBytes(50_000));
 
-    Cache<String, String> cache = client.namespace(namespace.prefix()).cachePrefix("");
+    Cache<String, String> cache = client.withNamespace(namespace.prefix()).cachePrefix("");
     cache.awaitSynced(TIMEOUT);
 
-    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(namespace.client().scan(""));
+    assertThat(cache.contents().keyValues())
+        .containsExactlyElementsOf(namespace.client().scanPrefix(""));
   }
 
   @ContractTest
   void revisionExceedsTheResponseLimit_cache_listsAgain(TestNamespace namespace) {
     KvorumClient client = namespace.connect(builder -> builder.maxResponseBytes(50_000));
-    Cache<String, String> cache = client.namespace(namespace.prefix()).cachePrefix("");
+    Cache<String, String> cache = client.withNamespace(namespace.prefix()).cachePrefix("");
     cache.awaitSynced(TIMEOUT);
 
     namespace
@@ -75,7 +76,7 @@ class CacheContractIT {
     RecordingListener<Long> numbers = new RecordingListener<>();
     client.put("k", "17");
     Cache<String, Long> cache =
-        client.store(Codec.<Long>text(Object::toString, Long::valueOf)).cachePrefix("");
+        client.withCodec(Codec.<Long>text(Object::toString, Long::valueOf)).cachePrefix("");
     cache.subscribe(numbers);
     numbers.awaitEvents("k=17");
 
@@ -92,8 +93,8 @@ class CacheContractIT {
   void subscriber_blocksTheOnlyCallbackThread_cacheAdvancesAndChangesAreMerged(
       TestNamespace namespace) {
     ExecutorService executor = Executors.newSingleThreadExecutor();
-    KvorumClient client =
-        namespace.connect(builder -> builder.executor(executor)).namespace(namespace.prefix());
+    KeyValueStore<String, String> client =
+        namespace.connect(builder -> builder.executor(executor)).withNamespace(namespace.prefix());
     CompletableFuture<Boolean> resume = new CompletableFuture<>();
     try {
       client.put("known", "0");
@@ -202,7 +203,7 @@ class CacheContractIT {
     assertThat(namespace.connect(restored).put("k", "restored")).isEqualTo(revision);
     namespace.connect(restored).put("unrelated", "v");
     TcpProxy proxy = namespace.startProxy(original);
-    namespace.connect(proxy.endpoint()).cache("k").subscribe(listener);
+    namespace.connect(proxy.endpoint()).cacheKey("k").subscribe(listener);
     listener.awaitEvents("k=lost");
 
     proxy.switchTo(restored);

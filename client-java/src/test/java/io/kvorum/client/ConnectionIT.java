@@ -57,12 +57,12 @@ class ConnectionIT {
   @Test
   void nothingListens_watchStarts_failureNamesEndpointAndCause() {
     try (KvorumClient client = KvorumClient.connect(DEAD_ENDPOINT)) {
-      KvorumClient impatient = client.withTimeout(Duration.ofMillis(200));
+      KeyValueStore<String, String> impatient = client.withTimeout(Duration.ofMillis(200));
 
       eventually()
           .untilAsserted(
               () ->
-                  assertThatThrownBy(() -> impatient.watch("k", new RecordingListener<>()))
+                  assertThatThrownBy(() -> impatient.watchKey("k", new RecordingListener<>()))
                       .hasMessageContaining("http://127.0.0.1:1: Connection refused"));
     }
   }
@@ -137,7 +137,7 @@ class ConnectionIT {
   void directExecutor_listenerMakesBlockingCall_doesNotStallTheClient(Kvorum kvorum) {
     CompletableFuture<Boolean> found = new CompletableFuture<>();
     try (KvorumClient client = builder(kvorum).executor(Runnable::run).build()) {
-      client.watch(
+      client.watchKey(
           "k",
           new RecordingListener<>() {
             @Override

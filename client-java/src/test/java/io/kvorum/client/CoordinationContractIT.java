@@ -24,29 +24,26 @@ class CoordinationContractIT {
   private static final Duration LONG = Duration.ofMinutes(2);
 
   private TestNamespace namespace;
-  private KvorumClient owner; // closes `client`
   private KvorumClient client;
   private KvorumClient other;
 
   @BeforeEach
   void connect(TestNamespace namespace) {
     this.namespace = namespace;
-    owner = namespace.connect(builder -> builder.sessionTtl(Duration.ofHours(1)));
-    client = owner.namespace(namespace.prefix());
+    client = newClient();
     other = newClient();
   }
 
   private KvorumClient newClient() {
-    return namespace
-        .connect(builder -> builder.sessionTtl(Duration.ofHours(1)))
-        .namespace(namespace.prefix());
+    return namespace.connect(
+        builder -> builder.sessionTtl(Duration.ofHours(1)).namespace(namespace.prefix()));
   }
 
   private void awaitQueueLength(long length) {
     await()
         .pollInterval(Duration.ofMillis(5))
         .atMost(LONG)
-        .until(() -> other.count("queue/") == length);
+        .until(() -> other.countPrefix("queue/") == length);
   }
 
   @ContractTest
@@ -56,10 +53,10 @@ class CoordinationContractIT {
     assertThat(client.tryLock("queue", ZERO)).isEmpty();
     assertThat(other.tryLock("queue", Duration.ofMillis(20))).isEmpty();
 
-    assertThat(other.count("queue/")).isEqualTo(1);
+    assertThat(other.countPrefix("queue/")).isEqualTo(1);
     held.close();
     assertThat(held.isHeld()).isFalse();
-    assertThat(other.count("queue/")).isZero();
+    assertThat(other.countPrefix("queue/")).isZero();
   }
 
   @ContractTest
@@ -100,7 +97,7 @@ class CoordinationContractIT {
     var waiter = Background.call(() -> client.tryLock("queue", LONG));
     awaitQueueLength(2);
 
-    owner.close();
+    client.close();
 
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, waiter::join);
     assertThat(held.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.CLOSED);
@@ -134,9 +131,9 @@ class CoordinationContractIT {
   private void admitsOneWaiterPerRelease(int permits) {
     List<Permit> held = new ArrayList<>();
     for (int i = 0; i < permits; i++) {
-      held.add(client.semaphore("queue", permits).tryAcquire(ZERO).orElseThrow());
+      held.add(client.getSemaphore("queue", permits).tryAcquire(ZERO).orElseThrow());
     }
-    DistributedSemaphore semaphore = other.semaphore("queue", permits);
+    DistributedSemaphore semaphore = other.getSemaphore("queue", permits);
     assertThat(semaphore.tryAcquire(ZERO)).isEmpty();
     var first = Background.call(() -> semaphore.tryAcquire(LONG));
     awaitQueueLength(permits + 1);
@@ -154,41 +151,42 @@ class CoordinationContractIT {
 
   @ContractTest
   void semaphoreInUse_differentSize_isRejectedUntilTheQueueIsEmpty() {
-    Permit held = client.semaphore("queue", 2).tryAcquire(ZERO).orElseThrow();
-    DistributedSemaphore larger = other.semaphore("queue", 5);
+    Permit held = client.getSemaphore("queue", 2).tryAcquire(ZERO).orElseThrow();
+    DistributedSemaphore larger = other.getSemaphore("queue", 5);
 
     assertFails(Reason.INVALID_ARGUMENT, Outcome.NOT_APPLIED, () -> larger.tryAcquire(ZERO));
 
-    assertThat(other.count("queue/")).isEqualTo(1);
+    assertThat(other.countPrefix("queue/")).isEqualTo(1);
     held.close();
     assertThat(larger.tryAcquire(ZERO)).isPresent();
   }
 
   @ContractTest
   void durablePermit_clientClosed_isHeldUntilReleased() {
-    Permit held = client.semaphore("queue", 1).tryAcquireDurable("db-1", ZERO).orElseThrow();
+    Permit held = client.getSemaphore("queue", 1).tryAcquireDurable("db-1", ZERO).orElseThrow();
 
-    owner.close();
+    client.close();
 
-    DistributedSemaphore semaphore = other.semaphore("queue", 1);
+    DistributedSemaphore semaphore = other.getSemaphore("queue", 1);
     assertThat(semaphore.tryAcquire(ZERO)).isEmpty();
     assertThat(semaphore.tryAcquireDurable("db", ZERO)).isEmpty();
     assertThat(semaphore.releaseDurable("db")).isFalse();
     Permit found = semaphore.tryAcquireDurable("db-1", ZERO).orElseThrow();
     assertThat(found.fencingToken()).isEqualTo(held.fencingToken());
-    assertThat(newClient().semaphore("queue", 1).releaseDurable("db-1")).isTrue();
+    assertThat(newClient().getSemaphore("queue", 1).releaseDurable("db-1")).isTrue();
     assertThat(found.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.PERMIT_LOST);
     semaphore.tryAcquireDurable("db-2", ZERO).orElseThrow().close();
-    assertThat(other.count("queue/")).isZero();
+    assertThat(other.countPrefix("queue/")).isZero();
   }
 
   @ContractTest
   void durableWaiter_clientClosed_leavesTheQueue() {
-    assertThat(other.semaphore("queue", 1).tryAcquire(ZERO)).isPresent();
-    var waiter = Background.call(() -> client.semaphore("queue", 1).tryAcquireDurable("db", LONG));
+    assertThat(other.getSemaphore("queue", 1).tryAcquire(ZERO)).isPresent();
+    var waiter =
+        Background.call(() -> client.getSemaphore("queue", 1).tryAcquireDurable("db", LONG));
     awaitQueueLength(2);
 
-    owner.close();
+    client.close();
 
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, waiter::join);
     awaitQueueLength(1);
@@ -236,9 +234,9 @@ class CoordinationContractIT {
 
     first.close();
 
-    assertThat(other.leader("queue")).isEmpty();
+    assertThat(other.getLeader("queue")).isEmpty();
     eventually().until(other.campaign("queue", "second")::isLeader);
-    assertThat(client.leader("queue")).contains("second");
+    assertThat(client.getLeader("queue")).contains("second");
     assertThat(client.tryLock("queue", ZERO)).isEmpty();
   }
 
@@ -257,11 +255,11 @@ class CoordinationContractIT {
 
   @ContractTest
   void lockView_reentered_isReleasedByTheLastUnlock() {
-    DistributedLock lock = client.lock("queue");
+    DistributedLock lock = client.getLock("queue");
     assertThat(lock.tryLock()).isTrue();
     long token = lock.permit().fencingToken();
 
-    assertThat(client.lock("queue").tryLock()).isTrue();
+    assertThat(client.getLock("queue").tryLock()).isTrue();
     assertThat(lock.permit().fencingToken()).isEqualTo(token);
     assertThat(Background.call(lock::tryLock).join()).isFalse();
     assertThatThrownBy(Background.run(lock::unlock)::join)
@@ -278,7 +276,7 @@ class CoordinationContractIT {
 
   @ContractTest
   void lockView_lost_failsReentryAndUnlockAndCanBeLockedAgain() {
-    DistributedLock lock = client.lock("queue");
+    DistributedLock lock = client.getLock("queue");
     assertThat(lock.tryLock()).isTrue();
 
     other.deletePrefix("queue/");
@@ -292,7 +290,7 @@ class CoordinationContractIT {
   @ContractTest
   void lockViewWaiters_interrupted_onlyTheInterruptibleOneGivesUp() {
     Permit held = other.tryLock("queue", ZERO).orElseThrow();
-    DistributedLock lock = client.lock("queue");
+    DistributedLock lock = client.getLock("queue");
     var interruptible = Background.call(() -> catchThrowable(lock::lockInterruptibly));
     var uninterruptible =
         Background.call(

@@ -58,7 +58,7 @@ class CoordinationFaultsIT {
   }
 
   private List<KeyValue<String, String>> queue() {
-    return other.scan("queue/").stream()
+    return other.scanPrefix("queue/").stream()
         .sorted(Comparator.comparingLong(KeyValue::createRevision))
         .toList();
   }
@@ -104,7 +104,10 @@ class CoordinationFaultsIT {
 
   @Test
   void unresponsiveCluster_tryLockTimesOut_leavesNoKey() {
-    KvorumClient impatient = client.withTimeout(Duration.ofMillis(50));
+    DefaultKvorumClient patient = (DefaultKvorumClient) client;
+    KvorumClient impatient =
+        new DefaultKvorumClient(
+            patient.runtime, patient.session, patient.keyspace, Duration.ofMillis(50));
 
     try (Fault ignored = kvorum.leader().blockClients()) {
       assertFails(Reason.TIMEOUT, Outcome.NOT_APPLIED, () -> impatient.tryLock("queue", ZERO));
@@ -169,8 +172,9 @@ class CoordinationFaultsIT {
 
   @Test
   void durableWaiter_detachResponseLost_holdsOnePermitWithoutALease() {
-    assertThat(other.semaphore("queue", 1).tryAcquire(ZERO)).isPresent();
-    var waiter = Background.call(() -> client.semaphore("queue", 1).tryAcquireDurable("db", LONG));
+    assertThat(other.getSemaphore("queue", 1).tryAcquire(ZERO)).isPresent();
+    var waiter =
+        Background.call(() -> client.getSemaphore("queue", 1).tryAcquireDurable("db", LONG));
     awaitQueueLength(2);
     long waiterLease = queue().get(1).leaseId().orElseThrow();
     kvorum.loseNextResponse();
@@ -185,7 +189,7 @@ class CoordinationFaultsIT {
 
   @Test
   void durablePermit_releaseResponseLost_reportsThatItWasHeld() {
-    DistributedSemaphore semaphore = client.semaphore("queue", 1);
+    DistributedSemaphore semaphore = client.getSemaphore("queue", 1);
     assertThat(semaphore.tryAcquireDurable("db", ZERO)).isPresent();
     kvorum.loseNextResponse();
 
@@ -222,7 +226,7 @@ class CoordinationFaultsIT {
 
   @Test
   void durablePermit_acquiredRepeatedly_isTrackedOnce() {
-    assertThat(other.semaphore("queue", 1).tryAcquireDurable("db", ZERO)).isPresent();
+    assertThat(other.getSemaphore("queue", 1).tryAcquireDurable("db", ZERO)).isPresent();
     List<String> calls = new CopyOnWriteArrayList<>();
     try (KvorumClient holder =
         KvorumClient.builder(kvorum.endpoints())
@@ -230,12 +234,12 @@ class CoordinationFaultsIT {
             .callListener((method, latency, failure) -> calls.add(method))
             .build()) {
       List<Permit> permits =
-          Stream.generate(() -> holder.semaphore("queue", 1).tryAcquireDurable("db", ZERO))
+          Stream.generate(() -> holder.getSemaphore("queue", 1).tryAcquireDurable("db", ZERO))
               .limit(5)
               .map(Optional::orElseThrow)
               .toList();
 
-      other.semaphore("queue", 1).releaseDurable("db");
+      other.getSemaphore("queue", 1).releaseDurable("db");
 
       permits.forEach(permit -> assertThat(permit.lost()).succeedsWithin(LONG));
       assertThat(calls)
@@ -277,7 +281,7 @@ class CoordinationFaultsIT {
             leading.countDown();
             new CountDownLatch(1).await();
           } catch (InterruptedException e) {
-            heldDuringCleanup.complete(other.leader("queue").isPresent() && leadership.isHeld());
+            heldDuringCleanup.complete(other.getLeader("queue").isPresent() && leadership.isHeld());
           }
         };
     client.lead("queue", "", task);

@@ -15,7 +15,7 @@ class FenceContractIT {
   @ContractTest
   void heldPermit_everyWrite_behavesAsWithoutAFence(KvorumClient client, TestNamespace namespace) {
     Permit permit = FakePermit.acquire(client, namespace.prefix(), "permit");
-    KeyValueStore<String, String> fenced = client.namespace("data/").fencedBy(permit);
+    KeyValueStore<String, String> fenced = client.withNamespace("data/").fencedBy(permit);
 
     long revision = fenced.put("a", "1");
     fenced.put("b", "2", HOUR);
@@ -54,7 +54,11 @@ class FenceContractIT {
     Permit held = FakePermit.acquire(client, namespace.prefix(), "other");
     Lease lease = client.openLease(HOUR);
     KeyValueStore<String, String> fenced =
-        client.namespace("data/").fencedBy(lost).fencedBy(held).withTimeout(Duration.ofMinutes(1));
+        client
+            .withNamespace("data/")
+            .fencedBy(lost)
+            .fencedBy(held)
+            .withTimeout(Duration.ofMinutes(1));
     fenced.put("k", "old");
     lost.close();
     FakePermit.acquire(client, namespace.prefix(), "permit");
@@ -82,6 +86,6 @@ class FenceContractIT {
             () -> fenced.async().deletePrefix("").join());
 
     writes.forEach(write -> assertFails(Reason.PERMIT_LOST, NOT_APPLIED, write));
-    assertThat(fenced.scan("")).extracting(KeyValue::value).containsExactly("old");
+    assertThat(fenced.scanPrefix("")).extracting(KeyValue::value).containsExactly("old");
   }
 }

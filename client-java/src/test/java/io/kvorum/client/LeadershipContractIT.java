@@ -51,8 +51,8 @@ class LeadershipContractIT {
     Leadership first = client.lead("e", "first", UNTIL_INTERRUPTED);
     awaitTerm(first);
     List<Optional<String>> seen = new CopyOnWriteArrayList<>();
-    Leadership second = other.lead("e", "second", leadership -> seen.add(other.leader("e")));
-    eventually().until(() -> other.count("e/") == 2);
+    Leadership second = other.lead("e", "second", leadership -> seen.add(other.getLeader("e")));
+    eventually().until(() -> other.countPrefix("e/") == 2);
     assertThat(second.isLeader()).isFalse();
 
     first.close();
@@ -61,19 +61,19 @@ class LeadershipContractIT {
     awaitDone(first);
     awaitDone(second);
     assertThat(seen).containsExactly(Optional.of("second"));
-    assertThat(other.leader("e")).isEmpty();
+    assertThat(other.getLeader("e")).isEmpty();
   }
 
   @ContractTest
   void waitingCandidate_closed_leavesTheQueue() {
     awaitTerm(other.campaign("e", ""));
     Leadership waiting = client.campaign("e", "");
-    eventually().until(() -> other.count("e/") == 2);
+    eventually().until(() -> other.countPrefix("e/") == 2);
 
     waiting.close();
 
     awaitDone(waiting);
-    eventually().until(() -> other.count("e/") == 1);
+    eventually().until(() -> other.countPrefix("e/") == 1);
   }
 
   @ContractTest
@@ -91,7 +91,7 @@ class LeadershipContractIT {
 
               @Override
               public void onRevoked() {
-                calls.add("revoked while " + other.leader("e").orElse("nobody") + " leads");
+                calls.add("revoked while " + other.getLeader("e").orElse("nobody") + " leads");
               }
             });
 
@@ -148,7 +148,7 @@ class LeadershipContractIT {
       Leadership leader = client.lead("e", "", UNTIL_INTERRUPTED);
       awaitTerm(leader);
       Leadership waiting = client.campaign("e", "");
-      eventually().until(() -> other.count("e/") == 2);
+      eventually().until(() -> other.countPrefix("e/") == 2);
 
       client.close();
 
@@ -156,7 +156,7 @@ class LeadershipContractIT {
       awaitDone(waiting);
       assertThat(log.warnings).isEmpty();
     }
-    eventually().until(() -> other.count("e/") == 0);
+    eventually().until(() -> other.countPrefix("e/") == 0);
   }
 
   @ContractTest
@@ -177,7 +177,7 @@ class LeadershipContractIT {
       eventually().until(() -> !log.warnings.isEmpty());
       assertThat(log.warnings.get(0).getThrown()).hasStackTraceContaining(getClass().getName());
       assertThat(candidate.isLeader()).isFalse();
-      assertThat(other.count("e/")).isZero();
+      assertThat(other.countPrefix("e/")).isZero();
       assertThat(starts).hasValue(1);
     } finally {
       exit.complete(true);

@@ -98,7 +98,7 @@ class RegistrationContractIT {
     registration.update("new");
     assertThat(client.get("k").map(KeyValue::value)).contains("new");
 
-    revoke(client, registration);
+    revoke(client);
 
     assertThat(awaitKey(client).value()).isEqualTo("new");
   }
@@ -115,12 +115,12 @@ class RegistrationContractIT {
 
   @ContractTest
   void plainPut_detachesTheKey_isAttachedAgainWithItsValue(KvorumClient client) {
-    Registration<String> registration = client.register("k", "old", TTL);
+    client.register("k", "old", TTL);
 
     client.put("k", "new");
 
     eventually().until(() -> awaitKey(client).leaseId().isPresent());
-    revoke(client, registration);
+    revoke(client);
     assertThat(awaitKey(client).value()).isEqualTo("new");
   }
 
@@ -146,8 +146,13 @@ class RegistrationContractIT {
     assertThat(awaitKey(client).value()).isEqualTo("old");
   }
 
-  private static void revoke(KvorumClient client, Registration<?> registration) {
-    ((DefaultKvorumClient) client).runtime.rpc().lease().revoke(registration.leaseId()).join();
+  private static void revoke(KvorumClient client) {
+    ((DefaultKvorumClient) client)
+        .runtime
+        .rpc()
+        .lease()
+        .revoke(awaitKey(client).leaseId().orElseThrow())
+        .join();
   }
 
   private static KeyValue<String, String> awaitKey(KvorumClient client) {

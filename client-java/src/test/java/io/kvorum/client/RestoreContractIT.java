@@ -41,7 +41,7 @@ class RestoreContractIT {
   @ContractTest
   void heldLock_rivalGetsTheSameToken_isLost() throws IOException {
     Permit held = client.tryLock("lock", ZERO).orElseThrow();
-    client.watch("opens the stream", new RecordingListener<>());
+    client.watchKey("opens the stream", new RecordingListener<>());
     Permit rival = restoredClient.tryLock("lock", ZERO).orElseThrow();
     assertThat(rival.fencingToken()).isEqualTo(held.fencingToken());
 
@@ -54,9 +54,9 @@ class RestoreContractIT {
 
   @ContractTest
   void registration_keyIsGone_createsItAgain() throws IOException {
-    Registration<String> registration = client.register("service", "address", TTL);
+    client.register("service", "address", TTL);
 
-    restoreWithLease(registration.leaseId());
+    restoreWithLease(client.get("service").orElseThrow().leaseId().orElseThrow());
 
     eventually().until(() -> restoredClient.get("service").isPresent());
   }

@@ -36,7 +36,7 @@ class ScanContractIT {
   void severalPages_keysChangeMeanwhile_seesOneRevision(KvorumClient client) {
     List<String> keys = fill(client, 500, "old");
 
-    Scan<String, String> scan = client.scan("");
+    Scan<String, String> scan = client.scanPrefix("");
     assertThat(scan.revision()).isPositive();
     long overwritten = client.put("1300", "new");
     client.put("2000", "new");
@@ -49,27 +49,29 @@ class ScanContractIT {
 
   @ContractTest
   void pagesExceedTheResponseLimit_scan_shrinksThem(TestNamespace namespace) {
-    KvorumClient client =
+    KeyValueStore<String, String> client =
         namespace
             .connect(builder -> builder.maxResponseBytes(10_000))
-            .namespace(namespace.prefix());
+            .withNamespace(namespace.prefix());
     List<String> keys = fill(namespace.client(), 30, "x".repeat(3_000));
 
-    assertThat(client.scan("").stream().map(KeyValue::key)).containsExactlyElementsOf(keys);
+    assertThat(client.scanPrefix("").stream().map(KeyValue::key)).containsExactlyElementsOf(keys);
 
     client.put("1020", "x".repeat(11_000));
-    assertFails(Reason.TOO_LARGE, NOT_APPLIED, () -> client.scan("").forEach(keyValue -> {}));
+    assertFails(Reason.TOO_LARGE, NOT_APPLIED, () -> client.scanPrefix("").forEach(keyValue -> {}));
   }
 
   @ContractTest
   void prefixEndsInFf_scan_returnsExactlyItsKeysInUnsignedOrder(KvorumClient client) {
-    KeyValueStore<String, String> store = client.namespace("a").store(HEX, Codec.string());
+    KeyValueStore<String, String> store = client.withNamespace("a").withCodec(HEX, Codec.string());
     List.of("ffff", "ff", "02", "01ff00", "01ff", "01fe").forEach(key -> store.put(key, ""));
     client.put("b", "the next namespace");
 
-    assertThat(store.scan("01ff")).extracting(KeyValue::key).containsExactly("01ff", "01ff00");
-    assertThat(store.scan("ff")).extracting(KeyValue::key).containsExactly("ff", "ffff");
-    assertThat(store.scan("02", "ffff")).extracting(KeyValue::key).containsExactly("02", "ff");
+    assertThat(store.scanPrefix("01ff"))
+        .extracting(KeyValue::key)
+        .containsExactly("01ff", "01ff00");
+    assertThat(store.scanPrefix("ff")).extracting(KeyValue::key).containsExactly("ff", "ffff");
+    assertThat(store.scanRange("02", "ffff")).extracting(KeyValue::key).containsExactly("02", "ff");
     assertThat(store.deletePrefix("ffff")).isEqualTo(1);
   }
 
@@ -78,23 +80,23 @@ class ScanContractIT {
     KvorumClient root = namespace.connect();
     String key = namespace.prefix() + "k";
     root.put(key, "v");
-    KeyValueStore<Bytes, Bytes> raw = root.store(Codec.bytes(), Codec.bytes());
+    KeyValueStore<Bytes, Bytes> raw = root.withCodec(Codec.bytes(), Codec.bytes());
 
-    assertThat(root.scan(key, "")).isEmpty();
-    assertThat(root.scan(key, "\0")).isEmpty();
-    assertThat(root.scan("", "\0")).isEmpty();
-    assertThat(root.scan("", "")).isEmpty();
-    assertThat(root.scan(key, key).revision()).isPositive();
-    assertThat(raw.scan(Bytes.utf8(""), Bytes.utf8(key + "\0")).stream().map(KeyValue::key))
+    assertThat(root.scanRange(key, "")).isEmpty();
+    assertThat(root.scanRange(key, "\0")).isEmpty();
+    assertThat(root.scanRange("", "\0")).isEmpty();
+    assertThat(root.scanRange("", "")).isEmpty();
+    assertThat(root.scanRange(key, key).revision()).isPositive();
+    assertThat(raw.scanRange(Bytes.utf8(""), Bytes.utf8(key + "\0")).stream().map(KeyValue::key))
         .contains(Bytes.utf8(key));
-    assertThat(root.count("")).isPositive();
+    assertThat(root.countPrefix("")).isPositive();
   }
 
   @ContractTest
   void undecodableKey_next_throwsAndSkipsIt(KvorumClient client) {
-    client.store(HEX, Codec.string()).put("61ff", "v");
+    client.withCodec(HEX, Codec.string()).put("61ff", "v");
     client.put("b", "v");
-    Iterator<KeyValue<String, String>> keys = client.scan("").iterator();
+    Iterator<KeyValue<String, String>> keys = client.scanPrefix("").iterator();
 
     assertFails(Reason.CODEC_FAILED, NOT_APPLIED, keys::next);
 
@@ -106,13 +108,13 @@ class ScanContractIT {
   void severalPages_reversedOrLimited_returnsThoseKeys(KvorumClient client) {
     List<String> keys = fill(client, 300, "v");
     List<String> descending = keys.stream().sorted(Comparator.reverseOrder()).toList();
-    Scan<String, String> scan = client.scan("");
+    Scan<String, String> scan = client.scanPrefix("");
 
     assertThat(scan.reversed()).extracting(KeyValue::key).isEqualTo(descending);
     assertThat(scan.limit(130).keys()).isEqualTo(keys.subList(0, 130));
     assertThat(scan.limit(200).reversed().keys()).isEqualTo(descending.subList(0, 200));
     assertThat(scan.reversed().reversed().limit(1).limit(7).keys()).containsExactly(keys.get(0));
-    assertThat(client.scan("1001", "1003").reversed().keys()).containsExactly("1002", "1001");
+    assertThat(client.scanRange("1001", "1003").reversed().keys()).containsExactly("1002", "1001");
     assertThatIllegalArgumentException().isThrownBy(() -> scan.limit(0));
   }
 
@@ -123,7 +125,7 @@ class ScanContractIT {
     Scan<String, String> scan =
         namespace
             .connect(builder -> builder.maxResponseBytes(10_000).namespace(namespace.prefix()))
-            .scan("");
+            .scanPrefix("");
 
     assertThat(scan.keys()).containsExactly("a", "b");
     assertThat(scan.limit(1)).extracting(KeyValue::value).containsExactly("small");
@@ -132,7 +134,7 @@ class ScanContractIT {
   @ContractTest
   void usedScan_derived_keepsItsRevision(KvorumClient client) {
     client.put("a", "v");
-    Scan<String, String> scan = client.scan("");
+    Scan<String, String> scan = client.scanPrefix("");
     long revision = scan.revision();
 
     client.put("b", "v");

@@ -25,13 +25,13 @@ class StaleReadIT {
               .atMost(MINUTE)
               .ignoreExceptionsInstanceOf(ClientException.class)
               .until(() -> ScanContractIT.fill(client, 200, "v"), written -> true);
-      KeyValueReader<String, String> stale = client.allowStale();
-      await().atMost(MINUTE).until(() -> stale.count("") == keys.size());
+      KeyValueReader<String, String> stale = client.withStaleReads();
+      await().atMost(MINUTE).until(() -> stale.countPrefix("") == keys.size());
 
       follower.isolate();
 
       assertThat(stale.get("1000")).isPresent();
-      assertThat(stale.scan("").stream().map(KeyValue::key)).containsExactlyElementsOf(keys);
+      assertThat(stale.scanPrefix("").stream().map(KeyValue::key)).containsExactlyElementsOf(keys);
     }
   }
 }

@@ -50,20 +50,21 @@ class StoreContractIT {
     assertThat(client.delete("a")).isTrue();
     assertThat(client.delete("a")).isFalse();
     assertThat(client.deletePrefix("a/")).isEqualTo(2);
-    assertThat(client.count("")).isEqualTo(1);
+    assertThat(client.countPrefix("")).isEqualTo(1);
   }
 
   @ContractTest
   void nestedNamespaces_emptyPrefix_staysInsideTheNamespace(KvorumClient client) {
-    KvorumClient inner = client.namespace("a/").namespace("").namespace("b/");
+    KeyValueStore<String, String> inner =
+        client.withNamespace("a/").withNamespace("").withNamespace("b/");
     client.put("a/b.", "before");
     client.put("a/b0", "after");
     inner.put("k", "inside");
 
     assertThat(client.get("a/b/k")).isPresent();
-    assertThat(inner.scan("")).extracting(KeyValue::key).containsExactly("k");
+    assertThat(inner.scanPrefix("")).extracting(KeyValue::key).containsExactly("k");
     assertThat(inner.deletePrefix("")).isEqualTo(1);
-    assertThat(client.count("")).isEqualTo(2);
+    assertThat(client.countPrefix("")).isEqualTo(2);
   }
 
   @ContractTest
@@ -81,17 +82,18 @@ class StoreContractIT {
     assertThatNullPointerException().isThrownBy(() -> client.put("k", "v", (Lease) null));
     assertThatNullPointerException().isThrownBy(() -> client.deletePrefix(null));
     assertThatNullPointerException().isThrownBy(() -> client.async().put("k", null).join());
-    assertThatNullPointerException().isThrownBy(() -> client.namespace(null));
+    assertThatNullPointerException().isThrownBy(() -> client.withNamespace(null));
     assertThatIllegalArgumentException().isThrownBy(() -> client.put("k", "v", Duration.ZERO));
     assertThatIllegalArgumentException().isThrownBy(() -> client.atRevision(0));
     assertThatIllegalArgumentException().isThrownBy(() -> client.withTimeout(Duration.ZERO));
 
-    assertThat(client.withTimeout(Duration.ofSeconds(Long.MAX_VALUE)).count("")).isZero();
+    assertThat(client.withTimeout(Duration.ofSeconds(Long.MAX_VALUE)).countPrefix("")).isZero();
   }
 
   @ContractTest
   void codecThrows_anyCall_failsWithItsException(KvorumClient client) {
-    KeyValueStore<String, Long> numbers = client.store(Codec.text(Object::toString, Long::valueOf));
+    KeyValueStore<String, Long> numbers =
+        client.withCodec(Codec.text(Object::toString, Long::valueOf));
     numbers.put("number", 17L);
     client.put("word", "seventeen");
 
@@ -113,8 +115,8 @@ class StoreContractIT {
     KeyValueReader<String, String> past = client.atRevision(revision);
 
     assertThat(past.get("a").orElseThrow().value()).isEqualTo("old");
-    assertThat(past.count("")).isEqualTo(1);
-    assertThat(past.scan("").revision()).isEqualTo(revision);
+    assertThat(past.countPrefix("")).isEqualTo(1);
+    assertThat(past.scanPrefix("").revision()).isEqualTo(revision);
     assertFails(
         Reason.FUTURE_REVISION, NOT_APPLIED, () -> client.atRevision(Long.MAX_VALUE).get("a"));
   }
@@ -136,7 +138,7 @@ class StoreContractIT {
     assertThat(async.get("a").join().orElseThrow().modRevision()).isEqualTo(revision);
     assertThat(async.get("b").join().orElseThrow().leaseId()).hasValue(lease.id());
     assertThat(async.putIfAbsent("a", "3").join()).isFalse();
-    assertThat(async.count("").join()).isEqualTo(2);
+    assertThat(async.countPrefix("").join()).isEqualTo(2);
     assertThat(async.delete("a").join()).isTrue();
     assertThat(async.deletePrefix("").join()).isEqualTo(1);
   }
@@ -144,10 +146,10 @@ class StoreContractIT {
   @ContractTest
   void stalledExecutor_calls_delayOnlyFutures(TestNamespace namespace) {
     List<Runnable> callbacks = new CopyOnWriteArrayList<>();
-    KvorumClient client =
+    KeyValueStore<String, String> client =
         namespace
             .connect(builder -> builder.executor(callbacks::add))
-            .namespace(namespace.prefix());
+            .withNamespace(namespace.prefix());
 
     CompletableFuture<Long> put = client.async().put("k", "v");
     await().atMost(Duration.ofMinutes(1)).until(() -> !callbacks.isEmpty());
@@ -164,7 +166,7 @@ class StoreContractIT {
     executor.shutdown();
     KvorumClient client = namespace.connect(builder -> builder.executor(executor));
 
-    assertThat(client.async().count(namespace.prefix()).join()).isZero();
+    assertThat(client.async().countPrefix(namespace.prefix()).join()).isZero();
   }
 
   @ContractTest
@@ -195,7 +197,7 @@ class StoreContractIT {
 
     eventually().until(() -> client.get("short").isEmpty());
 
-    assertThat(client.scan("").keys()).containsExactly("also long", "long");
+    assertThat(client.scanPrefix("").keys()).containsExactly("also long", "long");
   }
 
   @ContractTest
@@ -246,7 +248,7 @@ class StoreContractIT {
         .forEach(Background::join);
 
     assertThat(failures.values()).extracting(ClientException::reason).containsOnly(Reason.NO_SPACE);
-    assertThat(client.scan("").keys().filter(failures::containsKey))
+    assertThat(client.scanPrefix("").keys().filter(failures::containsKey))
         .noneMatch(key -> requireNonNull(failures.get(key)).outcome() == NOT_APPLIED);
   }
 
@@ -260,26 +262,25 @@ class StoreContractIT {
 
     lease.close();
 
-    assertThat(client.scan("")).extracting(KeyValue::key).containsExactly("detached");
+    assertThat(client.scanPrefix("")).extracting(KeyValue::key).containsExactly("detached");
     assertThat(lease.isAlive()).isFalse();
     assertThat(lease.lost().toCompletableFuture()).isNotDone();
     assertFails(Reason.LEASE_LOST, NOT_APPLIED, () -> client.put("k", "v", lease));
   }
 
   @ContractTest
-  void openLease_viewClosesTheClient_isRevokedAndLost(
-      KvorumClient observer, TestNamespace namespace) {
+  void openLease_clientClosed_isRevokedAndLost(KvorumClient observer, TestNamespace namespace) {
     KvorumClient client = namespace.connect();
-    KvorumClient view = client.namespace(namespace.prefix());
-    Lease lease = view.openLease(Duration.ofHours(1));
+    KeyValueStore<String, String> view = client.withNamespace(namespace.prefix());
+    Lease lease = client.openLease(Duration.ofHours(1));
     view.put("k", "v", lease);
 
-    view.close();
+    client.close();
 
     await().atMost(Duration.ofMinutes(1)).until(() -> observer.get("k").isEmpty());
     assertThat(lease.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.CLOSED);
     assertFails(Reason.CLOSED, NOT_APPLIED, () -> view.put("k", "v"));
     assertFails(Reason.CLOSED, NOT_APPLIED, view.async().put("k", "v")::join);
-    assertFails(Reason.CLOSED, NOT_APPLIED, () -> view.openLease(Duration.ofHours(1)));
+    assertFails(Reason.CLOSED, NOT_APPLIED, () -> client.openLease(Duration.ofHours(1)));
   }
 }

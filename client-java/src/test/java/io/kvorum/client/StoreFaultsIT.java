@@ -58,7 +58,7 @@ class StoreFaultsIT {
     keys.forEach(key -> client.put(key, "new"));
     controls.forEach(CompletableFuture::join);
 
-    assertThat(client.scan("key/"))
+    assertThat(client.scanPrefix("key/"))
         .hasSize(20)
         .allMatch(keyValue -> keyValue.value().equals("new") && keyValue.version() == 1);
   }
@@ -78,7 +78,7 @@ class StoreFaultsIT {
       assertFails(Reason.UNAVAILABLE, UNKNOWN, write::run);
     }
 
-    assertThat(client.scan("")).extracting(KeyValue::value).containsExactly("v1");
+    assertThat(client.scanPrefix("")).extracting(KeyValue::value).containsExactly("v1");
     assertThat(client.get("k").orElseThrow().version()).isEqualTo(3);
   }
 
@@ -94,14 +94,14 @@ class StoreFaultsIT {
   @Test
   void compactionDuringScan_nextPage_throwsCompacted() {
     ScanContractIT.fill(client, 200, "v");
-    Scan<String, String> scan = client.scan("");
+    Scan<String, String> scan = client.scanPrefix("");
     assertThat(scan.revision()).isPositive();
 
     client.put("later", "v");
     kvorum.compact();
 
     assertThat(scan.iterator().next().key()).isEqualTo("1000");
-    assertThatThrownBy(() -> scan.forEach(keyValue -> {})).isInstanceOf(CompactedException.class);
+    assertFails(Reason.COMPACTED, NOT_APPLIED, () -> scan.forEach(keyValue -> {}));
   }
 
   @Test
@@ -117,7 +117,8 @@ class StoreFaultsIT {
           }
           try {
             txn.put("copy", txn.get("b").orElseThrow());
-          } catch (CompactedException e) {
+          } catch (ClientException e) {
+            assertThat(e.reason()).isEqualTo(Reason.COMPACTED);
             if (attempts.get() == 1) {
               throw e;
             }
@@ -131,7 +132,7 @@ class StoreFaultsIT {
 
   @Test
   void everyAttemptConflicts_timeoutElapses_failsWithConflict() {
-    KvorumClient impatient = client.withTimeout(Duration.ofMillis(300));
+    KeyValueStore<String, String> impatient = client.withTimeout(Duration.ofMillis(300));
     UnaryOperator<@Nullable String> conflicting = value -> "after " + client.put("k", "rival");
 
     // A stall can make a single request time out instead.
@@ -207,7 +208,7 @@ class StoreFaultsIT {
   void readInFlight_clientCloses_failsWithClosed() {
     client.put("k", "v");
     member.blockClients();
-    CompletableFuture<Long> count = client.async().count("");
+    CompletableFuture<Long> count = client.async().countPrefix("");
 
     client.close();
 
@@ -217,7 +218,7 @@ class StoreFaultsIT {
   @Test
   void unresponsiveServer_leaseClosedInCallback_returnsAndRevokesInTheBackground() {
     Duration hour = Duration.ofHours(1);
-    Lease lease = client.withTimeout(hour).openLease(hour);
+    Lease lease = DefaultLease.open(((DefaultKvorumClient) client).runtime, hour, hour);
     client.put("k", "v", lease);
     Fault unresponsive = member.blockClients();
 

@@ -97,13 +97,17 @@ class TlsSettingsIT {
                 .filter(Reason.TLS_FAILED::equals)
                 .ifPresent(reason -> tlsFailures.incrementAndGet());
     try (KvorumClient client =
-        builder(kvorum).sslContext(kvorum.sslContext()).callListener(listener).build()) {
-      client.put("k", "v");
+        builder(kvorum)
+            .sslContext(kvorum.sslContext())
+            .callListener(listener)
+            .timeout(Duration.ofMillis(500))
+            .build()) {
+      client.withTimeout(Duration.ofMinutes(1)).put("k", "v");
       member.stop();
       Leadership leader;
 
       try (Kvorum impostor = Kvorum.builder().tls().clientUrl(member.endpoint()).start()) {
-        leader = client.withTimeout(Duration.ofMillis(500)).lead("e", "", leadership -> {});
+        leader = client.lead("e", "", leadership -> {});
         eventually()
             .until(() -> tlsFailures.get() >= 2 || leader.done().toCompletableFuture().isDone());
       }

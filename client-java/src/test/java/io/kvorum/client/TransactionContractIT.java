@@ -61,7 +61,7 @@ class TransactionContractIT {
 
   @ContractTest
   void contendingThreads_update_losesNoIncrement(KvorumClient client) {
-    KeyValueStore<String, Integer> counters = client.store(NUMBERS);
+    KeyValueStore<String, Integer> counters = client.withCodec(NUMBERS);
     Runnable increments =
         () -> {
           for (int i = 0; i < 10; i++) {
@@ -113,7 +113,7 @@ class TransactionContractIT {
             });
 
     assertThat(seen).containsExactly(Optional.of("last"), Optional.empty());
-    assertThat(client.scan("")).extracting(KeyValue::value).containsExactly("last");
+    assertThat(client.scanPrefix("")).extracting(KeyValue::value).containsExactly("last");
     assertThat(client.get("a").orElseThrow().leaseId()).hasValue(lease.id());
   }
 
@@ -134,7 +134,12 @@ class TransactionContractIT {
 
   @ContractTest
   void functionThrows_transaction_writesNothing(KvorumClient client) {
-    RuntimeException failure = new CompactedException("from another call in the function");
+    RuntimeException failure =
+        new ClientException(
+            Reason.COMPACTED,
+            ClientException.Outcome.NOT_APPLIED,
+            "from another call in the function",
+            null);
 
     assertThatThrownBy(
             () ->
@@ -179,10 +184,10 @@ class TransactionContractIT {
 
   @ContractTest
   void staleRevision_conditionalWrites_haveNoEffect(KvorumClient client) {
-    long first = client.putIfUnchanged("k", "1", 0).orElseThrow();
-    long second = client.putIfUnchanged("k", "2", first).orElseThrow();
+    long first = client.updateIfUnchanged("k", "1", 0).orElseThrow();
+    long second = client.updateIfUnchanged("k", "2", first).orElseThrow();
 
-    assertThat(client.putIfUnchanged("k", "3", first)).isEmpty();
+    assertThat(client.updateIfUnchanged("k", "3", first)).isEmpty();
     assertThat(client.deleteIfUnchanged("k", first)).isFalse();
 
     assertThat(client.get("k").orElseThrow().value()).isEqualTo("2");
@@ -195,16 +200,16 @@ class TransactionContractIT {
     client.put("state", "new");
     client.put("old/1", "v");
     Lease lease = client.openLease(Duration.ofHours(1));
-    ConditionalTransaction<String, String> txn =
+    Batch<String, String> txn =
         client
-            .txn()
+            .newBatch()
             .ifValue("state", "new")
             .ifAbsent("owner")
             .then(branch -> branch.put("owner", "alice", lease).deletePrefix("old/").get("owner"))
             .otherwise(branch -> branch.delete("state").get("missing"));
 
-    ConditionalTransaction.Result<String, String> first = txn.commit();
-    ConditionalTransaction.Result<String, String> second = txn.commit();
+    Batch.Result<String, String> first = txn.commit();
+    Batch.Result<String, String> second = txn.commit();
 
     assertThat(first.succeeded()).isTrue();
     assertThat(first.get("owner").orElseThrow().modRevision()).isEqualTo(first.revision());
@@ -212,24 +217,24 @@ class TransactionContractIT {
     assertThat(second.succeeded()).isFalse();
     assertThat(second.get("missing")).isEmpty();
     assertThatIllegalArgumentException().isThrownBy(() -> second.get("owner"));
-    assertThat(client.scan("").keys()).containsExactly("owner");
-    assertThat(client.txn().ifPresent("owner").commit().succeeded()).isTrue();
-    assertThat(client.txn().ifPresent("state").commit().succeeded()).isFalse();
-    assertThat(client.txn().ifValue("owner", "bob").commit().succeeded()).isFalse();
+    assertThat(client.scanPrefix("").keys()).containsExactly("owner");
+    assertThat(client.newBatch().ifPresent("owner").commit().succeeded()).isTrue();
+    assertThat(client.newBatch().ifPresent("state").commit().succeeded()).isFalse();
+    assertThat(client.newBatch().ifValue("owner", "bob").commit().succeeded()).isFalse();
   }
 
   @ContractTest
   void fencedTxn_permitLost_runsNeitherBranch(KvorumClient client) {
     Permit permit = client.tryLock("lock", Duration.ZERO).orElseThrow();
     KeyValueStore<String, String> fenced = client.fencedBy(permit);
-    long revision = fenced.putIfUnchanged("k", "v", 0).orElseThrow();
+    long revision = fenced.updateIfUnchanged("k", "v", 0).orElseThrow();
 
     permit.close();
 
     assertFails(
         Reason.PERMIT_LOST,
         Outcome.NOT_APPLIED,
-        fenced.txn().ifAbsent("k").otherwise(branch -> branch.delete("k"))::commit);
+        fenced.newBatch().ifAbsent("k").otherwise(branch -> branch.delete("k"))::commit);
     assertThat(client.get("k").orElseThrow().modRevision()).isEqualTo(revision);
   }
 }

@@ -39,7 +39,7 @@ class WatchContractIT {
     long revision = client.put("k", "2");
     client.delete("k");
 
-    client.watch("k", revision, listener);
+    client.watchKey("k", revision, listener);
 
     listener.awaitEvents("k=2", "-k");
   }
@@ -57,7 +57,7 @@ class WatchContractIT {
               throw (Exception) thrown;
             }
           };
-      Subscription watch = client.watch("k", throwing);
+      Subscription watch = client.watchKey("k", throwing);
 
       client.put("k", "v");
 
@@ -69,7 +69,7 @@ class WatchContractIT {
   @ContractTest
   void value_cannotBeDecoded_failsOnlyThatValue(KvorumClient client) {
     RecordingListener<Long> numbers = new RecordingListener<>();
-    client.store(Codec.<Long>text(Object::toString, Long::valueOf)).watch("k", numbers);
+    client.withCodec(Codec.<Long>text(Object::toString, Long::valueOf)).watchKey("k", numbers);
 
     client.put("k", "seventeen");
     client.put("k", "17");
@@ -86,8 +86,8 @@ class WatchContractIT {
   void oneKey_watchedAndCached_deliversItsChangesWithPreviousValues(KvorumClient client) {
     RecordingListener<String> subscriber = new RecordingListener<>();
     client.put("cfg/db2", "other");
-    client.watch("cfg/db", listener);
-    client.cache("cfg/db").subscribe(subscriber);
+    client.watchKey("cfg/db", listener);
+    client.cacheKey("cfg/db").subscribe(subscriber);
 
     client.put("cfg/db", "a");
     subscriber.awaitEvents("cfg/db=a");
@@ -113,14 +113,14 @@ class WatchContractIT {
 
     assertThat(listener.awaitError().reason()).isEqualTo(Reason.CLOSED);
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> awaitDone(watch));
-    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> client.watch("k", listener));
+    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> client.watchKey("k", listener));
   }
 
   @ContractTest
   void watch_isClosed_endsWithoutFurtherCallbacks(KvorumClient client) {
     RecordingListener<String> control = new RecordingListener<>();
-    Subscription watch = client.watch("k", listener);
-    client.watch("k", control);
+    Subscription watch = client.watchKey("k", listener);
+    client.watchKey("k", control);
 
     watch.close();
     client.put("k", "v");
@@ -135,15 +135,15 @@ class WatchContractIT {
   void onlyCallbackThread_watchesCachesRegistersAndCloses_doesNotDeadlock(TestNamespace namespace) {
     ExecutorService executor = Executors.newSingleThreadExecutor();
     KvorumClient owner = namespace.connect(builder -> builder.executor(executor));
-    KvorumClient client = owner.namespace(namespace.prefix());
+    KeyValueStore<String, String> client = owner.withNamespace(namespace.prefix());
     try {
       CompletableFuture<String> seen = new CompletableFuture<>();
-      client.watch(
+      client.watchKey(
           "k",
           new RecordingListener<>() {
             @Override
             public void onEvents(List<WatchEvent<String, String>> batch) {
-              client.watch("other", listener);
+              client.watchKey("other", listener);
               client.register("registered", "here", TIMEOUT);
               Cache<String, String> cache = client.cachePrefix("");
               cache.awaitSynced(TIMEOUT);

@@ -5,6 +5,7 @@ import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.client.ClientException.Reason;
 import io.kvorum.embedded.Fault;
 import io.kvorum.embedded.Kvorum;
 import io.kvorum.embedded.Member;
@@ -76,7 +77,7 @@ class WatchFaultsIT {
 
     client.watchPrefix("k", revision, listener);
 
-    assertThat(listener.awaitError()).isInstanceOf(CompactedException.class);
+    assertThat(listener.awaitError().reason()).isEqualTo(Reason.COMPACTED);
   }
 
   @Test
@@ -102,7 +103,7 @@ class WatchFaultsIT {
     cache.awaitSynced(TIMEOUT);
     write("same", "2");
     eventually().until(() -> cache.get("same").equals(writer.get("same")));
-    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(writer.scan(""));
+    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(writer.scanPrefix(""));
   }
 
   @Test
@@ -112,7 +113,7 @@ class WatchFaultsIT {
     down.crash();
     String address = down.endpoint().getAuthority();
     try (KvorumClient lonely = KvorumClient.connect(List.of(down.endpoint()))) {
-      KvorumClient hasty = lonely.withTimeout(Duration.ofMillis(200));
+      KeyValueStore<String, String> hasty = lonely.withTimeout(Duration.ofMillis(200));
       Cache<String, String> cache = lonely.withTimeout(Duration.ofSeconds(1)).cachePrefix("");
 
       // On a slow machine, the first attempts can time out before the connection is refused.

@@ -16,10 +16,11 @@ class WatchRejectionIT {
   void anonymousClient_watchesCachesOrRegisters_failsInsteadOfRetrying(Kvorum kvorum) {
     RecordingListener<String> listener = new RecordingListener<>();
     try (KvorumClient client = KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build()) {
-      Cache<String, String> cache = client.cache("k");
+      Cache<String, String> cache = client.cacheKey("k");
 
       assertFails(Reason.UNAUTHENTICATED, Outcome.NOT_APPLIED, () -> cache.awaitSynced(TIMEOUT));
-      assertFails(Reason.UNAUTHENTICATED, Outcome.NOT_APPLIED, () -> client.watch("k", listener));
+      assertFails(
+          Reason.UNAUTHENTICATED, Outcome.NOT_APPLIED, () -> client.watchKey("k", listener));
       assertFails(
           Reason.UNAUTHENTICATED, Outcome.NOT_APPLIED, () -> client.register("k", "v", TIMEOUT));
       assertThat(listener.errors).isEmpty();

@@ -23,7 +23,7 @@ class WatchStartIT {
                 .build();
         KvorumClient client =
             KvorumClient.builder(List.of(kvorum.follower().endpoint())).timeout(TIMEOUT).build()) {
-      client.watch("keeps the stream open", new RecordingListener<>());
+      client.watchKey("keeps the stream open", new RecordingListener<>());
       for (int round = 0; round < ROUNDS; round++) {
         String key = "k" + round;
         RecordingListener<String> listener = new RecordingListener<>();

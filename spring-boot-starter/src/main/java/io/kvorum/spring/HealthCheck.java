@@ -22,7 +22,7 @@ final class HealthCheck {
       Duration timeout,
       Optional<InstanceMember> member,
       Optional<LeaderElection> election) {
-    this.store = client.withTimeout(timeout).store(Codec.bytes());
+    this.store = client.withTimeout(timeout).withCodec(Codec.bytes());
     this.member = member;
     this.election = election;
   }

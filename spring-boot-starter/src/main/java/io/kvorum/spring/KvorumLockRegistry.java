@@ -29,6 +29,6 @@ public final class KvorumLockRegistry implements LockRegistry {
     if (!(key instanceof String name)) {
       throw new IllegalArgumentException("the key of a lock must be a string: " + key);
     }
-    return client.lock(prefix + name);
+    return client.getLock(prefix + name);
   }
 }

@@ -37,7 +37,7 @@ class GuidesIT {
   void lock(Kvorum kvorum) {
     KvorumClient client = start(kvorum).getBean(KvorumClient.class);
 
-    DistributedLock lock = client.lock("locks/orders");
+    DistributedLock lock = client.getLock("locks/orders");
     lock.lock();
     try {
       client.fencedBy(lock.permit()).put("orders/17", "paid");

@@ -97,7 +97,7 @@ class LeaderElectionIT {
 
     Permit second = b.getBean(Recorder.class).permits.take();
     assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
-    assertThat(b.getBean(KvorumClient.class).leader("scheduler")).contains("b");
+    assertThat(b.getBean(KvorumClient.class).getLeader("scheduler")).contains("b");
     assertThat(warnings).isEmpty();
   }
 
@@ -118,7 +118,7 @@ class LeaderElectionIT {
     CompletableFuture.allOf(job, closed).get();
     try (KvorumClient client = KvorumClient.connect(kvorum.endpoints())) {
       assertThat(client.get("result")).isPresent();
-      assertThat(client.leader("scheduler")).isEmpty();
+      assertThat(client.getLeader("scheduler")).isEmpty();
     }
   }
 
@@ -165,7 +165,7 @@ class LeaderElectionIT {
 
     eventually(
         () -> warnings.stream().anyMatch(w -> w.getMessage().contains("Jobs.ignoreInterrupts")));
-    assertThat(a.getBean(KvorumClient.class).leader("scheduler")).isEmpty();
+    assertThat(a.getBean(KvorumClient.class).getLeader("scheduler")).isEmpty();
     recorder.ticks.release();
     job.get();
     eventually(a.getBean(LeaderElection.class)::isLeader);

@@ -24,7 +24,7 @@ public class RollingRestart {
   static void restart(String endpoints, String replica, Consumer<String> reboot) {
     // The old process takes a durable permit and exits. An ordinary permit would end with it.
     try (KvorumClient client = KvorumClient.connect(endpoints)) {
-      DistributedSemaphore down = client.semaphore("restarts", MAX_DOWN);
+      DistributedSemaphore down = client.getSemaphore("restarts", MAX_DOWN);
       while (retry(() -> down.tryAcquireDurable(replica, Duration.ofMinutes(10))).isEmpty()) {
         System.out.println(replica + " is still waiting");
       }
@@ -34,7 +34,7 @@ public class RollingRestart {
 
     // The new process releases the permit once it is healthy. If it never is, the rollout stops.
     try (KvorumClient client = KvorumClient.connect(endpoints)) {
-      retry(() -> client.semaphore("restarts", MAX_DOWN).releaseDurable(replica));
+      retry(() -> client.getSemaphore("restarts", MAX_DOWN).releaseDurable(replica));
     }
   }
 

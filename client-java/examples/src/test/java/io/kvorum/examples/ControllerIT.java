@@ -60,7 +60,7 @@ class ControllerIT {
     EVENTUALLY.untilAsserted(
         () ->
             assertThat(
-                    client.scan("apps/").stream()
+                    client.scanPrefix("apps/").stream()
                         .filter(kv -> kv.key().endsWith("/status"))
                         .collect(toMap(kv -> kv.key().split("/", -1)[1], KeyValue::value)))
                 .isEqualTo(expected));
@@ -73,7 +73,7 @@ class ControllerIT {
     Future<?> first = startController();
     awaitStatuses(Map.of("web", "running v1"));
     var _ = startController();
-    EVENTUALLY.until(() -> client.count("controller/") == 2);
+    EVENTUALLY.until(() -> client.countPrefix("controller/") == 2);
 
     first.cancel(true);
     client.put("apps/db/spec", "v2");
@@ -92,7 +92,7 @@ class ControllerIT {
 
   private void expireLeader(Kvorum kvorum) {
     kvorum.expireLease(
-        client.scan("controller/").stream()
+        client.scanPrefix("controller/").stream()
             .min(Comparator.comparingLong(KeyValue::createRevision))
             .orElseThrow()
             .leaseId()

@@ -78,7 +78,7 @@ class RollingRestartExampleIT {
   }
 
   private static void expireLeases(Kvorum kvorum, KvorumClient client) {
-    for (var key : client.scan("restarts/")) {
+    for (var key : client.scanPrefix("restarts/")) {
       try {
         key.leaseId().ifPresent(kvorum::expireLease);
       } catch (IllegalArgumentException _) {
@@ -92,6 +92,6 @@ class RollingRestartExampleIT {
     await()
         .pollInterval(Duration.ofMillis(10))
         .atMost(TIMEOUT)
-        .until(() -> client.count("restarts/") == length);
+        .until(() -> client.countPrefix("restarts/") == length);
   }
 }

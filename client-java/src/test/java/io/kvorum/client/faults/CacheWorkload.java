@@ -94,6 +94,8 @@ final class CacheWorkload implements Workload {
   }
 
   private static List<KeyValue<String, String>> journal(KvorumClient client) {
-    return client.scan("journal/").stream().sorted(comparingLong(KeyValue::modRevision)).toList();
+    return client.scanPrefix("journal/").stream()
+        .sorted(comparingLong(KeyValue::modRevision))
+        .toList();
   }
 }

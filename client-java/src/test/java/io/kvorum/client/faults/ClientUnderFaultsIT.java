@@ -76,7 +76,9 @@ class ClientUnderFaultsIT {
     }
 
     System.out.println(faults + "\nfailed calls: " + failures);
-    KvorumClient verifier = clients.get(0).withTimeout(Duration.ofMinutes(2));
+    KvorumClient verifier =
+        KvorumClient.builder(kvorum.endpoints()).timeout(Duration.ofMinutes(2)).build();
+    clients.add(verifier);
     Assertions.assertAll(
         workloads.stream()
             .<Executable>map(workload -> () -> System.out.println(workload.verify(verifier))));

@@ -58,7 +58,7 @@ final class ExclusionWorkload implements Workload {
   }
 
   private void poll(KvorumClient client, RandomGenerator random) throws InterruptedException {
-    DistributedLock lock = client.lock(NAME);
+    DistributedLock lock = client.getLock(NAME);
     if (lock.tryLock(
         WAITS_MILLIS.get(random.nextInt(WAITS_MILLIS.size())), TimeUnit.MILLISECONDS)) {
       try {
@@ -93,7 +93,7 @@ final class ExclusionWorkload implements Workload {
     assertThat(candidates).noneMatch(candidate -> candidate.done().toCompletableFuture().isDone());
     candidates.forEach(Leadership::close);
     List<KeyValue<String, String>> holders =
-        client.scan(HOLDERS).stream()
+        client.scanPrefix(HOLDERS).stream()
             .sorted(comparingLong(kv -> Long.parseLong(kv.value())))
             .toList();
     for (int i = 1; i < holders.size(); i++) {
@@ -105,7 +105,7 @@ final class ExclusionWorkload implements Workload {
     assertThat(lockWrites).hasPositiveValue();
     await("an empty queue")
         .atMost(Duration.ofMinutes(2))
-        .until(() -> client.leader(NAME).isEmpty());
+        .until(() -> client.getLeader(NAME).isEmpty());
     return "exclusion: %d holders in order; %s writes by leaders, %s under the lock"
         .formatted(holders.size(), leaderWrites, lockWrites);
   }

@@ -120,7 +120,7 @@ final class RandomFaults {
             RegistrationWorkload.PREFIX);
     try {
       kvorum.expireLease(
-          client.scan(prefixes.get(random.nextInt(prefixes.size()))).stream()
+          client.scanPrefix(prefixes.get(random.nextInt(prefixes.size()))).stream()
               .sorted(Comparator.comparingLong(KeyValue::createRevision))
               .flatMapToLong(key -> key.leaseId().stream())
               .findFirst()

@@ -55,7 +55,7 @@ final class RegistrationWorkload implements Workload {
     }
     await("no registered keys")
         .atMost(Duration.ofMinutes(2))
-        .until(() -> client.count(PREFIX) == 0);
+        .until(() -> client.countPrefix(PREFIX) == 0);
     return "registrations: %s updates".formatted(acknowledged);
   }
 }

@@ -34,7 +34,7 @@ final class SemaphoreWorkload implements Workload {
 
   @Override
   public List<Worker> workers(KvorumClient client) {
-    DistributedSemaphore semaphore = client.semaphore(NAME, PERMITS);
+    DistributedSemaphore semaphore = client.getSemaphore(NAME, PERMITS);
     String holder = "holder-" + clients.incrementAndGet();
     return List.of(
         random -> use(client, semaphore.tryAcquire(randomWait(random)), random),
@@ -85,7 +85,7 @@ final class SemaphoreWorkload implements Workload {
   @Override
   public String verify(KvorumClient client) {
     NavigableMap<Long, Integer> deltas = new TreeMap<>();
-    for (KeyValue<String, String> holder : client.scan("holders/")) {
+    for (KeyValue<String, String> holder : client.scanPrefix("holders/")) {
       deltas.merge(holder.createRevision(), 1, Integer::sum);
       deltas.merge(holder.modRevision() + 1, -1, Integer::sum);
     }
@@ -98,8 +98,8 @@ final class SemaphoreWorkload implements Workload {
     }
     await("an empty queue")
         .atMost(Duration.ofMinutes(2))
-        .until(() -> client.count(NAME + "/") == 0);
+        .until(() -> client.countPrefix(NAME + "/") == 0);
     return "semaphore: %d holders wrote, at most %d at once; %s durable permits, %s expired waits"
-        .formatted(client.count("holders/"), maxHolders, durablePermits, expiredWaits);
+        .formatted(client.countPrefix("holders/"), maxHolders, durablePermits, expiredWaits);
   }
 }

@@ -52,7 +52,9 @@ final class UpdateWorkload implements Workload {
         .get(key)
         .map(
             list ->
-                client.putIfUnchanged(key, list.value() + " " + id, list.modRevision()).isPresent())
+                client
+                    .updateIfUnchanged(key, list.value() + " " + id, list.modRevision())
+                    .isPresent())
         .orElseGet(() -> client.putIfAbsent(key, "" + id, Duration.ofDays(1)));
   }
 
@@ -64,7 +66,7 @@ final class UpdateWorkload implements Workload {
   @Override
   public String verify(KvorumClient client) {
     Map<Long, Long> occurrences =
-        client.scan("lists/").stream()
+        client.scanPrefix("lists/").stream()
             .flatMap(list -> Arrays.stream(list.value().split(" ", -1)))
             .collect(groupingBy(Long::valueOf, counting()));
     Map<String, Integer> summary = new TreeMap<>();

@@ -59,7 +59,7 @@ class LockInteropIT {
 
   private void awaitWaiters(String name, long count) throws InterruptedException {
     long startNanos = System.nanoTime();
-    while (client.count(name + "/") != count) {
+    while (client.countPrefix(name + "/") != count) {
       assertThat(System.nanoTime() - startNanos).isLessThan(TIMEOUT.toNanos());
       TimeUnit.MILLISECONDS.sleep(10);
     }
@@ -134,14 +134,14 @@ class LockInteropIT {
     Process third = etcdctl.startReadable(List.of("elect", "office", "third"));
     awaitWaiters("office", 3);
 
-    assertThat(client.leader("office")).contains("etcdctl");
+    assertThat(client.getLeader("office")).contains("etcdctl");
     assertThat(elected).isNotDone();
     interrupt(first);
     assertThat(elected).succeedsWithin(TIMEOUT);
-    assertThat(client.leader("office")).contains("kvorum");
+    assertThat(client.getLeader("office")).contains("kvorum");
     resign.countDown();
     awaitAcquired(third, "office");
-    assertThat(client.leader("office")).contains("third");
+    assertThat(client.getLeader("office")).contains("third");
     interrupt(third);
   }
 }

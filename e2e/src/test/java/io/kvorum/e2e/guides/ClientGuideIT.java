@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.client.Batch;
 import io.kvorum.client.Cache;
 import io.kvorum.client.ClientException;
 import io.kvorum.client.Codec;
-import io.kvorum.client.ConditionalTransaction;
 import io.kvorum.client.DistributedLock;
 import io.kvorum.client.DistributedSemaphore;
 import io.kvorum.client.KeyValue;
@@ -74,7 +74,7 @@ class ClientGuideIT {
     client.put("invitations/carol", "guest", Duration.ofHours(1)); // expires
 
     Optional<String> role = client.get("users/alice").map(KeyValue::value);
-    for (KeyValue<String, String> user : client.scan("users/")) {
+    for (KeyValue<String, String> user : client.scanPrefix("users/")) {
       System.out.println(user.key() + " is " + user.value());
     }
 
@@ -82,7 +82,7 @@ class ClientGuideIT {
     client.deletePrefix("invitations/");
 
     assertThat(role).contains("admin");
-    assertThat(client.scan("")).extracting(KeyValue::key).containsExactly("users/alice");
+    assertThat(client.scanPrefix("")).extracting(KeyValue::key).containsExactly("users/alice");
   }
 
   @Test
@@ -93,7 +93,7 @@ class ClientGuideIT {
     Codec<Job> json =
         Codec.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, Job.class));
 
-    KeyValueStore<String, Job> jobs = client.namespace("jobs/").store(json);
+    KeyValueStore<String, Job> jobs = client.withNamespace("jobs/").withCodec(json);
     jobs.put("17", new Job("alice", 3)); // writes the key jobs/17
 
     assertThat(jobs.get("17").map(KeyValue::value)).contains(new Job("alice", 3));
@@ -111,7 +111,7 @@ class ClientGuideIT {
   @Test
   void update() {
     KeyValueStore<String, Long> counters =
-        client.store(Codec.text(Object::toString, Long::valueOf));
+        client.withCodec(Codec.text(Object::toString, Long::valueOf));
     counters.update("visits", visits -> visits == null ? 1 : visits + 1);
 
     assertThat(value("visits")).contains("1");
@@ -120,7 +120,7 @@ class ClientGuideIT {
   @Test
   void transaction() {
     KeyValueStore<String, Long> accounts =
-        client.store(Codec.text(Object::toString, Long::valueOf));
+        client.withCodec(Codec.text(Object::toString, Long::valueOf));
     accounts.put("alice", 25L);
 
     boolean transferred =
@@ -136,7 +136,7 @@ class ClientGuideIT {
             });
 
     assertThat(transferred).isTrue();
-    assertThat(accounts.scan("")).extracting(KeyValue::value).containsExactly(15L, 10L);
+    assertThat(accounts.scanPrefix("")).extracting(KeyValue::value).containsExactly(15L, 10L);
   }
 
   @Test
@@ -158,7 +158,7 @@ class ClientGuideIT {
   @Test
   void idempotentTransaction() {
     KeyValueStore<String, Long> accounts =
-        client.store(Codec.text(Object::toString, Long::valueOf));
+        client.withCodec(Codec.text(Object::toString, Long::valueOf));
 
     for (String requestId : List.of("17", "17")) {
       accounts.transaction(
@@ -230,7 +230,7 @@ class ClientGuideIT {
         };
     client.put("config/color", "green");
 
-    Scan<String, String> snapshot = client.scan("config/");
+    Scan<String, String> snapshot = client.scanPrefix("config/");
     snapshot.forEach(keyValue -> load(keyValue));
 
     Subscription watch = client.watchPrefix("config/", snapshot.revision() + 1, listener);
@@ -250,7 +250,7 @@ class ClientGuideIT {
     }
 
     assertThat(calls).containsExactly("serve [services/api/1]");
-    await().atMost(TIMEOUT).until(() -> client.count("") == 0);
+    await().atMost(TIMEOUT).until(() -> client.countPrefix("") == 0);
   }
 
   @Test
@@ -263,7 +263,7 @@ class ClientGuideIT {
     }
 
     assertThat(calls).containsExactly("serve [workers/1/address, workers/1/zone]");
-    await().atMost(TIMEOUT).until(() -> client.count("") == 0);
+    await().atMost(TIMEOUT).until(() -> client.countPrefix("") == 0);
   }
 
   @Test
@@ -289,7 +289,7 @@ class ClientGuideIT {
 
   @Test
   void semaphore() {
-    DistributedSemaphore exports = client.semaphore("exports", 3);
+    DistributedSemaphore exports = client.getSemaphore("exports", 3);
     try (Permit permit = exports.tryAcquire(Duration.ofSeconds(30)).orElseThrow()) {
       export();
     }
@@ -299,7 +299,7 @@ class ClientGuideIT {
 
   @Test
   void durablePermit() {
-    DistributedSemaphore restarts = client.semaphore("restarts", 1);
+    DistributedSemaphore restarts = client.getSemaphore("restarts", 1);
     if (restarts.tryAcquireDurable("replica-3", Duration.ofMinutes(5)).isPresent()) {
       restart();
     }
@@ -308,7 +308,7 @@ class ClientGuideIT {
     restarts.releaseDurable("replica-3");
 
     assertThat(calls).containsExactly("restart");
-    await().atMost(TIMEOUT).until(() -> client.count("") == 0);
+    await().atMost(TIMEOUT).until(() -> client.countPrefix("") == 0);
   }
 
   @Test
@@ -316,7 +316,7 @@ class ClientGuideIT {
     Leadership candidate =
         client.lead(
             "scheduler",
-            "10.0.0.7:8080", // what client.leader("scheduler") returns meanwhile
+            "10.0.0.7:8080", // what client.getLeader("scheduler") returns meanwhile
             leadership -> schedule(client.fencedBy(leadership)));
 
     assertThat(candidate.done()).succeedsWithin(TIMEOUT);
@@ -348,7 +348,7 @@ class ClientGuideIT {
 
   @Test
   void reentrantLock() {
-    DistributedLock lock = client.lock("reports");
+    DistributedLock lock = client.getLock("reports");
     lock.lock();
     try {
       client.fencedBy(lock.permit()).put("report", "done");
@@ -363,7 +363,7 @@ class ClientGuideIT {
   void scanOptions() {
     List.of("1", "2", "3").forEach(number -> client.put("releases/" + number, ""));
 
-    List<String> latest = client.scan("releases/").reversed().limit(2).keys().toList();
+    List<String> latest = client.scanPrefix("releases/").reversed().limit(2).keys().toList();
 
     assertThat(latest).containsExactly("releases/3", "releases/2");
   }
@@ -373,7 +373,7 @@ class ClientGuideIT {
     client.put("pages/home", "draft");
 
     KeyValue<String, String> page = client.get("pages/home").orElseThrow();
-    if (client.putIfUnchanged("pages/home", edit(page.value()), page.modRevision()).isEmpty()) {
+    if (client.updateIfUnchanged("pages/home", edit(page.value()), page.modRevision()).isEmpty()) {
       reportConflict();
     }
 
@@ -385,9 +385,9 @@ class ClientGuideIT {
   void ifThenElse() {
     client.put("owner", "bob");
 
-    ConditionalTransaction.Result<String, String> result =
+    Batch.Result<String, String> result =
         client
-            .txn()
+            .newBatch()
             .ifAbsent("owner")
             .then(branch -> branch.put("owner", "alice").delete("vacancy"))
             .otherwise(branch -> branch.get("owner"))
@@ -465,7 +465,7 @@ class ClientGuideIT {
   }
 
   private void serve() {
-    calls.add("serve " + client.scan("").stream().map(KeyValue::key).toList());
+    calls.add("serve " + client.scanPrefix("").stream().map(KeyValue::key).toList());
   }
 
   private void alert(ClientException error) {
@@ -502,6 +502,6 @@ class ClientGuideIT {
   }
 
   private void schedule(KeyValueStore<String, String> store) {
-    store.put("scheduled by", client.leader("scheduler").orElseThrow());
+    store.put("scheduled by", client.getLeader("scheduler").orElseThrow());
   }
 }

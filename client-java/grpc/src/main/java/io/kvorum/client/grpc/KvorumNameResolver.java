@@ -77,7 +77,8 @@ final class KvorumNameResolver extends NameResolver {
   }
 
   private Cache<String, InetSocketAddress> openCache() {
-    Cache<String, InetSocketAddress> opened = client.store(new AddressCodec()).cachePrefix(prefix);
+    Cache<String, InetSocketAddress> opened =
+        client.withCodec(new AddressCodec()).cachePrefix(prefix);
     cache = opened;
     opened.subscribe(event -> inContext(this::refresh));
     var unused = opened.done().whenComplete((result, error) -> inContext(() -> cache = null));

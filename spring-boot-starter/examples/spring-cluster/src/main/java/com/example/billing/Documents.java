@@ -29,7 +29,7 @@ class Documents {
   ///
   /// @param permit the exclusive right to the series
   String issue(String series, Permit permit) throws InterruptedException {
-    String key = "%s/%08d".formatted(series, client.count(series + "/") + 1);
+    String key = "%s/%08d".formatted(series, client.countPrefix(series + "/") + 1);
     render(key);
 
     // If this process was paused in the meantime, another one may have used the number.

@@ -27,7 +27,7 @@ class Restarts {
       KvorumClient client,
       Optional<InstanceMember> member,
       @Value("${kvorum.instance-name}") String instance) {
-    this.down = client.semaphore("restarts", 1);
+    this.down = client.getSemaphore("restarts", 1);
     this.member = member;
     this.instance = instance;
   }

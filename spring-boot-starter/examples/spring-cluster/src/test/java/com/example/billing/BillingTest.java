@@ -29,7 +29,7 @@ class BillingTest {
 
   @Test
   void issuesStatements(@Autowired KvorumClient client) {
-    await().atMost(TIMEOUT).until(() -> client.count("statements/") > 0);
+    await().atMost(TIMEOUT).until(() -> client.countPrefix("statements/") > 0);
   }
 
   @Test

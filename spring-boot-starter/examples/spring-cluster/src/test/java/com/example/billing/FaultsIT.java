@@ -65,7 +65,7 @@ class FaultsIT {
     checkSeries("invoices/");
     checkSeries("statements/");
     assertThat(acknowledged).doesNotHaveDuplicates();
-    assertThat(client.scan("invoices/").keys().toList()).containsAll(acknowledged);
+    assertThat(client.scanPrefix("invoices/").keys().toList()).containsAll(acknowledged);
   }
 
   private void killTheLeader() throws IOException, InterruptedException {
@@ -128,7 +128,7 @@ class FaultsIT {
 
   /// Has each instance issue an invoice, all at once, and waits for a new statement from any.
   private void work(List<Instance> running) {
-    long statements = await(() -> client.count("statements/"));
+    long statements = await(() -> client.countPrefix("statements/"));
     List<Instance> remaining = new ArrayList<>(running);
     awaitTrue(
         () -> {
@@ -139,8 +139,8 @@ class FaultsIT {
         });
     awaitTrue(
         () -> {
-          var last = client.scan("statements/").reversed().limit(1).iterator().next();
-          return client.count("statements/") > statements
+          var last = client.scanPrefix("statements/").reversed().limit(1).iterator().next();
+          return client.countPrefix("statements/") > statements
               && running.stream().anyMatch(i -> last.value().endsWith(" " + i.name()));
         });
   }
@@ -150,13 +150,13 @@ class FaultsIT {
   private CompletableFuture<HttpResponse<String>> freezeWhileRendering(Instance instance)
       throws IOException, InterruptedException {
     while (true) {
-      long issued = await(() -> client.count("invoices/"));
+      long issued = await(() -> client.countPrefix("invoices/"));
       String rendering = "rendering invoices/%08d".formatted(issued + 1);
       int logLength = instance.log().length();
       var response = instance.send("POST", "/invoices");
       awaitTrue(() -> instance.log().indexOf(rendering, logLength) >= 0 || response.isDone());
       instance.signal("STOP");
-      if (!response.isDone() && await(() -> client.count("invoices/")) == issued) {
+      if (!response.isDone() && await(() -> client.countPrefix("invoices/")) == issued) {
         return response;
       }
       instance.signal("CONT");
@@ -171,7 +171,8 @@ class FaultsIT {
   }
 
   private void checkSeries(String prefix) {
-    List<KeyValue<String, String>> documents = await(() -> client.scan(prefix).stream().toList());
+    List<KeyValue<String, String>> documents =
+        await(() -> client.scanPrefix(prefix).stream().toList());
     List<Long> tokens = new ArrayList<>();
     Map<Long, String> holders = new HashMap<>();
     for (KeyValue<String, String> document : documents) {
@@ -192,7 +193,7 @@ class FaultsIT {
   }
 
   private Instance leader() {
-    String name = await(() -> client.leader("scheduler").orElseThrow());
+    String name = await(() -> client.getLeader("scheduler").orElseThrow());
     return instances.stream().filter(i -> i.name().equals(name)).findAny().orElseThrow();
   }
 

@@ -12,24 +12,24 @@ import java.util.function.Consumer;
 ///
 /// @param <K> the type of keys
 /// @param <V> the type of values
-public interface ConditionalTransaction<K, V> {
-  ConditionalTransaction<K, V> ifAbsent(K key);
+public interface Batch<K, V> {
+  Batch<K, V> ifAbsent(K key);
 
-  ConditionalTransaction<K, V> ifPresent(K key);
+  Batch<K, V> ifPresent(K key);
 
   /// Requires that the key exists, and that its stored bytes equal the encoding of `value`.
-  ConditionalTransaction<K, V> ifValue(K key, V value);
+  Batch<K, V> ifValue(K key, V value);
 
   /// Requires that the key's [KeyValue#modRevision] is `modRevision`. That of a missing key is 0.
-  ConditionalTransaction<K, V> ifUnchanged(K key, long modRevision);
+  Batch<K, V> ifUnchanged(K key, long modRevision);
 
   /// Adds operations that run if the conditions hold. Calls `operations` once, before it returns.
-  ConditionalTransaction<K, V> then(Consumer<Branch<K, V>> operations);
+  Batch<K, V> then(Consumer<Branch<K, V>> operations);
 
   /// Like [#then], for operations that run if a condition does not hold.
-  ConditionalTransaction<K, V> otherwise(Consumer<Branch<K, V>> operations);
+  Batch<K, V> otherwise(Consumer<Branch<K, V>> operations);
 
-  /// Executes the transaction. A condition that does not hold is not an error.
+  /// Executes the batch. A condition that does not hold is not an error.
   ///
   /// @throws ClientException like any other write
   Result<K, V> commit();
@@ -50,7 +50,7 @@ public interface ConditionalTransaction<K, V> {
     Branch<K, V> deletePrefix(K prefix);
   }
 
-  /// What a transaction did.
+  /// What a batch did.
   interface Result<K, V> {
     /// Whether the conditions held.
     boolean succeeded();

@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The implementation of [ConditionalTransaction].
-final class DefaultConditionalTransaction<K, V> implements ConditionalTransaction<K, V> {
+/// The implementation of [Batch].
+final class DefaultBatch<K, V> implements Batch<K, V> {
   private final StoreWriter<K, V> writer;
   private final Keyspace<K, V> keyspace;
   private final Duration timeout;
@@ -30,46 +30,46 @@ final class DefaultConditionalTransaction<K, V> implements ConditionalTransactio
   private final Operations failure = new Operations();
   private boolean usesTtl;
 
-  DefaultConditionalTransaction(StoreWriter<K, V> writer, Duration timeout) {
+  DefaultBatch(StoreWriter<K, V> writer, Duration timeout) {
     this.writer = writer;
     this.keyspace = writer.keyspace();
     this.timeout = timeout;
   }
 
   @Override
-  public ConditionalTransaction<K, V> ifAbsent(K key) {
+  public Batch<K, V> ifAbsent(K key) {
     return ifUnchanged(key, 0);
   }
 
   @Override
-  public ConditionalTransaction<K, V> ifPresent(K key) {
+  public Batch<K, V> ifPresent(K key) {
     return require(Guard.createRevision(keyspace.keyRange(key), CompareResult.GREATER, 0));
   }
 
   @Override
-  public ConditionalTransaction<K, V> ifValue(K key, V value) {
+  public Batch<K, V> ifValue(K key, V value) {
     return require(
         Guard.value(keyspace.keyRange(key), CompareResult.EQUAL, keyspace.encodeValue(value)));
   }
 
   @Override
-  public ConditionalTransaction<K, V> ifUnchanged(K key, long modRevision) {
+  public Batch<K, V> ifUnchanged(K key, long modRevision) {
     return require(Guard.modRevision(keyspace.keyRange(key), CompareResult.EQUAL, modRevision));
   }
 
-  private ConditionalTransaction<K, V> require(Guard guard) {
+  private Batch<K, V> require(Guard guard) {
     guards.add(guard);
     return this;
   }
 
   @Override
-  public ConditionalTransaction<K, V> then(Consumer<Branch<K, V>> operations) {
+  public Batch<K, V> then(Consumer<Branch<K, V>> operations) {
     operations.accept(success);
     return this;
   }
 
   @Override
-  public ConditionalTransaction<K, V> otherwise(Consumer<Branch<K, V>> operations) {
+  public Batch<K, V> otherwise(Consumer<Branch<K, V>> operations) {
     operations.accept(failure);
     return this;
   }
