@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.micrometer.MicrometerCallListener;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -28,14 +28,14 @@ class ConnectionIT {
   /// Nothing listens on this reserved port.
   private static final String DEAD_ENDPOINT = "127.0.0.1:1";
 
-  private static ClientBuilder builder(Kvorum kvorum) {
+  private static ClientBuilder builder(TestCluster kvorum) {
     return KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT);
   }
 
   /// The endpoints are separate clusters, so each one's keys show which calls it got.
   @Test
-  void commaSeparatedEndpoints_puts_areSpreadOverTheReachableOnes(Kvorum kvorum) {
-    try (Kvorum other = Kvorum.start();
+  void commaSeparatedEndpoints_puts_areSpreadOverTheReachableOnes(TestCluster kvorum) {
+    try (TestCluster other = TestCluster.start();
         KvorumClient first = builder(kvorum).build();
         KvorumClient second = builder(other).build();
         KvorumClient client =
@@ -75,8 +75,8 @@ class ConnectionIT {
   @Test
   void discoverMembers_onlyConfiguredMemberStops_usesTheOthers() {
     List<String> calls = new CopyOnWriteArrayList<>();
-    try (Kvorum cluster = Kvorum.builder().members(3).start()) {
-      Member seed = cluster.follower();
+    try (TestCluster cluster = TestCluster.builder().members(3).start()) {
+      TestMember seed = cluster.follower();
       try (KvorumClient client =
           KvorumClient.builder(List.of(seed.endpoint()))
               .timeout(TIMEOUT)
@@ -93,9 +93,9 @@ class ConnectionIT {
   }
 
   @Test
-  void idleClient_serverRestartsAndClientCloses_reportsEachState(Kvorum kvorum) {
+  void idleClient_serverRestartsAndClientCloses_reportsEachState(TestCluster kvorum) {
     List<ConnectionState> states = new CopyOnWriteArrayList<>();
-    Member member = kvorum.leader();
+    TestMember member = kvorum.leader();
     Subscription subscription;
     KvorumClient client = builder(kvorum).build();
     try (client) {
@@ -120,7 +120,7 @@ class ConnectionIT {
   }
 
   @Test
-  void connectionStateListener_throws_receivesLaterStates(Kvorum kvorum) {
+  void connectionStateListener_throws_receivesLaterStates(TestCluster kvorum) {
     List<ConnectionState> states = new CopyOnWriteArrayList<>();
     try (KvorumClient client = builder(kvorum).build()) {
       client.onConnectionState(
@@ -134,7 +134,7 @@ class ConnectionIT {
   }
 
   @Test
-  void directExecutor_listenerMakesBlockingCall_doesNotStallTheClient(Kvorum kvorum) {
+  void directExecutor_listenerMakesBlockingCall_doesNotStallTheClient(TestCluster kvorum) {
     CompletableFuture<Boolean> found = new CompletableFuture<>();
     try (KvorumClient client = builder(kvorum).executor(Runnable::run).build()) {
       client.watchKey(
@@ -153,7 +153,7 @@ class ConnectionIT {
   }
 
   @Test
-  void micrometer_callsSucceedAndFail_areTimedByMethodAndResult(Kvorum kvorum) {
+  void micrometer_callsSucceedAndFail_areTimedByMethodAndResult(TestCluster kvorum) {
     MeterRegistry registry = new SimpleMeterRegistry();
     try (KvorumClient client =
         builder(kvorum).callListener(new MicrometerCallListener(registry)).build()) {
@@ -175,7 +175,7 @@ class ConnectionIT {
   }
 
   @Test
-  void callListener_throws_callStillSucceeds(Kvorum kvorum) {
+  void callListener_throws_callStillSucceeds(TestCluster kvorum) {
     CallListener broken =
         (method, latency, failure) -> {
           throw new AssertionError("no");

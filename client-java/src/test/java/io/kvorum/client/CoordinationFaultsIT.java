@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.Comparator;
@@ -34,12 +34,12 @@ import org.junit.jupiter.api.Test;
 class CoordinationFaultsIT {
   private static final Duration LONG = Duration.ofMinutes(2);
 
-  private Kvorum kvorum;
+  private TestCluster kvorum;
   private KvorumClient client;
   private KvorumClient other;
 
   @BeforeEach
-  void connect(Kvorum kvorum) {
+  void connect(TestCluster kvorum) {
     this.kvorum = kvorum;
     client = newClient(Duration.ofHours(1));
     other = newClient(Duration.ofHours(1));

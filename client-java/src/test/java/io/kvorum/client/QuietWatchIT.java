@@ -5,7 +5,7 @@ import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class QuietWatchIT {
   @Test
   void kvorum_compactionAndReconnect_watchResumes() throws IOException {
-    try (Kvorum kvorum = Kvorum.start()) {
+    try (TestCluster kvorum = TestCluster.start()) {
       assertResumes(kvorum.endpoints().get(0));
     }
   }

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.Objects;
@@ -24,10 +24,10 @@ class RegistrationFaultsIT {
   /// Long enough that no key in these tests disappears by expiring.
   private static final Duration TTL = Duration.ofHours(1);
 
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
   private final KvorumClient client;
 
-  RegistrationFaultsIT(Kvorum kvorum) {
+  RegistrationFaultsIT(TestCluster kvorum) {
     this.kvorum = kvorum;
     Executor neverRuns = task -> {}; // a registration must not depend on callbacks
     this.client =
@@ -114,7 +114,7 @@ class RegistrationFaultsIT {
 
   @Test
   void registration_isClosedWhileTheClusterIsDown_deletesTheKeyLater() {
-    Member member = kvorum.leader();
+    TestMember member = kvorum.leader();
     Subscription registration =
         eventually()
             .ignoreExceptions()

@@ -3,8 +3,8 @@ package io.kvorum.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.List;
@@ -15,8 +15,8 @@ class StaleReadIT {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   @Test
-  void isolatedMember_allowStale_readsItsLocalState(Kvorum kvorum) {
-    Member follower = kvorum.follower();
+  void isolatedMember_allowStale_readsItsLocalState(TestCluster kvorum) {
+    TestMember follower = kvorum.follower();
     try (KvorumClient client =
         KvorumClient.builder(List.of(follower.endpoint())).timeout(MINUTE).build()) {
       // A stall can cause an election, and with it an unknown outcome.

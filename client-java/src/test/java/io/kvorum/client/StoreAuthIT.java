@@ -6,7 +6,7 @@ import static io.kvorum.client.RecordingListener.awaitDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.ClientException.Reason;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.List;
@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 
 @KvorumTest(rootPassword = "secret")
 class StoreAuthIT {
-  private static ClientBuilder builder(Kvorum kvorum) {
+  private static ClientBuilder builder(TestCluster kvorum) {
     return KvorumClient.builder(kvorum.endpoints())
         .timeout(Duration.ofMinutes(1))
         .allowPlaintextCredentials();
   }
 
   @Test
-  void tokenInvalidatedDuringUpdate_commit_authenticatesAgainAndAppliesOnce(Kvorum kvorum) {
+  void tokenInvalidatedDuringUpdate_commit_authenticatesAgainAndAppliesOnce(TestCluster kvorum) {
     try (KvorumClient client = builder(kvorum).credentials("root", "secret").build()) {
       client.update(
           "k",
@@ -35,7 +35,7 @@ class StoreAuthIT {
   }
 
   @Test
-  void missingOrWrongCredentials_putOrLead_isUnauthenticated(Kvorum kvorum) {
+  void missingOrWrongCredentials_putOrLead_isUnauthenticated(TestCluster kvorum) {
     for (ClientBuilder builder :
         List.of(
             builder(kvorum),

@@ -9,8 +9,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.List;
@@ -29,12 +29,12 @@ import org.junit.jupiter.api.Test;
 class StoreFaultsIT {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
-  private final Kvorum kvorum;
-  private final Member member;
+  private final TestCluster kvorum;
+  private final TestMember member;
   @AutoClose private final KvorumClient client;
   private final AtomicInteger attempts = new AtomicInteger();
 
-  StoreFaultsIT(Kvorum kvorum) {
+  StoreFaultsIT(TestCluster kvorum) {
     this.kvorum = kvorum;
     this.member = kvorum.members().get(0);
     this.client = KvorumClient.builder(kvorum.endpoints()).timeout(MINUTE).build();

@@ -1,6 +1,6 @@
 package io.kvorum.client;
 
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.io.Closeable;
 import java.net.URI;
 
@@ -12,10 +12,10 @@ interface TestServer extends Closeable {
   ///
   /// @param quotaBytes 0 for the default
   static TestServer startKvorum(long quotaBytes) {
-    Kvorum kvorum =
+    TestCluster kvorum =
         quotaBytes == 0
-            ? Kvorum.start()
-            : Kvorum.builder().set("quota-backend-bytes", Long.toString(quotaBytes)).start();
+            ? TestCluster.start()
+            : TestCluster.builder().set("quota-backend-bytes", Long.toString(quotaBytes)).start();
     return new TestServer() {
       @Override
       public URI endpoint() {

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 @KvorumTest(tls = true)
 class TlsSettingsIT {
   /// The endpoint has no scheme, so the client uses TLS only because of its settings.
-  private static ClientBuilder builder(Kvorum kvorum) {
+  private static ClientBuilder builder(TestCluster kvorum) {
     return KvorumClient.builder(kvorum.endpoints().get(0).getAuthority()).timeout(TIMEOUT);
   }
 
@@ -37,7 +37,7 @@ class TlsSettingsIT {
     return store;
   }
 
-  private static KeyStore trustStore(Kvorum kvorum) throws Exception {
+  private static KeyStore trustStore(TestCluster kvorum) throws Exception {
     KeyStore store = emptyStore();
     try (InputStream pem = Files.newInputStream(kvorum.caCertificate())) {
       store.setCertificateEntry(
@@ -61,35 +61,35 @@ class TlsSettingsIT {
   }
 
   @Test
-  void trustStore_hasTheServersCa_connects(Kvorum kvorum) throws Exception {
+  void trustStore_hasTheServersCa_connects(TestCluster kvorum) throws Exception {
     assertConnects(builder(kvorum).trustedCertificates(trustStore(kvorum)));
   }
 
   @Test
-  void trustStore_wrongServerName_fails(Kvorum kvorum) throws Exception {
+  void trustStore_wrongServerName_fails(TestCluster kvorum) throws Exception {
     assertRejectsServer(
         builder(kvorum).trustedCertificates(trustStore(kvorum)).serverName("other.test"));
   }
 
   @Test
-  void sslContext_trustsTheServersCa_connects(Kvorum kvorum) {
+  void sslContext_trustsTheServersCa_connects(TestCluster kvorum) {
     assertConnects(builder(kvorum).sslContext(kvorum.sslContext()));
   }
 
   @Test
-  void sslContext_wrongServerName_fails(Kvorum kvorum) {
+  void sslContext_wrongServerName_fails(TestCluster kvorum) {
     assertRejectsServer(builder(kvorum).sslContext(kvorum.sslContext()).serverName("other.test"));
   }
 
   @Test
-  void sslContext_trustsOtherCas_fails(Kvorum kvorum) throws Exception {
+  void sslContext_trustsOtherCas_fails(TestCluster kvorum) throws Exception {
     assertRejectsServer(builder(kvorum).sslContext(SSLContext.getDefault()));
   }
 
   @Test
   @SuppressWarnings("try") // the impostor only occupies the port
-  void connectedCandidate_certificateIsUntrustedForAWhile_leadsAfterward(Kvorum kvorum) {
-    Member member = kvorum.leader();
+  void connectedCandidate_certificateIsUntrustedForAWhile_leadsAfterward(TestCluster kvorum) {
+    TestMember member = kvorum.leader();
     AtomicInteger tlsFailures = new AtomicInteger();
     CallListener listener =
         (method, latency, failure) ->
@@ -106,7 +106,8 @@ class TlsSettingsIT {
       member.stop();
       Leadership leader;
 
-      try (Kvorum impostor = Kvorum.builder().tls().clientUrl(member.endpoint()).start()) {
+      try (TestCluster impostor =
+          TestCluster.builder().tls().clientUrl(member.endpoint()).start()) {
         leader = client.lead("e", "", leadership -> {});
         eventually()
             .until(() -> tlsFailures.get() >= 2 || leader.done().toCompletableFuture().isDone());
@@ -118,7 +119,7 @@ class TlsSettingsIT {
   }
 
   @Test
-  void conflictingOrUselessSettings_areRejected(Kvorum kvorum) throws Exception {
+  void conflictingOrUselessSettings_areRejected(TestCluster kvorum) throws Exception {
     KeyStore trustStore = trustStore(kvorum);
     KeyStore empty = emptyStore();
 

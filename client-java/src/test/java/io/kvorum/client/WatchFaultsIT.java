@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.List;
@@ -22,12 +22,12 @@ import org.junit.jupiter.api.Test;
 @KvorumTest(members = 3)
 class WatchFaultsIT {
   private final RecordingListener<String> listener = new RecordingListener<>();
-  private Member member;
+  private TestMember member;
   private KvorumClient client;
   private KvorumClient writer;
 
   @BeforeEach
-  void connect(Kvorum kvorum) {
+  void connect(TestCluster kvorum) {
     member = kvorum.awaitLeader();
     client = KvorumClient.builder(List.of(member.endpoint())).timeout(TIMEOUT).build();
     writer = KvorumClient.builder(List.of(kvorum.follower().endpoint())).timeout(TIMEOUT).build();
@@ -52,7 +52,7 @@ class WatchFaultsIT {
   }
 
   @Test
-  void quietWatch_reconnectsAfterACompaction_continues(Kvorum kvorum) {
+  void quietWatch_reconnectsAfterACompaction_continues(TestCluster kvorum) {
     client.watchPrefix("quiet", listener);
     Cache<String, String> sameStream = client.cachePrefix("quiet");
     sameStream.awaitSynced(TIMEOUT);
@@ -68,7 +68,7 @@ class WatchFaultsIT {
   }
 
   @Test
-  void watch_revisionIsCompacted_tellsTheListener(Kvorum kvorum) {
+  void watch_revisionIsCompacted_tellsTheListener(TestCluster kvorum) {
     write("k", "1");
     long revision = client.get("k").orElseThrow().modRevision();
     write("k", "2");
@@ -81,7 +81,7 @@ class WatchFaultsIT {
   }
 
   @Test
-  void cache_missesACompactedHistory_relistsAndReportsTheDifferences(Kvorum kvorum) {
+  void cache_missesACompactedHistory_relistsAndReportsTheDifferences(TestCluster kvorum) {
     List.of("changed", "deleted", "same").forEach(key -> write(key, "1"));
     Cache<String, String> cache = client.cachePrefix("");
     cache.subscribe(listener);
@@ -107,9 +107,9 @@ class WatchFaultsIT {
   }
 
   @Test
-  void member_isDown_failuresNameItAndTheCacheLoadsLater(Kvorum kvorum) {
+  void member_isDown_failuresNameItAndTheCacheLoadsLater(TestCluster kvorum) {
     write("k", "v");
-    Member down = kvorum.follower();
+    TestMember down = kvorum.follower();
     down.crash();
     String address = down.endpoint().getAuthority();
     try (KvorumClient lonely = KvorumClient.connect(List.of(down.endpoint()))) {

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import org.junit.jupiter.api.Test;
 
 @KvorumTest(rootPassword = "secret")
 class WatchRejectionIT {
   @Test
-  void anonymousClient_watchesCachesOrRegisters_failsInsteadOfRetrying(Kvorum kvorum) {
+  void anonymousClient_watchesCachesOrRegisters_failsInsteadOfRetrying(TestCluster kvorum) {
     RecordingListener<String> listener = new RecordingListener<>();
     try (KvorumClient client = KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build()) {
       Cache<String, String> cache = client.cacheKey("k");

@@ -4,7 +4,7 @@ import static io.kvorum.client.RecordingListener.TIMEOUT;
 import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ class WatchStartIT {
   private static final int ROUNDS = 50;
 
   @Test
-  void writeAcknowledgedByAnotherMember_watchStarts_doesNotDeliverIt(Kvorum kvorum) {
+  void writeAcknowledgedByAnotherMember_watchStarts_doesNotDeliverIt(TestCluster kvorum) {
     try (KvorumClient writer =
             KvorumClient.builder(List.of(kvorum.awaitLeader().endpoint()))
                 .timeout(TIMEOUT)

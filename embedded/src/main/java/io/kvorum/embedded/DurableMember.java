@@ -17,14 +17,14 @@ import java.util.function.Consumer;
 /// ```
 ///
 /// It syncs every write to disk, has the standalone server's timeouts, and resumes from its data
-/// directory. For a disposable cluster with faults, use [Kvorum].
+/// directory. For a disposable cluster with faults, use [TestCluster].
 ///
 /// All threads are daemon threads, so an open member does not keep the JVM alive. Instances are
 /// thread-safe.
 public interface DurableMember extends AutoCloseable {
   /// Returns a builder. The first call loads the server.
   ///
-  /// @throws KvorumException if this Java version or platform is not supported
+  /// @throws EmbeddedException if this Java version or platform is not supported
   static Builder builder() {
     return ServerClassLoader.newBuilder("DurableMemberBuilder", Builder.class);
   }
@@ -45,7 +45,7 @@ public interface DurableMember extends AutoCloseable {
   /// Transfers the cluster's leadership to this member, and returns once it is the leader.
   ///
   /// @throws IllegalStateException if it is not running
-  /// @throws KvorumException after 30 seconds, or if the calling thread is interrupted
+  /// @throws EmbeddedException after 30 seconds, or if the calling thread is interrupted
   void becomeLeader();
 
   /// Transfers leadership, drains in-flight requests, and returns once the member's threads have
@@ -139,7 +139,7 @@ public interface DurableMember extends AutoCloseable {
     /// after joining, until it has become a voter. Interrupt the calling thread to give up.
     ///
     /// @throws IllegalStateException if settings are missing or conflict
-    /// @throws KvorumException if a port or the data directory is in use, the cluster rejects the
+    /// @throws EmbeddedException if a port or the data directory is in use, the cluster rejects the
     ///   member, or the calling thread is interrupted
     DurableMember start();
   }

@@ -33,7 +33,7 @@ final class NativeLibraries {
 
   /// Checks for the library that the RocksDB in `server` will ask for.
   ///
-  /// @throws KvorumException if this platform is not supported, or its jar has been excluded
+  /// @throws EmbeddedException if this platform is not supported, or its jar has been excluded
   static void requireForThisPlatform(ClassLoader server) throws ReflectiveOperationException {
     String library;
     try {
@@ -44,13 +44,13 @@ final class NativeLibraries {
                   .getMethod("getJniLibraryFileName", String.class)
                   .invoke(null, "rocksdb");
     } catch (InvocationTargetException e) {
-      throw new KvorumException(unsupportedPlatformMessage(), e);
+      throw new EmbeddedException(unsupportedPlatformMessage(), e);
     }
     if (!isLibrary(library)) {
-      throw new KvorumException(unsupportedPlatformMessage());
+      throw new EmbeddedException(unsupportedPlatformMessage());
     }
     if (find(library) == null) {
-      throw new KvorumException(
+      throw new EmbeddedException(
           "the native library for this platform is missing: add the dependency"
               + " io.kvorum:kvorum-embedded-natives with the classifier "
               + CLASSIFIERS.get(library));

@@ -33,7 +33,7 @@ final class ServerClassLoader extends ClassLoader {
   /// @param implementation the simple name of a class in the runtime package
   static <T> T newBuilder(String implementation, Class<T> type) {
     if (Runtime.version().feature() < MIN_JAVA_VERSION) {
-      throw new KvorumException(
+      throw new EmbeddedException(
           String.format(
               "embedded Kvorum requires Java %s or later, but this is Java %s; on Java 17, use"
                   + " KvorumContainer from io.kvorum:kvorum-testcontainers",
@@ -45,7 +45,7 @@ final class ServerClassLoader extends ClassLoader {
       return type.cast(
           loader.loadClass(RUNTIME_PACKAGE + implementation).getConstructor().newInstance());
     } catch (IOException | ReflectiveOperationException e) {
-      throw new KvorumException("cannot load the server: " + e, e);
+      throw new EmbeddedException("cannot load the server: " + e, e);
     }
   }
 
@@ -53,10 +53,11 @@ final class ServerClassLoader extends ClassLoader {
     if (instance == null) {
       // This also initializes the application's logging backend, which may look for its
       // configuration through the context class loader, and would not find it on a server thread.
-      System.getLogger(Kvorum.class.getName()).log(System.Logger.Level.DEBUG, "loading the server");
+      System.getLogger(TestCluster.class.getName())
+          .log(System.Logger.Level.DEBUG, "loading the server");
       try (InputStream content = ServerClassLoader.class.getResourceAsStream(SERVER_JAR)) {
         if (content == null) {
-          throw new KvorumException("kvorum-embedded is incomplete: it lacks " + SERVER_JAR);
+          throw new EmbeddedException("kvorum-embedded is incomplete: it lacks " + SERVER_JAR);
         }
         instance = new ServerClassLoader(NestedJar.open(content));
       }
@@ -82,8 +83,8 @@ final class ServerClassLoader extends ClassLoader {
 
   private Class<?> loadSharedClass(String name) throws ClassNotFoundException {
     String packageName = name.substring(0, Math.max(name.lastIndexOf('.'), 0));
-    if (packageName.equals(Kvorum.class.getPackageName())) {
-      return Class.forName(name, false, Kvorum.class.getClassLoader());
+    if (packageName.equals(TestCluster.class.getPackageName())) {
+      return Class.forName(name, false, TestCluster.class.getClassLoader());
     }
     // The platform class loader also finds the classes on the application's module path.
     Class<?> type = getParent().loadClass(name);

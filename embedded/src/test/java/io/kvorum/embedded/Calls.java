@@ -16,16 +16,16 @@ final class Calls {
   private Calls() {}
 
   /// Returns a client that reports an error instead of waiting or retrying.
-  static ClientBuilder failFast(Member member) {
+  static ClientBuilder failFast(TestMember member) {
     return JetcdClient.builder(member).waitForReady(false).retryMaxAttempts(0);
   }
 
-  static JetcdClient asRoot(Member member, String password) {
+  static JetcdClient asRoot(TestMember member, String password) {
     return new JetcdClient(failFast(member).user(bytes("root")).password(bytes(password)).build());
   }
 
   /// Returns the new revision.
-  static long put(Member member, String key, String value) {
+  static long put(TestMember member, String key, String value) {
     try (JetcdClient client = JetcdClient.of(member)) {
       return eventually(() -> client.put(key, value).join()).getHeader().getRevision();
     }
@@ -33,13 +33,13 @@ final class Calls {
 
   /// Returns the member's local value of the key, or nothing if it has none. This call is not
   /// retried, so the member must already be serving clients and have caught up.
-  static List<String> localValue(Member member, String key) {
+  static List<String> localValue(TestMember member, String key) {
     try (JetcdClient client = new JetcdClient(failFast(member).build())) {
       return client.getSerializable(key).stream().map(kv -> kv.getValue().toString(UTF_8)).toList();
     }
   }
 
-  static long memberId(Member member) {
+  static long memberId(TestMember member) {
     try (JetcdClient client = JetcdClient.of(member)) {
       return eventually(() -> client.jetcd().getKVClient().get(bytes("any")).join())
           .getHeader()

@@ -30,13 +30,13 @@ class ClientTrafficIT {
   private static final Duration DELAY = Duration.ofMillis(100);
   private static final Duration FOREVER = Duration.ofDays(1);
 
-  private static Kvorum kvorum;
-  private static Member member;
+  private static TestCluster kvorum;
+  private static TestMember member;
   private JetcdClient client;
 
   @BeforeAll
   static void start() {
-    kvorum = Kvorum.start();
+    kvorum = TestCluster.start();
     member = kvorum.members().getFirst();
   }
 
@@ -135,7 +135,7 @@ class ClientTrafficIT {
   @Test
   void tlsCluster_blockedAndDelayed_deliversLargeValueIntact() throws Exception {
     String value = "0123456789".repeat(140_000);
-    try (Kvorum secure = Kvorum.builder().tls().start();
+    try (TestCluster secure = TestCluster.builder().tls().start();
         JetcdClient tlsClient =
             new JetcdClient(
                 JetcdClient.builder(secure.members().getFirst())

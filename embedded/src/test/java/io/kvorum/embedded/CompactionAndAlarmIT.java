@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /// Shows what a client sees when history is compacted or the store runs out of space.
 class CompactionAndAlarmIT {
-  private final Kvorum kvorum = Kvorum.start();
+  private final TestCluster kvorum = TestCluster.start();
   private final JetcdClient client = JetcdClient.of(kvorum.leader());
 
   @AfterEach

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class ConsoleIT {
   @Test
   void nestedJar_consoleRequested_servesItsFiles() throws IOException {
-    try (Kvorum kvorum = Kvorum.builder().start();
+    try (TestCluster kvorum = TestCluster.builder().start();
         InputStream page = kvorum.endpoints().getFirst().resolve("/ui/").toURL().openStream()) {
       assertThat(page).asString(UTF_8).contains("<html");
     }

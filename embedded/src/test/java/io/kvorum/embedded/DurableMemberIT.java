@@ -105,7 +105,7 @@ class DurableMemberIT {
 
   @Test
   void clusterWithAuth_joinedWithThePassword_gainsAVoterThatCanLead() {
-    try (Kvorum first = Kvorum.builder().rootPassword("secret").start();
+    try (TestCluster first = TestCluster.builder().rootPassword("secret").start();
         DurableMember second =
             durable("b").join(first.endpoints().getFirst()).rootPassword("secret").start();
         JetcdClient root = asRoot(second, "secret")) {
@@ -122,8 +122,8 @@ class DurableMemberIT {
 
   @Test
   void clusterWithAuth_joinedWithoutThePassword_startFails() {
-    try (Kvorum first = Kvorum.builder().rootPassword("secret").start()) {
-      assertThatExceptionOfType(KvorumException.class)
+    try (TestCluster first = TestCluster.builder().rootPassword("secret").start()) {
+      assertThatExceptionOfType(EmbeddedException.class)
           .isThrownBy(durable("b").join(first.endpoints().getFirst())::start)
           .withMessageContaining("authentication is enabled; set rootPassword()")
           .withMessageNotContaining("--");
@@ -135,7 +135,7 @@ class DurableMemberIT {
     DurableMember.Builder joining = durable("b").join(URI.create("http://127.0.0.1:1"));
 
     Thread.currentThread().interrupt();
-    assertThatExceptionOfType(KvorumException.class)
+    assertThatExceptionOfType(EmbeddedException.class)
         .isThrownBy(joining::start)
         .withMessageContaining("interrupted");
 
@@ -173,7 +173,7 @@ class DurableMemberIT {
   void member_removedFromItsCluster_listenerCanCloseIt() {
     CompletableFuture<DurableMember> started = new CompletableFuture<>();
     CompletableFuture<Throwable> closed = new CompletableFuture<>();
-    try (Kvorum first = Kvorum.start();
+    try (TestCluster first = TestCluster.start();
         DurableMember second =
             durable("b")
                 .join(first.endpoints().getFirst())

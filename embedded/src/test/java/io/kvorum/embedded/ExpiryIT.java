@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
 
 /// Shows what a client sees when its lease or its auth token expires.
 class ExpiryIT {
-  private static Kvorum kvorum;
+  private static TestCluster kvorum;
 
   @BeforeAll
   static void start() {
-    kvorum = Kvorum.builder().rootPassword("secret").start();
+    kvorum = TestCluster.builder().rootPassword("secret").start();
   }
 
   @AfterAll
@@ -86,7 +86,7 @@ class ExpiryIT {
 
   @Test
   void authDisabled_tokensInvalidated_isRejected() {
-    try (Kvorum open = Kvorum.start()) {
+    try (TestCluster open = TestCluster.start()) {
       assertThatIllegalStateException().isThrownBy(open::invalidateTokens);
     }
   }

@@ -17,7 +17,7 @@ class GeneratedTlsIT {
   @Test
   void tlsCluster_calledWithItsSslContext_isTrustedUnderBothNames()
       throws IOException, InterruptedException {
-    try (Kvorum kvorum = Kvorum.builder().members(2).tls().start();
+    try (TestCluster kvorum = TestCluster.builder().members(2).tls().start();
         HttpClient http =
             HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
@@ -40,7 +40,7 @@ class GeneratedTlsIT {
   @Test
   void tlsCluster_closed_deletesItsTemporaryDirectory() {
     Path directory;
-    try (Kvorum kvorum = Kvorum.builder().tls().start()) {
+    try (TestCluster kvorum = TestCluster.builder().tls().start()) {
       directory = kvorum.caCertificate().getParent();
       assertThat(directory).isNotEmptyDirectory();
     }

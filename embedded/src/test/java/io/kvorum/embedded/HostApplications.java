@@ -59,7 +59,7 @@ final class HostApplications {
 
     private static void restart(int count) {
       for (int i = 0; i < count; i++) {
-        try (Kvorum kvorum = Kvorum.start()) {
+        try (TestCluster kvorum = TestCluster.start()) {
           put(kvorum.endpoints().getFirst(), "AAAA");
         }
       }
@@ -91,13 +91,14 @@ final class HostApplications {
       Set<Thread> before = liveThreads();
       Map<Object, Object> properties = Map.copyOf(System.getProperties());
 
-      try (Kvorum secure = Kvorum.builder().name("a").members(3).tls().rootPassword("x").start()) {
+      try (TestCluster secure =
+          TestCluster.builder().name("a").members(3).tls().rootPassword("x").start()) {
         secure.follower().becomeLeader();
         secure.reset();
         assertOwnedByMembers(before, "a-[123]");
       }
       assertOwnedByMembers(before, "a-[123]");
-      try (Kvorum first = Kvorum.builder().name("b").start();
+      try (TestCluster first = TestCluster.builder().name("b").start();
           DurableMember second =
               DurableMember.builder()
                   .name("c")
@@ -133,7 +134,7 @@ final class HostApplications {
     private ForgottenClose() {}
 
     public static void main(String[] args) {
-      Kvorum kvorum = Kvorum.start();
+      TestCluster kvorum = TestCluster.start();
       String value = "AAAA".repeat(100_000);
       Thread.ofPlatform()
           .daemon()

@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 
 /// Shows what a client sees when a member is cut off from its peers.
 class IsolationIT {
-  private static Kvorum kvorum;
+  private static TestCluster kvorum;
 
   @BeforeAll
   static void start() {
-    kvorum = Kvorum.builder().members(3).start();
+    kvorum = TestCluster.builder().members(3).start();
   }
 
   @AfterAll
@@ -33,10 +33,10 @@ class IsolationIT {
 
   @Test
   void leader_isolated_isReplacedAndServesOnlyStaleReadsUntilHealed() {
-    Member oldLeader = kvorum.awaitLeader();
+    TestMember oldLeader = kvorum.awaitLeader();
     try (JetcdClient minority = JetcdClient.of(oldLeader)) {
       Fault partition = oldLeader.isolate();
-      Member newLeader = kvorum.awaitLeader();
+      TestMember newLeader = kvorum.awaitLeader();
       try (JetcdClient majority = JetcdClient.of(newLeader)) {
         eventually(() -> majority.put("key", "value").join());
       }
@@ -53,7 +53,7 @@ class IsolationIT {
 
   @Test
   void overlappingIsolations_oneClosedTwice_memberStaysIsolated() {
-    Member member = kvorum.members().getFirst();
+    TestMember member = kvorum.members().getFirst();
     try (JetcdClient client = JetcdClient.of(member)) {
       eventually(() -> client.get("key"));
       Fault first = member.isolate();
@@ -70,7 +70,7 @@ class IsolationIT {
 
   @Test
   void isolatedMember_leaseExpired_catchesUpWhenHealed() {
-    Member isolated = kvorum.members().getFirst();
+    TestMember isolated = kvorum.members().getFirst();
     try (JetcdClient minority = JetcdClient.of(isolated);
         JetcdClient majority = JetcdClient.of(kvorum.members().getLast())) {
       LeaseGrantResponse lease =

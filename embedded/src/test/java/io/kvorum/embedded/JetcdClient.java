@@ -29,7 +29,7 @@ record JetcdClient(Client jetcd) implements AutoCloseable {
   /// How long a call must stay pending to count as hanging.
   static final Duration HANG = Duration.ofMillis(200);
 
-  static JetcdClient of(Member member) {
+  static JetcdClient of(TestMember member) {
     return new JetcdClient(builder(member).build());
   }
 
@@ -38,11 +38,11 @@ record JetcdClient(Client jetcd) implements AutoCloseable {
   }
 
   /// Returns a client that waits for a connection, but does not retry a failed call.
-  static JetcdClient withoutRetries(Member member) {
+  static JetcdClient withoutRetries(TestMember member) {
     return new JetcdClient(builder(member).retryMaxAttempts(0).build());
   }
 
-  static ClientBuilder builder(Member member) {
+  static ClientBuilder builder(TestMember member) {
     return builder(member.endpoint());
   }
 

@@ -29,13 +29,13 @@ import org.junit.jupiter.api.Test;
 class LostResponseIT {
   private static final String LOST = "UNAVAILABLE: kvorum: the response was lost";
 
-  private static Kvorum kvorum;
+  private static TestCluster kvorum;
   private static JetcdClient client;
   private static KV kv;
 
   @BeforeAll
   static void start() {
-    kvorum = Kvorum.start();
+    kvorum = TestCluster.start();
     client =
         new JetcdClient(JetcdClient.builder(kvorum.members().getFirst()).retryDelay(10).build());
     kv = client.jetcd().getKVClient();

@@ -31,7 +31,7 @@ class MisuseIT {
     return DurableMember.builder().dataDirectory(directory).peerUrl(HTTP);
   }
 
-  private static List<ThrowingCallable> faults(Kvorum kvorum, Member member) {
+  private static List<ThrowingCallable> faults(TestCluster kvorum, TestMember member) {
     return List.of(
         kvorum::reset,
         kvorum::loseNextResponse,
@@ -58,17 +58,17 @@ class MisuseIT {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       URI url = URI.create("http://127.0.0.1:" + other.getLocalPort());
 
-      assertThatExceptionOfType(KvorumException.class)
-          .isThrownBy(Kvorum.builder().clientUrl(url)::start)
+      assertThatExceptionOfType(EmbeddedException.class)
+          .isThrownBy(TestCluster.builder().clientUrl(url)::start)
           .withMessageContaining("cannot listen on " + url);
     }
   }
 
   @Test
   void serverSettings_set_takeEffect() {
-    Kvorum.Builder builder =
-        Kvorum.builder().set("max-key-bytes", "4").set("auto-compaction-mode", "revision");
-    try (Kvorum kvorum = builder.start();
+    TestCluster.Builder builder =
+        TestCluster.builder().set("max-key-bytes", "4").set("auto-compaction-mode", "revision");
+    try (TestCluster kvorum = builder.start();
         JetcdClient client = JetcdClient.of(kvorum.leader())) {
       Calls.put(kvorum.leader(), "key", "value");
 
@@ -81,7 +81,7 @@ class MisuseIT {
   void directoryInUse_started_failsAndLeavesItsOwnerRunning() {
     try (DurableMember owner = durable().start();
         JetcdClient client = JetcdClient.of(owner.endpoint())) {
-      assertThatExceptionOfType(KvorumException.class)
+      assertThatExceptionOfType(EmbeddedException.class)
           .isThrownBy(durable().dataDirectory(directory.resolve("."))::start)
           .withMessageContaining("data directory is in use by another member in this JVM");
 
@@ -91,8 +91,8 @@ class MisuseIT {
 
   @Test
   void closedCluster_called_rejectsEverythingButCloseAndAccessors() {
-    Kvorum kvorum = Kvorum.start();
-    Member member = kvorum.leader();
+    TestCluster kvorum = TestCluster.start();
+    TestMember member = kvorum.leader();
     Fault fault = kvorum.raiseNoSpace();
     List<ThrowingCallable> calls = new ArrayList<>(faults(kvorum, member));
     calls.addAll(
@@ -116,8 +116,8 @@ class MisuseIT {
 
   @Test
   void plainSingleMember_askedForWhatItLacks_saysWhatIsMissing() {
-    try (Kvorum kvorum = Kvorum.start()) {
-      Member member = kvorum.leader();
+    try (TestCluster kvorum = TestCluster.start()) {
+      TestMember member = kvorum.leader();
 
       assertRejected(member::isolate, "members(3)");
       assertRejected(kvorum::follower, "no follower");
@@ -136,7 +136,7 @@ class MisuseIT {
     assertRejected(durable().tls(pem, pem, pem)::start, HTTP + " conflicts with tls()");
     assertRejected(durable().clientUrl(HTTPS)::start, HTTPS + " requires tls()");
     assertRejected(durable().clientListenAddress(new InetSocketAddress(2379))::start, "fixed port");
-    assertRejected(Kvorum.builder().members(3).clientUrl(HTTP)::start, "a single member");
+    assertRejected(TestCluster.builder().members(3).clientUrl(HTTP)::start, "a single member");
   }
 
   @Test
@@ -177,8 +177,8 @@ class MisuseIT {
     DurableMember.Builder builder = DurableMember.builder();
     List<ThrowingCallable> calls =
         List.of(
-            () -> Kvorum.builder().members(0),
-            () -> Kvorum.builder().members(8),
+            () -> TestCluster.builder().members(0),
+            () -> TestCluster.builder().members(8),
             () -> builder.name(" "),
             () -> builder.name("a,b"),
             () -> builder.rootPassword(""),

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ResetIT {
   @Test
   void keysLeasesAndHistory_reset_areGoneAndTheRevisionKeepsIncreasing() {
-    try (Kvorum kvorum = Kvorum.start();
+    try (TestCluster kvorum = TestCluster.start();
         JetcdClient client = JetcdClient.of(kvorum.leader())) {
       long revision = client.put("key", "value").join().getHeader().getRevision();
       client.put("\0", "the smallest key").join();
@@ -40,8 +40,8 @@ class ResetIT {
 
   @Test
   void manyFaultsAndNoQuorum_reset_everyMemberServesAnEmptyStore() {
-    try (Kvorum kvorum = Kvorum.builder().members(3).start()) {
-      List<Member> members = kvorum.members();
+    try (TestCluster kvorum = TestCluster.builder().members(3).start()) {
+      List<TestMember> members = kvorum.members();
       long revision = put(members.get(0), "key", "value");
       Fault noSpace = kvorum.raiseNoSpace();
       var unusedLoss = kvorum.loseNextResponse();
@@ -53,25 +53,25 @@ class ResetIT {
 
       kvorum.reset();
 
-      for (Member member : members) {
+      for (TestMember member : members) {
         assertThat(localValue(member, "key")).isEmpty();
       }
       assertThat(put(members.get(0), "key", "again")).isGreaterThan(revision + 1);
-      members.forEach(Member::crash);
+      members.forEach(TestMember::crash);
       noSpace.close(); // has already ended, so it needs no quorum
     }
   }
 
   @Test
   void quorumWiped_reset_clusterStartsOver() {
-    try (Kvorum kvorum = Kvorum.builder().members(3).start()) {
+    try (TestCluster kvorum = TestCluster.builder().members(3).start()) {
       put(kvorum.follower(), "key", "value");
       kvorum.members().get(0).wipe();
       kvorum.members().get(1).wipe();
 
       kvorum.reset();
 
-      for (Member member : kvorum.members()) {
+      for (TestMember member : kvorum.members()) {
         assertThat(localValue(member, "key")).isEmpty();
       }
     }
@@ -79,8 +79,8 @@ class ResetIT {
 
   @Test
   void voterAddedButNeverStarted_reset_clusterStartsOver() {
-    try (Kvorum kvorum = Kvorum.start()) {
-      Member member = kvorum.leader();
+    try (TestCluster kvorum = TestCluster.start()) {
+      TestMember member = kvorum.leader();
       try (JetcdClient client = JetcdClient.of(member)) {
         client
             .jetcd()
@@ -97,7 +97,7 @@ class ResetIT {
 
   @Test
   void authEnabledByTheTest_reset_isDisabledWithoutUsersOrRoles() {
-    try (Kvorum kvorum = Kvorum.start();
+    try (TestCluster kvorum = TestCluster.start();
         JetcdClient client = JetcdClient.of(kvorum.leader())) {
       Auth auth = client.jetcd().getAuthClient();
       auth.userAdd(bytes("root"), bytes("unknown")).join();
@@ -114,7 +114,7 @@ class ResetIT {
 
   @Test
   void usersAndRolesAdded_reset_areDeletedAndRootKeepsItsToken() {
-    try (Kvorum kvorum = Kvorum.builder().rootPassword("secret").start();
+    try (TestCluster kvorum = TestCluster.builder().rootPassword("secret").start();
         JetcdClient root = asRoot(kvorum.leader(), "secret")) {
       Auth auth = root.jetcd().getAuthClient();
       auth.userAdd(bytes("alice"), bytes("password")).join();
@@ -131,8 +131,8 @@ class ResetIT {
 
   @Test
   void rootPasswordChanged_reset_isRestored() {
-    try (Kvorum kvorum = Kvorum.builder().rootPassword("secret").start()) {
-      Member member = kvorum.leader();
+    try (TestCluster kvorum = TestCluster.builder().rootPassword("secret").start()) {
+      TestMember member = kvorum.leader();
       try (JetcdClient root = asRoot(member, "secret")) {
         root.jetcd().getAuthClient().userChangePassword(bytes("root"), bytes("changed")).join();
       }

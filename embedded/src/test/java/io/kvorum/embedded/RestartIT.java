@@ -25,11 +25,11 @@ import org.junit.jupiter.api.condition.OS;
 class RestartIT {
   private static final String TRANSFER = "leadership transfer starting";
 
-  private static Kvorum kvorum;
+  private static TestCluster kvorum;
 
   @BeforeAll
   static void start() {
-    kvorum = Kvorum.builder().name("node").members(3).start();
+    kvorum = TestCluster.builder().name("node").members(3).start();
   }
 
   @AfterAll
@@ -57,7 +57,7 @@ class RestartIT {
 
   @Test
   void leader_stopped_refusesConnectionsAndCatchesUpOnRestart() {
-    Member stopped = kvorum.awaitLeader();
+    TestMember stopped = kvorum.awaitLeader();
 
     stopped.stop();
 
@@ -71,7 +71,7 @@ class RestartIT {
 
   @Test
   void leader_crashed_isReplacedWithoutATransfer() {
-    Member crashed = kvorum.awaitLeader();
+    TestMember crashed = kvorum.awaitLeader();
 
     crashed.crash();
 
@@ -83,9 +83,9 @@ class RestartIT {
 
   @Test
   void connectedClient_memberCrashesAndRestarts_losesItsPendingCallAndThenResumes() {
-    try (Kvorum single = Kvorum.start();
+    try (TestCluster single = TestCluster.start();
         JetcdClient client = JetcdClient.withoutRetries(single.leader())) {
-      Member member = single.leader();
+      TestMember member = single.leader();
       client.put("key", "acknowledged").join();
       var pending = client.contendForLock("lock");
 
@@ -100,8 +100,8 @@ class RestartIT {
   @Test
   void allMembersCrashed_restartedOneByOne_recoverAcknowledgedWrites() {
     put(kvorum.follower(), "key", "acknowledged");
-    List<Member> members = kvorum.members();
-    members.forEach(Member::crash);
+    List<TestMember> members = kvorum.members();
+    members.forEach(TestMember::crash);
 
     members.get(0).restart();
 
@@ -117,20 +117,20 @@ class RestartIT {
   @Test
   void memberWaitingForQuorum_stopped_canBeRestarted() {
     put(kvorum.follower(), "key", "value");
-    Member member = kvorum.members().getFirst();
-    kvorum.members().forEach(Member::crash);
+    TestMember member = kvorum.members().getFirst();
+    kvorum.members().forEach(TestMember::crash);
     member.restart();
 
     member.stop();
 
     assertThat(member.isRunning()).isFalse();
-    kvorum.members().forEach(Member::restart);
+    kvorum.members().forEach(TestMember::restart);
     assertThat(localValue(member, "key")).containsExactly("value");
   }
 
   @Test
   void leader_wipedTwice_rejoinsEachTimeWithANewIdAndTheData() {
-    Member member = kvorum.awaitLeader();
+    TestMember member = kvorum.awaitLeader();
     put(member, "key", "replicated");
 
     for (int i = 0; i < 2; i++) {
@@ -155,8 +155,8 @@ class RestartIT {
 
   @Test
   void onlyMember_wipedAndRestarted_startsOverWithItsRootPassword() {
-    try (Kvorum single = Kvorum.builder().rootPassword("secret").start()) {
-      Member member = single.leader();
+    try (TestCluster single = TestCluster.builder().rootPassword("secret").start()) {
+      TestMember member = single.leader();
       try (JetcdClient root = Calls.asRoot(member, "secret")) {
         root.put("key", "value").join();
       }
@@ -174,7 +174,7 @@ class RestartIT {
 
   @Test
   void follower_becomesLeader_isReportedAsLeaderToClients() {
-    Member member = kvorum.follower();
+    TestMember member = kvorum.follower();
     long id = memberId(member);
     try (JetcdClient client = JetcdClient.of(member)) {
       member.becomeLeader();
@@ -188,7 +188,7 @@ class RestartIT {
 
   @Test
   void leader_isolated_immediatelyStopsCountingAsLeader() {
-    Member isolated = kvorum.awaitLeader();
+    TestMember isolated = kvorum.awaitLeader();
     kvorum.follower().crash();
 
     var unused = isolated.isolate();
@@ -201,7 +201,7 @@ class RestartIT {
   @Test
   @EnabledOnOs(OS.LINUX)
   void member_crashed_keepsItsPortReserved() throws IOException {
-    try (Kvorum single = Kvorum.start();
+    try (TestCluster single = TestCluster.start();
         Socket other = new Socket()) {
       int port = single.endpoints().getFirst().getPort();
 

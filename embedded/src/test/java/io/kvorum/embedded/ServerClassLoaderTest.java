@@ -44,7 +44,8 @@ class ServerClassLoaderTest {
 
   @Test
   void apiAndJdkClasses_load_areShared() throws ClassNotFoundException {
-    assertThat(loader.loadClass(Kvorum.Builder.class.getName())).isSameAs(Kvorum.Builder.class);
+    assertThat(loader.loadClass(TestCluster.Builder.class.getName()))
+        .isSameAs(TestCluster.Builder.class);
     assertThat(loader.loadClass("java.sql.Date")).isSameAs(java.sql.Date.class);
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.client.DistributedLock;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.Leadership;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -26,7 +26,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 class GuidesIT {
   @AutoClose private final Instances instances = new Instances();
 
-  private ApplicationContext start(Kvorum kvorum) {
+  private ApplicationContext start(TestCluster kvorum) {
     return instances.start(
         "a",
         List.of("kvorum.endpoints=" + kvorum.endpoints().getFirst(), "kvorum.election=scheduler"),
@@ -34,7 +34,7 @@ class GuidesIT {
   }
 
   @Test
-  void lock(Kvorum kvorum) {
+  void lock(TestCluster kvorum) {
     KvorumClient client = start(kvorum).getBean(KvorumClient.class);
 
     DistributedLock lock = client.getLock("locks/orders");
@@ -49,7 +49,7 @@ class GuidesIT {
   }
 
   @Test
-  void latch(Kvorum kvorum) {
+  void latch(TestCluster kvorum) {
     KvorumClient client = start(kvorum).getBean(KvorumClient.class);
 
     Leadership leadership = client.campaign("elections/indexer", "10.0.0.7");
@@ -58,7 +58,7 @@ class GuidesIT {
   }
 
   @Test
-  void dailyJob_calledTwice_runsOnce(Kvorum kvorum) {
+  void dailyJob_calledTwice_runsOnce(TestCluster kvorum) {
     Reports reports = start(kvorum).getBean(Reports.class);
     eventually(() -> reports.terms() == 1);
 

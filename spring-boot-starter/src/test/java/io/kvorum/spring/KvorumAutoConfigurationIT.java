@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.client.CallListener;
 import io.kvorum.client.ConnectionState;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testcontainers.KvorumContainer;
 import io.kvorum.testkit.KvorumTest;
 import java.net.URI;
@@ -35,7 +35,7 @@ class KvorumAutoConfigurationIT {
           .withPropertyValues("kvorum.timeout=1m");
 
   @Test
-  void endpoints_contextStartedAndClosed_clientWorksAndIsClosed(Kvorum kvorum) {
+  void endpoints_contextStartedAndClosed_clientWorksAndIsClosed(TestCluster kvorum) {
     AtomicReference<KvorumClient> client = new AtomicReference<>();
 
     runner
@@ -52,7 +52,7 @@ class KvorumAutoConfigurationIT {
   }
 
   @Test
-  void callListenerBean_put_isNotified(Kvorum kvorum) {
+  void callListenerBean_put_isNotified(TestCluster kvorum) {
     List<String> methods = new CopyOnWriteArrayList<>();
 
     runner
@@ -66,7 +66,7 @@ class KvorumAutoConfigurationIT {
   }
 
   @Test
-  void namespace_put_prefixesTheKey(Kvorum kvorum) {
+  void namespace_put_prefixesTheKey(TestCluster kvorum) {
     runner
         .withPropertyValues("kvorum.endpoints=" + endpoint(kvorum), "kvorum.namespace=billing/")
         .run(context -> context.getBean(KvorumClient.class).put("key", "value"));
@@ -77,7 +77,7 @@ class KvorumAutoConfigurationIT {
   }
 
   @Test
-  void endpointsAndMembers_contextStarted_usesOnlyTheEndpoints(Kvorum kvorum) {
+  void endpointsAndMembers_contextStarted_usesOnlyTheEndpoints(TestCluster kvorum) {
     runner
         .withPropertyValues(
             "kvorum.endpoints=" + endpoint(kvorum),
@@ -91,7 +91,7 @@ class KvorumAutoConfigurationIT {
   }
 
   @Test
-  void ownClientBean_contextStarted_isTheOnlyClient(Kvorum kvorum) {
+  void ownClientBean_contextStarted_isTheOnlyClient(TestCluster kvorum) {
     runner
         .withBean("own", KvorumClient.class, () -> KvorumClient.connect(kvorum.endpoints()))
         .run(context -> assertThat(context).getBeanNames(KvorumClient.class).containsOnly("own"));
@@ -105,7 +105,7 @@ class KvorumAutoConfigurationIT {
   }
 
   @Test
-  void serviceConnection_productionProperties_connectsToTheContainer(Kvorum kvorum) {
+  void serviceConnection_productionProperties_connectsToTheContainer(TestCluster kvorum) {
     runner
         .withConfiguration(AutoConfigurations.of(ServiceConnectionAutoConfiguration.class))
         .withUserConfiguration(Containers.class)
@@ -126,7 +126,7 @@ class KvorumAutoConfigurationIT {
   @KvorumTest(tls = true, rootPassword = "secret")
   class Secured {
     @Test
-    void sslBundleAndCredentials_put_succeeds(Kvorum kvorum) {
+    void sslBundleAndCredentials_put_succeeds(TestCluster kvorum) {
       runner
           .withConfiguration(AutoConfigurations.of(SslAutoConfiguration.class))
           .withPropertyValues(
@@ -143,7 +143,7 @@ class KvorumAutoConfigurationIT {
     }
   }
 
-  private static URI endpoint(Kvorum kvorum) {
+  private static URI endpoint(TestCluster kvorum) {
     return kvorum.endpoints().getFirst();
   }
 

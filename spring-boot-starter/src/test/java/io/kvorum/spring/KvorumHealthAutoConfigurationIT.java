@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -23,7 +23,7 @@ class KvorumHealthAutoConfigurationIT {
 
   private final ApplicationContextRunner runner;
 
-  KvorumHealthAutoConfigurationIT(Kvorum kvorum) {
+  KvorumHealthAutoConfigurationIT(TestCluster kvorum) {
     runner =
         new ApplicationContextRunner()
             .withClassLoader(new FilteredClassLoader(BOOT_4))
@@ -35,7 +35,7 @@ class KvorumHealthAutoConfigurationIT {
   }
 
   @Test
-  void healthyCluster_stopsResponding_isDownUntilItRecovers(Kvorum kvorum) {
+  void healthyCluster_stopsResponding_isDownUntilItRecovers(TestCluster kvorum) {
     runner.run(
         context -> {
           HealthIndicator indicator = context.getBean(HealthIndicator.class);

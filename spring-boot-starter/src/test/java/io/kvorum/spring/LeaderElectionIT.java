@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.Leadership;
 import io.kvorum.client.Permit;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -52,9 +52,9 @@ class LeaderElectionIT {
         @Override
         public void close() {}
       };
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
 
-  LeaderElectionIT(Kvorum kvorum) {
+  LeaderElectionIT(TestCluster kvorum) {
     this.kvorum = kvorum;
   }
 

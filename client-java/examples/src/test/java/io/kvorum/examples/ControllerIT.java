@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.client.KeyValue;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.io.IOException;
 import java.net.URI;
@@ -36,7 +36,7 @@ class ControllerIT {
   private KvorumClient client;
 
   @BeforeEach
-  void connect(Kvorum kvorum) {
+  void connect(TestCluster kvorum) {
     endpoints = kvorum.endpoints().stream().map(URI::toString).collect(joining(","));
     client = KvorumClient.builder(endpoints).timeout(TIMEOUT).build();
   }
@@ -67,7 +67,7 @@ class ControllerIT {
   }
 
   @Test
-  void twoControllers_faults_keepReconciling(Kvorum kvorum) {
+  void twoControllers_faults_keepReconciling(TestCluster kvorum) {
     client.put("apps/web/spec", "v1");
     client.put("apps/orphan/status", "running v0");
     Future<?> first = startController();
@@ -90,7 +90,7 @@ class ControllerIT {
     awaitStatuses(Map.of("web", "running v3"));
   }
 
-  private void expireLeader(Kvorum kvorum) {
+  private void expireLeader(TestCluster kvorum) {
     kvorum.expireLease(
         client.scanPrefix("controller/").stream()
             .min(Comparator.comparingLong(KeyValue::createRevision))
@@ -100,7 +100,7 @@ class ControllerIT {
   }
 
   @Test
-  void controller_writeFails_retriesIt(Kvorum kvorum) {
+  void controller_writeFails_retriesIt(TestCluster kvorum) {
     client.put("apps/web/spec", "v1");
     client.put("apps/db/spec", "v2");
     var _ = startController();

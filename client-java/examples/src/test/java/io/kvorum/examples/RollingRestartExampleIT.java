@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.net.URI;
 import java.time.Duration;
@@ -26,8 +26,8 @@ class RollingRestartExampleIT {
   private final BlockingQueue<CompletableFuture<Void>> reboots = new LinkedBlockingQueue<>();
 
   @Test
-  void fiveReplicas_faultDuringEachReboot_restartOneAtATime(Kvorum kvorum) throws Exception {
-    Member member = kvorum.leader();
+  void fiveReplicas_faultDuringEachReboot_restartOneAtATime(TestCluster kvorum) throws Exception {
+    TestMember member = kvorum.leader();
     try (KvorumClient client = KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build()) {
       List<Runnable> faults =
           List.of(
@@ -58,7 +58,7 @@ class RollingRestartExampleIT {
     }
   }
 
-  private List<CompletableFuture<Void>> startReplicas(Kvorum kvorum) {
+  private List<CompletableFuture<Void>> startReplicas(TestCluster kvorum) {
     String endpoints = kvorum.endpoints().stream().map(URI::toString).collect(joining(","));
     List<CompletableFuture<Void>> replicas = new ArrayList<>();
     for (int i = 0; i < REPLICAS; i++) {
@@ -77,7 +77,7 @@ class RollingRestartExampleIT {
     reboot.join();
   }
 
-  private static void expireLeases(Kvorum kvorum, KvorumClient client) {
+  private static void expireLeases(TestCluster kvorum, KvorumClient client) {
     for (var key : client.scanPrefix("restarts/")) {
       try {
         key.leaseId().ifPresent(kvorum::expireLease);

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.client.KeyValue;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +36,7 @@ class ServiceDiscoveryIT {
   }
 
   @Test
-  void servers_comeAndGoUnderFaults_callsFollowThem(Kvorum kvorum) {
+  void servers_comeAndGoUnderFaults_callsFollowThem(TestCluster kvorum) {
     try (KvorumClient client = KvorumClient.connect(kvorum.endpoints())) {
       Future<?> ada = start(kvorum, own -> ServiceDiscovery.serve(own, "ada"));
       var unused = start(kvorum, own -> ServiceDiscovery.call(own, output::add));
@@ -49,17 +49,17 @@ class ServiceDiscoveryIT {
           .ignoreExceptions()
           .until(() -> client.get("services/greeter/ada"), Optional::isPresent);
 
-      Member leader = kvorum.awaitLeader();
+      TestMember leader = kvorum.awaitLeader();
       leader.crash();
       kvorum.awaitLeader();
       kvorum.loseNextResponse();
       unused = start(kvorum, own -> ServiceDiscovery.serve(own, "bob"));
       awaitOnly("Hello from ada", "Hello from bob");
 
-      kvorum.members().stream().filter(member -> !member.equals(leader)).forEach(Member::crash);
+      kvorum.members().stream().filter(member -> !member.equals(leader)).forEach(TestMember::crash);
       awaitOnly("Hello from ada", "Hello from bob");
 
-      kvorum.members().forEach(Member::restart);
+      kvorum.members().forEach(TestMember::restart);
       kvorum.awaitLeader();
       ada.cancel(true);
       awaitOnly("Hello from bob");
@@ -83,7 +83,7 @@ class ServiceDiscoveryIT {
             });
   }
 
-  private Future<?> start(Kvorum kvorum, Program program) {
+  private Future<?> start(TestCluster kvorum, Program program) {
     return processes.submit(
         () -> {
           try (KvorumClient client =

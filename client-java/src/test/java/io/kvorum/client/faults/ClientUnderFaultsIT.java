@@ -6,7 +6,7 @@ import io.kvorum.client.ClientException;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.faults.Workload.Worker;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.net.URI;
 import java.time.Duration;
@@ -63,7 +63,7 @@ class ClientUnderFaultsIT {
 
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
-  void workloads_randomFaults_keepTheirGuarantees(Kvorum kvorum) throws Exception {
+  void workloads_randomFaults_keepTheirGuarantees(TestCluster kvorum) throws Exception {
     System.out.println("seed: " + SEED);
     List<Future<?>> workers = startWorkers(kvorum);
     RandomFaults faults = new RandomFaults(kvorum, clients.get(0), SEED);
@@ -96,7 +96,7 @@ class ClientUnderFaultsIT {
     }
   }
 
-  private List<Future<?>> startWorkers(Kvorum kvorum) {
+  private List<Future<?>> startWorkers(TestCluster kvorum) {
     List<Worker> workers = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
       KvorumClient client = connect(kvorum.endpoints());

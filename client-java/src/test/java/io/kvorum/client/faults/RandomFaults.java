@@ -4,8 +4,8 @@ import io.kvorum.client.ClientException;
 import io.kvorum.client.KeyValue;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,12 +33,12 @@ final class RandomFaults {
 
   private static final int MAX_PAUSE_MILLIS = 500;
 
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
   private final KvorumClient client;
   private final Random random;
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
 
-  RandomFaults(Kvorum kvorum, KvorumClient client, long seed) {
+  RandomFaults(TestCluster kvorum, KvorumClient client, long seed) {
     this.kvorum = kvorum;
     this.client = client;
     this.random = new Random(seed);
@@ -60,9 +60,9 @@ final class RandomFaults {
   }
 
   private void inject(Kind kind) throws InterruptedException {
-    Member leader = kvorum.awaitLeader();
-    Member anyMember = kvorum.members().get(random.nextInt(kvorum.members().size()));
-    Member member = random.nextBoolean() ? leader : anyMember;
+    TestMember leader = kvorum.awaitLeader();
+    TestMember anyMember = kvorum.members().get(random.nextInt(kvorum.members().size()));
+    TestMember member = random.nextBoolean() ? leader : anyMember;
     switch (kind) {
       case CRASH -> {
         member.crash();
@@ -82,7 +82,7 @@ final class RandomFaults {
           }
         }
       }
-      case RESET_CONNECTIONS -> kvorum.members().forEach(Member::resetConnections);
+      case RESET_CONNECTIONS -> kvorum.members().forEach(TestMember::resetConnections);
       case LOST_RESPONSE -> {
         for (int i = 0; i < 10; i++) {
           try (Fault ignored = kvorum.loseNextResponse()) {

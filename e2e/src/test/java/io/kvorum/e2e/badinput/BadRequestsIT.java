@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.e2e.badinput.InvalidRequests.InvalidRequest;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
@@ -33,12 +33,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class BadRequestsIT {
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
-  private static Kvorum server;
+  private static TestCluster server;
   private static TestClient client;
 
   @BeforeAll
   static void start() {
-    server = Kvorum.start();
+    server = TestCluster.start();
     client = TestClient.of(server);
     for (String key : new String[] {"a", "b", "c", "d", "e", "b"}) {
       client.put(key, "value of " + key);

@@ -6,7 +6,7 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.kvorum.e2e.ServerProcess;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -30,7 +30,7 @@ record TestClient(ManagedChannel channel) implements AutoCloseable {
     return connect(server.endpoint(), credentials);
   }
 
-  static TestClient of(Kvorum kvorum) {
+  static TestClient of(TestCluster kvorum) {
     return connect(
         kvorum.endpoints().getFirst().getAuthority(), InsecureChannelCredentials.create());
   }

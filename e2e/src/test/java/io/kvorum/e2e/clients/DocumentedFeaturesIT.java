@@ -11,7 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.proto.election.ElectionGrpc;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.ClusterGrpc;
@@ -81,7 +81,7 @@ class DocumentedFeaturesIT {
     Map<String, String> expected = new TreeMap<>();
     Map<String, String> found = new TreeMap<>();
 
-    try (Kvorum kvorum = Kvorum.start()) {
+    try (TestCluster kvorum = TestCluster.start()) {
       URI endpoint = kvorum.endpoints().getFirst();
       ManagedChannel channel =
           Grpc.newChannelBuilder(endpoint.getAuthority(), InsecureChannelCredentials.create())

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -18,11 +18,11 @@ import org.junit.jupiter.params.provider.FieldSource;
 class EmbeddedTlsClientsIT {
   static final List<String> HOSTS = List.of("127.0.0.1", "localhost");
 
-  private static Kvorum kvorum;
+  private static TestCluster kvorum;
 
   @BeforeAll
   static void start() {
-    kvorum = Kvorum.builder().tls().rootPassword("secret").start();
+    kvorum = TestCluster.builder().tls().rootPassword("secret").start();
   }
 
   @AfterAll

@@ -1,7 +1,7 @@
 package io.kvorum.e2e.clients;
 
 import io.kvorum.e2e.Polling;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -31,7 +31,7 @@ class EtcdctlOnlyCommandsIT {
   @Test
   void makeMirror_withPrefix_copiesExistingKeysAndUpdates() throws Exception {
     ExternalProgram program = ExternalProgram.etcdctl(directory);
-    try (Kvorum kvorum = Kvorum.start()) {
+    try (TestCluster kvorum = TestCluster.start()) {
       String endpoint = kvorum.endpoints().getFirst().getAuthority();
       ExternalProgram etcdctl = program.with("ETCDCTL_ENDPOINTS", endpoint);
       etcdctl.runChecked("put", "original/a", "1");

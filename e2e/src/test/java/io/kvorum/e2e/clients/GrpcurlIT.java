@@ -2,7 +2,7 @@ package io.kvorum.e2e.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ class GrpcurlIT {
   private static String endpoint;
 
   @BeforeAll
-  static void start(Kvorum kvorum) throws Exception {
+  static void start(TestCluster kvorum) throws Exception {
     grpcurl =
         ExternalProgram.required(
             "grpcurl", "go install github.com/fullstorydev/grpcurl/cmd/grpcurl", directory);
@@ -68,7 +68,7 @@ class GrpcurlIT {
   }
 
   @Test
-  void watch_fromPastRevision_streamsEvent(Kvorum kvorum) throws Exception {
+  void watch_fromPastRevision_streamsEvent(TestCluster kvorum) throws Exception {
     long start = kvorum.compact();
     call("etcdserverpb.KV/Put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}");
     Process watch =

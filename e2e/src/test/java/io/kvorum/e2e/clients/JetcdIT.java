@@ -21,7 +21,7 @@ import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ class JetcdIT {
   }
 
   @BeforeAll
-  static void connect(Kvorum kvorum) {
+  static void connect(TestCluster kvorum) {
     client = Client.builder().endpoints(kvorum.endpoints()).build();
   }
 

@@ -17,8 +17,8 @@ import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchCompactedException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
@@ -47,11 +47,11 @@ import org.junit.jupiter.api.Test;
 class KvorumClientIT {
   private static final int WAIT_SECONDS = 30;
 
-  private Member server;
+  private TestMember server;
   private RpcClient client;
 
   @BeforeEach
-  void connect(Kvorum kvorum) {
+  void connect(TestCluster kvorum) {
     server = kvorum.members().getFirst();
     client =
         RpcClient.builder(kvorum.endpoints()).callTimeout(Duration.ofSeconds(WAIT_SECONDS)).build();

@@ -9,7 +9,7 @@ import io.grpc.ManagedChannel;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.LeaderTask;
 import io.kvorum.client.Permit;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
 import io.kvorum.proto.lock.LockResponse;
@@ -43,7 +43,7 @@ class LockInteropIT {
   private KvorumClient client;
 
   @BeforeEach
-  void start(Kvorum kvorum) throws Exception {
+  void start(TestCluster kvorum) throws Exception {
     endpoint = kvorum.endpoints().getFirst().getAuthority();
     etcdctl = ExternalProgram.etcdctl(directory).with("ETCDCTL_ENDPOINTS", endpoint);
     client =

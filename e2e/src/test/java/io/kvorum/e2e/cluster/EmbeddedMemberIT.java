@@ -11,7 +11,7 @@ import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.embedded.DurableMember;
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ class EmbeddedMemberIT {
       DurableMember.Builder builder =
           embedded("http").dataDirectory(directory.resolve("default.etcd"));
 
-      assertThatExceptionOfType(KvorumException.class)
+      assertThatExceptionOfType(EmbeddedException.class)
           .isThrownBy(builder::start)
           .withMessageContaining("data directory is in use by another process");
 

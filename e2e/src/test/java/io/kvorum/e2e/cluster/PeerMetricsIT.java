@@ -3,8 +3,8 @@ package io.kvorum.e2e.cluster;
 import static io.kvorum.e2e.Polling.await;
 
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 class PeerMetricsIT {
   @Test
   void threeMembers_scraped_eachReportsBytesAndRttForBothPeers() {
-    try (Kvorum kvorum = Kvorum.builder().members(3).start()) {
+    try (TestCluster kvorum = TestCluster.builder().members(3).start()) {
       List<String> ids = kvorum.members().stream().map(PeerMetricsIT::hexId).toList();
-      for (Member member : kvorum.members()) {
+      for (TestMember member : kvorum.members()) {
         String self = hexId(member);
         List<String> others = ids.stream().filter(other -> !other.equals(self)).toList();
 
@@ -36,14 +36,14 @@ class PeerMetricsIT {
     }
   }
 
-  private static String hexId(Member member) {
+  private static String hexId(TestMember member) {
     try (RpcClient client =
         RpcClient.builder(List.of(member.endpoint())).callTimeout(Duration.ofMinutes(1)).build()) {
       return Long.toHexString(client.maintenance().status().join().getHeader().getMemberId());
     }
   }
 
-  private static void awaitPositive(Member member, String series) {
+  private static void awaitPositive(TestMember member, String series) {
     String prefix = "etcd_network_" + series + " ";
     await(series)
         .until(
@@ -54,7 +54,7 @@ class PeerMetricsIT {
                     .anyMatch(line -> Double.parseDouble(line.substring(prefix.length())) > 0));
   }
 
-  private static String scrape(Member member) throws IOException {
+  private static String scrape(TestMember member) throws IOException {
     try (InputStream body = member.endpoint().resolve("/metrics").toURL().openStream()) {
       return new String(body.readAllBytes(), StandardCharsets.UTF_8);
     }

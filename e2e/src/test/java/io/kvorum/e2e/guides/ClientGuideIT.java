@@ -23,7 +23,7 @@ import io.kvorum.client.Subscription;
 import io.kvorum.client.WatchEvent;
 import io.kvorum.client.WatchListener;
 import io.kvorum.client.micrometer.MicrometerCallListener;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -44,13 +44,13 @@ import org.junit.jupiter.api.Test;
 class ClientGuideIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
   @AutoClose private final KvorumClient client;
 
   /// What the snippets asked the rest of the application to do.
   private final List<String> calls = new CopyOnWriteArrayList<>();
 
-  ClientGuideIT(Kvorum kvorum) {
+  ClientGuideIT(TestCluster kvorum) {
     this.kvorum = kvorum;
     client = KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).sessionTtl(TIMEOUT).build();
   }
@@ -424,7 +424,7 @@ class ClientGuideIT {
   @KvorumTest(tls = true, rootPassword = "secret")
   class Secured {
     @Test
-    void configure(Kvorum kvorum) {
+    void configure(TestCluster kvorum) {
       List<URI> endpoints = kvorum.endpoints();
       Path caFile = kvorum.caCertificate();
       String user = "root";

@@ -3,14 +3,14 @@ package io.kvorum.e2e.guides;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import org.junit.jupiter.api.Test;
 
 @KvorumTest(members = 3)
 class FailoverIT {
   @Test
-  void survivesLeaderCrash(Kvorum kvorum) {
+  void survivesLeaderCrash(TestCluster kvorum) {
     try (KvorumClient client = KvorumClient.connect(kvorum.endpoints())) {
       client.put("greeting", "hello");
       kvorum.leader().crash();

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import org.junit.jupiter.api.Test;
 
 @KvorumTest
 class GreetingIT {
   @Test
-  void storesAGreeting(Kvorum kvorum) {
+  void storesAGreeting(TestCluster kvorum) {
     try (Client client = Client.builder().endpoints(kvorum.endpoints()).build()) {
       ByteSequence key = ByteSequence.from("greeting", UTF_8);
       client.getKVClient().put(key, ByteSequence.from("hello", UTF_8)).join();

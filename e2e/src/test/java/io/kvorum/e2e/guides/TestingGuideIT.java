@@ -11,8 +11,8 @@ import io.kvorum.client.KvorumClient;
 import io.kvorum.client.Lease;
 import io.kvorum.client.Permit;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.net.URI;
 import java.time.Duration;
@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 @KvorumTest
 @SuppressWarnings("try") // A fault works without being referenced.
 class TestingGuideIT {
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
   @AutoClose private final KvorumClient client;
 
-  TestingGuideIT(Kvorum kvorum) {
+  TestingGuideIT(TestCluster kvorum) {
     this.kvorum = kvorum;
     client = KvorumClient.builder(kvorum.endpoints()).timeout(Duration.ofMinutes(1)).build();
   }
@@ -64,7 +64,7 @@ class TestingGuideIT {
 
   @Test
   void withoutExtension() {
-    try (Kvorum kvorum = Kvorum.builder().members(3).start()) {
+    try (TestCluster kvorum = TestCluster.builder().members(3).start()) {
       use(kvorum.endpoints());
     }
   }
@@ -77,8 +77,8 @@ class TestingGuideIT {
   @KvorumTest(members = 3)
   class Partition {
     @Test
-    void electsANewLeader(Kvorum kvorum) {
-      Member oldLeader = kvorum.leader();
+    void electsANewLeader(TestCluster kvorum) {
+      TestMember oldLeader = kvorum.leader();
       try (Fault partition = oldLeader.isolate()) {
         assertNotEquals(oldLeader, kvorum.awaitLeader());
       }
@@ -89,7 +89,7 @@ class TestingGuideIT {
   @KvorumTest(tls = true, rootPassword = "secret")
   class Security {
     @Test
-    void authenticates(Kvorum kvorum) {
+    void authenticates(TestCluster kvorum) {
       try (KvorumClient client =
           KvorumClient.builder(kvorum.endpoints())
               .trustedCertificates(kvorum.caCertificate())

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.proto.command.LogCommand;
@@ -17,7 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 
 /// Queries and changes a cluster through its members in this JVM, without a client. Methods that
-/// wait throw [KvorumException] if they time out, and [IllegalStateException] if the cluster is
+/// wait throw [EmbeddedException] if they time out, and [IllegalStateException] if the cluster is
 /// closed in the meantime.
 ///
 /// Thread-safe.
@@ -61,7 +61,7 @@ final class ClusterAdmin {
     } catch (ExecutionException e) {
       // Rethrown with the caller's stack trace.
       Throwable failure = requireNonNull(e.getCause());
-      throw new KvorumException(requireNonNull(failure.getMessage()), failure);
+      throw new EmbeddedException(requireNonNull(failure.getMessage()), failure);
     }
   }
 
@@ -72,7 +72,7 @@ final class ClusterAdmin {
       ServerAdmin server =
           member
               .server()
-              .orElseThrow(() -> new KvorumException(member.spec().name() + " failed to join"));
+              .orElseThrow(() -> new EmbeddedException(member.spec().name() + " failed to join"));
       if (!server.clusterState().isLearner(server.status().self())) {
         return;
       }

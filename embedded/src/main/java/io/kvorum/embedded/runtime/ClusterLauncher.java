@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.PortReservations;
 import io.kvorum.common.Threads;
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
 import io.kvorum.embedded.runtime.MemberSpec.Listener;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
 import io.kvorum.replica.auth.PasswordHasher;
@@ -40,7 +40,7 @@ final class ClusterLauncher {
       return assembly.assemble(launcher);
     } catch (IOException e) {
       launcher.resources.close();
-      throw new KvorumException("cannot start " + settings.name + ": " + ErrorMessages.of(e), e);
+      throw new EmbeddedException("cannot start " + settings.name + ": " + ErrorMessages.of(e), e);
     } catch (RuntimeException | Error e) {
       launcher.resources.close();
       throw e;

@@ -3,8 +3,8 @@ package io.kvorum.embedded.runtime;
 import static java.util.Comparator.comparing;
 
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
-/// Implements [Kvorum]. It rejects calls on a closed cluster.
-final class EmbeddedCluster implements Kvorum {
+/// Implements [TestCluster]. It rejects calls on a closed cluster.
+final class EmbeddedCluster implements TestCluster {
   private final ClusterAdmin admin;
   private final TemporaryCluster temporary;
   private final Optional<GeneratedCertificate> certificate;
   private final ClusterResources resources;
-  private final List<Member> members;
+  private final List<TestMember> members;
 
   /// Held while members are started or stopped. The members' own threads never take it.
   private final Object lifecycleLock = new Object();
@@ -33,22 +33,24 @@ final class EmbeddedCluster implements Kvorum {
     this.certificate = certificate;
     this.resources = resources;
     this.members =
-        admin.members().stream().<Member>map(member -> new EmbeddedMember(this, member)).toList();
+        admin.members().stream()
+            .<TestMember>map(member -> new EmbeddedMember(this, member))
+            .toList();
   }
 
   @Override
   public List<URI> endpoints() {
-    return members().stream().map(Member::endpoint).toList();
+    return members().stream().map(TestMember::endpoint).toList();
   }
 
   @Override
-  public List<Member> members() {
+  public List<TestMember> members() {
     admin.checkOpen();
     return members;
   }
 
   @Override
-  public Member leader() {
+  public TestMember leader() {
     return admin()
         .leader()
         .map(this::toMember)
@@ -59,7 +61,7 @@ final class EmbeddedCluster implements Kvorum {
   }
 
   @Override
-  public Member follower() {
+  public TestMember follower() {
     Optional<MemberSupervisor> leader = admin().leader();
     return admin.members().stream()
         .filter(member -> member.isRunning() && !leader.equals(Optional.of(member)))
@@ -71,11 +73,11 @@ final class EmbeddedCluster implements Kvorum {
   }
 
   @Override
-  public Member awaitLeader() {
+  public TestMember awaitLeader() {
     return toMember(admin.awaitLeader());
   }
 
-  private Member toMember(MemberSupervisor member) {
+  private TestMember toMember(MemberSupervisor member) {
     return members.get(admin.members().indexOf(member));
   }
 
@@ -135,7 +137,7 @@ final class EmbeddedCluster implements Kvorum {
 
   @Override
   public String toString() {
-    return "Kvorum" + members;
+    return "TestCluster" + members;
   }
 
   /// @throws IllegalStateException if the cluster is closed

@@ -1,14 +1,15 @@
 package io.kvorum.embedded.runtime;
 
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 
-/// Implements [Member]. It rejects the calls that are not allowed in the cluster's current state.
-final class EmbeddedMember implements Member {
+/// Implements [TestMember]. It rejects the calls that are not allowed in the cluster's current
+/// state.
+final class EmbeddedMember implements TestMember {
   private final EmbeddedCluster cluster;
   private final MemberSupervisor supervisor;
 

@@ -1,6 +1,6 @@
 package io.kvorum.embedded.runtime;
 
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
 import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
@@ -44,7 +44,7 @@ record GeneratedCertificate(Path certificate, Path key) {
       context.init(null, trust.getTrustManagers(), null);
       return context;
     } catch (IOException | GeneralSecurityException e) {
-      throw new KvorumException("cannot load " + certificate, e);
+      throw new EmbeddedException("cannot load " + certificate, e);
     }
   }
 }

@@ -2,7 +2,7 @@ package io.kvorum.embedded.runtime;
 
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.Threads;
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
 import io.kvorum.embedded.runtime.ServerRunner.Exit;
 import io.kvorum.embedded.runtime.fault.MemberFaults;
 import io.kvorum.embedded.runtime.logging.RecentLogs;
@@ -132,7 +132,7 @@ final class MemberSupervisor implements Closeable {
     try {
       FileOperations.deleteTree(spec.dataDirectory());
     } catch (IOException e) {
-      throw new KvorumException("cannot delete the data of " + spec.name(), e);
+      throw new EmbeddedException("cannot delete the data of " + spec.name(), e);
     }
   }
 

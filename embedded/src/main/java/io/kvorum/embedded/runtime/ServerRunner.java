@@ -1,7 +1,7 @@
 package io.kvorum.embedded.runtime;
 
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.member.StartupException;
@@ -75,7 +75,7 @@ final class ServerRunner {
   }
 
   /// Completes once the server is serving clients, which requires a quorum. Fails with a
-  /// [KvorumException] if the run ends first.
+  /// [EmbeddedException] if the run ends first.
   CompletableFuture<ServerAdmin> serving() {
     return serving;
   }
@@ -176,7 +176,7 @@ final class ServerRunner {
 
   private void onRemoval() {
     String message = "member " + spec.name() + " has been removed from its cluster";
-    requestExit(new Exit.Failure(new KvorumException(message)));
+    requestExit(new Exit.Failure(new EmbeddedException(message)));
   }
 
   /// An executor reports its termination just before its last thread exits. The JDK's shared
@@ -197,16 +197,16 @@ final class ServerRunner {
     }
   }
 
-  private KvorumException startFailure(Exit reason) {
+  private EmbeddedException startFailure(Exit reason) {
     if (!(reason instanceof Exit.Failure(Throwable cause))) {
-      return new KvorumException(spec.name() + " was stopped while it was starting");
+      return new EmbeddedException(spec.name() + " was stopped while it was starting");
     }
     String message =
         ErrorMessages.of(cause).replace("--join-user and --join-password", "rootPassword()");
     if (cause instanceof StartupException failure && failure.remedy().isPresent()) {
       message += "; " + failure.remedy().get();
     }
-    return new KvorumException("cannot start " + spec.name() + ": " + message, cause);
+    return new EmbeddedException("cannot start " + spec.name() + ": " + message, cause);
   }
 
   private void report(Throwable cause) {

@@ -4,10 +4,10 @@ import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toSet;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.embedded.EmbeddedException;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.KvorumException;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.embedded.runtime.MemberSupervisor.Membership;
 import io.kvorum.embedded.runtime.fault.FaultInjector;
 import io.kvorum.server.ServerAdmin;
@@ -48,7 +48,7 @@ final class TemporaryCluster {
     return faults;
   }
 
-  /// See [Kvorum#expireLease].
+  /// See [TestCluster#expireLease].
   void expireLease(long leaseId) {
     String goal = "lease " + leaseId + " to expire";
     if (StorePlans.revokeLease(admin.awaitCaughtUp(WaitDeadline.start(goal)), leaseId).isEmpty()) {
@@ -57,17 +57,17 @@ final class TemporaryCluster {
     admin.update(goal, server -> StorePlans.revokeLease(server, leaseId));
   }
 
-  /// See [Kvorum#invalidateTokens].
+  /// See [TestCluster#invalidateTokens].
   void invalidateTokens() {
     admin.update("the tokens to be invalidated", AuthPlans::invalidateTokens);
   }
 
-  /// See [Kvorum#compact].
+  /// See [TestCluster#compact].
   long compact() {
     return admin.update("the compaction", StorePlans::compact).store().compactedRevision();
   }
 
-  /// See [Kvorum#raiseNoSpace].
+  /// See [TestCluster#raiseNoSpace].
   Fault raiseNoSpace() {
     admin.update("the NOSPACE alarm to be raised", StorePlans::raiseNoSpace);
     Fault fault =
@@ -83,7 +83,7 @@ final class TemporaryCluster {
     return fault;
   }
 
-  /// See [Member#restart].
+  /// See [TestMember#restart].
   void restart(MemberSupervisor member) {
     if (members.stream().allMatch(MemberSupervisor::isWiped)) {
       startOver();
@@ -100,7 +100,7 @@ final class TemporaryCluster {
     }
   }
 
-  /// See [Kvorum#reset].
+  /// See [TestCluster#reset].
   void reset() {
     boolean isRecoverable = isQuorum(not(MemberSupervisor::isWiped)) && isMembershipUnchanged();
     noSpaceFaults.clear();
@@ -151,7 +151,7 @@ final class TemporaryCluster {
     member.start();
     try {
       awaitServing(List.of(member));
-    } catch (KvorumException e) {
+    } catch (EmbeddedException e) {
       member.wipe(); // so that the next attempt starts from a known state
       throw e;
     }

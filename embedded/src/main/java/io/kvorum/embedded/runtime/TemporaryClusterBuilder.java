@@ -6,7 +6,7 @@ import static io.kvorum.embedded.runtime.MemberSettings.checkState;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.common.FileOperations;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.embedded.runtime.fault.FaultInjector;
 import java.io.IOException;
 import java.net.URI;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// The runtime's entry point for a temporary cluster.
-public final class TemporaryClusterBuilder implements Kvorum.Builder {
+public final class TemporaryClusterBuilder implements TestCluster.Builder {
   private static final int MAX_MEMBERS = 7;
   private static final int BCRYPT_COST = 4;
 
@@ -42,7 +42,7 @@ public final class TemporaryClusterBuilder implements Kvorum.Builder {
   public TemporaryClusterBuilder() {}
 
   @Override
-  public Kvorum.Builder members(int count) {
+  public TestCluster.Builder members(int count) {
     checkArgument(
         count >= 1 && count <= MAX_MEMBERS,
         "a cluster must have from 1 to " + MAX_MEMBERS + " members, not " + count);
@@ -51,43 +51,43 @@ public final class TemporaryClusterBuilder implements Kvorum.Builder {
   }
 
   @Override
-  public Kvorum.Builder tls() {
+  public TestCluster.Builder tls() {
     hasTls = true;
     return this;
   }
 
   @Override
-  public Kvorum.Builder name(String name) {
+  public TestCluster.Builder name(String name) {
     settings.setName(name);
     return this;
   }
 
   @Override
-  public Kvorum.Builder clientUrl(URI url) {
+  public TestCluster.Builder clientUrl(URI url) {
     settings.setClientUrl(url);
     return this;
   }
 
   @Override
-  public Kvorum.Builder rootPassword(String password) {
+  public TestCluster.Builder rootPassword(String password) {
     settings.setRootPassword(password);
     return this;
   }
 
   @Override
-  public Kvorum.Builder set(String name, String value) {
+  public TestCluster.Builder set(String name, String value) {
     settings.setFlag(name, value);
     return this;
   }
 
   @Override
-  public Kvorum.Builder onFailure(Consumer<Throwable> listener) {
+  public TestCluster.Builder onFailure(Consumer<Throwable> listener) {
     settings.setFailureListener(listener);
     return this;
   }
 
   @Override
-  public Kvorum start() {
+  public TestCluster start() {
     checkState(size == 1 || settings.clientUrl.isEmpty(), "clientUrl() requires a single member");
     String scheme = hasTls ? "https" : "http";
     URI clientUrl = settings.clientUrl(scheme);
@@ -95,7 +95,7 @@ public final class TemporaryClusterBuilder implements Kvorum.Builder {
     return ClusterLauncher.launch(settings, launcher -> assemble(launcher, clientUrl));
   }
 
-  private Kvorum assemble(ClusterLauncher launcher, URI clientUrl) throws IOException {
+  private TestCluster assemble(ClusterLauncher launcher, URI clientUrl) throws IOException {
     Path directory = Files.createTempDirectory("kvorum-");
     launcher.resources().add(() -> FileOperations.deleteTree(directory));
     List<MemberSpec> specs = new ArrayList<>();

@@ -2,13 +2,13 @@ package io.kvorum.embedded.runtime;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 
-/// Bounds an application thread's wait for the cluster. Its methods throw [KvorumException] once
+/// Bounds an application thread's wait for the cluster. Its methods throw [EmbeddedException] once
 /// the deadline has passed or the thread is interrupted.
 final class WaitDeadline {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -61,13 +61,13 @@ final class WaitDeadline {
     return timeoutNanos - (System.nanoTime() - startNanos);
   }
 
-  private KvorumException timedOut(String reason) {
-    return new KvorumException(
+  private EmbeddedException timedOut(String reason) {
+    return new EmbeddedException(
         "timed out after " + TIMEOUT.toSeconds() + " seconds waiting for " + goal + ": " + reason);
   }
 
-  private KvorumException interrupted(InterruptedException cause) {
+  private EmbeddedException interrupted(InterruptedException cause) {
     Thread.currentThread().interrupt();
-    return new KvorumException("interrupted while waiting for " + goal, cause);
+    return new EmbeddedException("interrupted while waiting for " + goal, cause);
   }
 }

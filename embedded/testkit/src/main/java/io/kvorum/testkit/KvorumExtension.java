@@ -2,8 +2,8 @@ package io.kvorum.testkit;
 
 import static java.util.stream.Collectors.joining;
 
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import java.net.URI;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -50,11 +50,11 @@ final class KvorumExtension
 
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-    return parameter.getParameter().getType() == Kvorum.class;
+    return parameter.getParameter().getType() == TestCluster.class;
   }
 
   @Override
-  public Kvorum resolveParameter(ParameterContext parameter, ExtensionContext context) {
+  public TestCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
     return clusters(context).getOrStart(annotation(context));
   }
 
@@ -71,7 +71,7 @@ final class KvorumExtension
   /// Starts the cluster if necessary, and publishes its endpoints for the lifetime of `context`.
   private static void prepare(ExtensionContext context) {
     KvorumTest annotation = annotation(context);
-    Kvorum kvorum = clusters(context).getOrStart(annotation);
+    TestCluster kvorum = clusters(context).getOrStart(annotation);
     String property = annotation.endpointsProperty();
     Store store = context.getStore(NAMESPACE);
     // A store inherits its parent's values, so the key has to identify the context.
@@ -106,9 +106,9 @@ final class KvorumExtension
     return !(thrown instanceof TestAbortedException);
   }
 
-  private static void printLogs(Kvorum kvorum, String testName) {
+  private static void printLogs(TestCluster kvorum, String testName) {
     StringBuilder report = new StringBuilder();
-    for (Member member : kvorum.members()) {
+    for (TestMember member : kvorum.members()) {
       report.append("%s failed. Recent logs of member %s:%n".formatted(testName, member.name()));
       member.recentLogs().forEach(line -> report.append("  %s%n".formatted(line)));
     }

@@ -1,7 +1,7 @@
 package io.kvorum.testkit;
 
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
+import io.kvorum.embedded.TestCluster;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -9,14 +9,14 @@ import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 
 /// The clusters of one test run, one for each combination of settings. Not thread-safe.
 final class SharedClusters implements StoredResource {
-  private final Map<Settings, Kvorum> clusters = new HashMap<>();
+  private final Map<Settings, TestCluster> clusters = new HashMap<>();
 
-  Kvorum getOrStart(KvorumTest annotation) {
+  TestCluster getOrStart(KvorumTest annotation) {
     return clusters.computeIfAbsent(
         Settings.of(annotation), settings -> settings.builder().start());
   }
 
-  Optional<Kvorum> find(KvorumTest annotation) {
+  Optional<TestCluster> find(KvorumTest annotation) {
     return Optional.ofNullable(clusters.get(Settings.of(annotation)));
   }
 
@@ -24,7 +24,7 @@ final class SharedClusters implements StoredResource {
   /// only the test that broke it fails.
   void reset(KvorumTest annotation) {
     Settings settings = Settings.of(annotation);
-    Kvorum kvorum = clusters.get(settings);
+    TestCluster kvorum = clusters.get(settings);
     if (kvorum == null) {
       return;
     }
@@ -35,13 +35,13 @@ final class SharedClusters implements StoredResource {
     } catch (RuntimeException e) {
       clusters.remove(settings);
       kvorum.close();
-      throw new KvorumException("cannot reset the shared cluster: " + e.getMessage(), e);
+      throw new EmbeddedException("cannot reset the shared cluster: " + e.getMessage(), e);
     }
   }
 
   @Override
   public void close() {
-    clusters.values().forEach(Kvorum::close);
+    clusters.values().forEach(TestCluster::close);
   }
 
   private record Settings(int members, boolean tls, String rootPassword) {
@@ -49,8 +49,8 @@ final class SharedClusters implements StoredResource {
       return new Settings(annotation.members(), annotation.tls(), annotation.rootPassword());
     }
 
-    Kvorum.Builder builder() {
-      Kvorum.Builder builder = Kvorum.builder();
+    TestCluster.Builder builder() {
+      TestCluster.Builder builder = TestCluster.builder();
       try {
         builder.members(members);
         if (tls) {

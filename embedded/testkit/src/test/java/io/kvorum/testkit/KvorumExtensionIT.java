@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.lang.annotation.Retention;
@@ -48,7 +48,7 @@ class KvorumExtensionIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /// The clusters that the fixtures have received, and their endpoints at the time.
-  private static final List<Kvorum> injected = new CopyOnWriteArrayList<>();
+  private static final List<TestCluster> injected = new CopyOnWriteArrayList<>();
 
   private static final List<List<URI>> endpoints = new CopyOnWriteArrayList<>();
 
@@ -68,24 +68,24 @@ class KvorumExtensionIT {
 
   @KvorumTest
   static class EveryPosition {
-    EveryPosition(Kvorum kvorum) {
+    EveryPosition(TestCluster kvorum) {
       remember(kvorum);
     }
 
     @BeforeAll
     @AfterAll
-    static void aroundClass(Kvorum kvorum) {
+    static void aroundClass(TestCluster kvorum) {
       remember(kvorum);
     }
 
     @BeforeEach
     @AfterEach
-    void aroundTest(Kvorum kvorum) {
+    void aroundTest(TestCluster kvorum) {
       remember(kvorum);
     }
 
     @Test
-    void test(Kvorum kvorum) {
+    void test(TestCluster kvorum) {
       remember(kvorum);
     }
   }
@@ -116,7 +116,7 @@ class KvorumExtensionIT {
   @KvorumTest
   static class Writing {
     @RepeatedTest(3)
-    void findsOnlyItsOwnKey(Kvorum kvorum) {
+    void findsOnlyItsOwnKey(TestCluster kvorum) {
       remember(kvorum);
       assertEmptyAndWritable(kvorum);
     }
@@ -133,23 +133,23 @@ class KvorumExtensionIT {
 
   @KvorumTest
   static class Damaging {
-    Damaging(Kvorum kvorum) {
-      assertThat(kvorum.members()).allMatch(Member::isRunning);
+    Damaging(TestCluster kvorum) {
+      assertThat(kvorum.members()).allMatch(TestMember::isRunning);
     }
 
     @BeforeAll
-    static void write(Kvorum kvorum) {
+    static void write(TestCluster kvorum) {
       assertEmptyAndWritable(kvorum);
     }
 
     @BeforeEach
-    void check(Kvorum kvorum) {
+    void check(TestCluster kvorum) {
       remember(kvorum);
       assertEmptyAndWritable(kvorum);
     }
 
     @RepeatedTest(2)
-    void leavesFault(Kvorum kvorum) {
+    void leavesFault(TestCluster kvorum) {
       var _ = kvorum.raiseNoSpace();
     }
 
@@ -159,12 +159,12 @@ class KvorumExtensionIT {
     }
 
     @RepeatedTest(2)
-    void leavesMemberCrashed(Kvorum kvorum) {
+    void leavesMemberCrashed(TestCluster kvorum) {
       kvorum.members().getFirst().crash();
     }
 
     @AfterAll
-    static void stop(Kvorum kvorum) {
+    static void stop(TestCluster kvorum) {
       kvorum.members().getFirst().stop();
     }
   }
@@ -182,7 +182,7 @@ class KvorumExtensionIT {
   @KvorumTest(endpointsProperty = PROPERTY)
   static class Closing {
     @RepeatedTest(2)
-    void closesOnce(Kvorum kvorum, RepetitionInfo repetition) {
+    void closesOnce(TestCluster kvorum, RepetitionInfo repetition) {
       assertPublished(kvorum);
       assertEmptyAndWritable(kvorum);
       if (repetition.getCurrentRepetition() == 1) {
@@ -203,14 +203,14 @@ class KvorumExtensionIT {
   @ThreeMembers
   static class Enclosing {
     @AfterAll
-    static void propertyIsRestored(Kvorum kvorum) {
+    static void propertyIsRestored(TestCluster kvorum) {
       assertPublished(kvorum);
     }
 
     @Nested
     class Unannotated {
       @Test
-      void test(Kvorum kvorum) {
+      void test(TestCluster kvorum) {
         assertThat(kvorum.members()).hasSize(3);
         assertPublished(kvorum);
       }
@@ -220,7 +220,7 @@ class KvorumExtensionIT {
     @KvorumTest(tls = true, rootPassword = "secret", endpointsProperty = PROPERTY)
     class Secured {
       @Test
-      void test(Kvorum kvorum) {
+      void test(TestCluster kvorum) {
         assertThat(kvorum.endpoints()).extracting(URI::getScheme).containsExactly("https");
         assertPublished(kvorum);
         try (RpcClient client =
@@ -246,7 +246,7 @@ class KvorumExtensionIT {
   @ExtendWith(Framework.class)
   static class WithFramework {
     @Test
-    void test(Kvorum kvorum) {
+    void test(TestCluster kvorum) {
       assertPublished(kvorum);
     }
   }
@@ -273,7 +273,7 @@ class KvorumExtensionIT {
     private final String valueAtConstruction = System.getProperty(PROPERTY);
 
     @Test
-    void test(Kvorum kvorum) {
+    void test(TestCluster kvorum) {
       assertThat(valueAtConstruction).isEqualTo(kvorum.endpoints().getFirst().toString());
     }
   }
@@ -294,7 +294,7 @@ class KvorumExtensionIT {
     String lastLogLine = failures(summary).getFirst().getMessage();
     assertThat(output.toString(UTF_8))
         .containsOnlyOnce("Recent logs")
-        .contains("fails(Kvorum) failed. Recent logs of member kvorum:", lastLogLine);
+        .contains("fails(TestCluster) failed. Recent logs of member kvorum:", lastLogLine);
   }
 
   @KvorumTest
@@ -308,8 +308,8 @@ class KvorumExtensionIT {
     }
 
     @Test
-    void fails(Kvorum kvorum) {
-      Member member = kvorum.leader();
+    void fails(TestCluster kvorum) {
+      TestMember member = kvorum.leader();
       member.restart();
       throw new AssertionError(member.recentLogs().getLast());
     }
@@ -332,12 +332,12 @@ class KvorumExtensionIT {
     void test() {}
   }
 
-  private static void remember(Kvorum kvorum) {
+  private static void remember(TestCluster kvorum) {
     injected.add(kvorum);
     endpoints.add(kvorum.endpoints());
   }
 
-  private static void assertEmptyAndWritable(Kvorum kvorum) {
+  private static void assertEmptyAndWritable(TestCluster kvorum) {
     try (RpcClient client = RpcClient.builder(kvorum.endpoints()).callTimeout(TIMEOUT).build()) {
       assertThat(client.kv().get(Get.prefix("")).join().getKvsList()).isEmpty();
       client.kv().put("key", "value").join();
@@ -345,7 +345,7 @@ class KvorumExtensionIT {
     }
   }
 
-  private static void assertPublished(Kvorum kvorum) {
+  private static void assertPublished(TestCluster kvorum) {
     assertThat(System.getProperty(PROPERTY))
         .isEqualTo(kvorum.endpoints().stream().map(URI::toString).collect(joining(",")));
   }

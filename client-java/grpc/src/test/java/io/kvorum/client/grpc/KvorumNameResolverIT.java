@@ -18,7 +18,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import io.kvorum.client.ConnectionState;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -45,13 +45,13 @@ class KvorumNameResolverIT {
           .setFullMethodName("Test/Identify")
           .build();
 
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
   private final KvorumClient client;
   private final KvorumNameResolverProvider provider;
   private final ManagedChannel channel;
   private final List<Server> servers = new ArrayList<>();
 
-  KvorumNameResolverIT(Kvorum kvorum) {
+  KvorumNameResolverIT(TestCluster kvorum) {
     this.kvorum = kvorum;
     client = KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build();
     provider = new KvorumNameResolverProvider(client);

@@ -1,6 +1,6 @@
 package com.example;
 
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
@@ -17,8 +17,8 @@ final class Servers {
 
   /// @param args the path of a Unix domain socket that forwards to the plaintext endpoint
   public static void main(String[] args) throws IOException {
-    try (Kvorum plaintext = Kvorum.start();
-        Kvorum tls = Kvorum.builder().tls().start();
+    try (TestCluster plaintext = TestCluster.start();
+        TestCluster tls = TestCluster.builder().tls().start();
         ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       socket.bind(UnixDomainSocketAddress.of(args[0]));
       inBackground(() -> forward(socket, plaintext.endpoints().get(0)));

@@ -7,14 +7,14 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import org.junit.jupiter.api.Test;
 
 @KvorumTest
 class JetcdTest {
   @Test
-  void injectedCluster_putAndGet_returnsTheValue(Kvorum kvorum) throws Exception {
+  void injectedCluster_putAndGet_returnsTheValue(TestCluster kvorum) throws Exception {
     ByteSequence key = ByteSequence.from("greeting", UTF_8);
     ByteSequence value = ByteSequence.from("hello", UTF_8);
 
@@ -26,7 +26,7 @@ class JetcdTest {
   }
 
   @Test
-  void kvorumClientBesideJetcd_put_isReadByJetcd(Kvorum kvorum) throws Exception {
+  void kvorumClientBesideJetcd_put_isReadByJetcd(TestCluster kvorum) throws Exception {
     try (KvorumClient ours = KvorumClient.connect(kvorum.endpoints());
         Client jetcd = Client.builder().endpoints(kvorum.endpoints()).build()) {
       ours.put("color", "green");

@@ -3,7 +3,7 @@ package com.example;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.example.gateway.Gateway;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.net.URI;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KvorumFirstTest {
   @Test
   void kvorumLoadedFirst_bothStoresAreUsed_neitherBreaks(@TempDir Path directory) throws Exception {
-    try (Kvorum kvorum = Kvorum.start()) {
+    try (TestCluster kvorum = TestCluster.start()) {
       URI endpoint = kvorum.endpoints().getFirst();
       assertEquals("one", Gateway.putAndGet(endpoint, "one"));
       // After a restart, the member reads its table files.

@@ -3,7 +3,7 @@ package com.example;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.example.gateway.Gateway;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.net.URI;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ class StreamsFirstTest {
       throws Exception {
     assertEquals("one", StreamsStore.putAndGet(directory, "one"));
 
-    try (Kvorum kvorum = Kvorum.start()) {
+    try (TestCluster kvorum = TestCluster.start()) {
       URI endpoint = kvorum.endpoints().getFirst();
       assertEquals("two", Gateway.putAndGet(endpoint, "two"));
       // After a restart, the member reads its table files.

@@ -2,17 +2,17 @@ package com.example;
 
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.micrometer.MicrometerCallListener;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
 final class Application {
   private Application() {}
 
-  static Kvorum start() {
-    return Kvorum.start();
+  static TestCluster start() {
+    return TestCluster.start();
   }
 
-  static String putAndGet(Kvorum kvorum, String value) {
+  static String putAndGet(TestCluster kvorum, String value) {
     try (KvorumClient client =
         KvorumClient.builder(kvorum.endpoints())
             .trustedCertificates(kvorum.caCertificate())

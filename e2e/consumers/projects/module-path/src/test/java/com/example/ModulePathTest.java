@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.example.gateway.Gateway;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.lang.module.ModuleDescriptor;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,16 +13,16 @@ import org.junit.jupiter.api.Test;
 class ModulePathTest {
   @Test
   void namedModule_putAndGet_returnsTheValue() throws Exception {
-    assertEquals("io.kvorum.embedded", Kvorum.class.getModule().getName());
+    assertEquals("io.kvorum.embedded", TestCluster.class.getModule().getName());
 
-    try (Kvorum kvorum = Application.start()) {
+    try (TestCluster kvorum = Application.start()) {
       assertEquals("hello", Gateway.putAndGet(kvorum.endpoints().getFirst(), "hello"));
     }
   }
 
   @Test
   void clientModule_putAndGetOverTls_returnsTheValue() {
-    try (Kvorum kvorum = Kvorum.builder().tls().start()) {
+    try (TestCluster kvorum = TestCluster.builder().tls().start()) {
       assertEquals("hello", Application.putAndGet(kvorum, "hello"));
     }
   }
@@ -39,7 +39,7 @@ class ModulePathTest {
 
   @Test
   void applicationModule_serverLooksForItsClass_doesNotFindIt() {
-    ClassLoader server = Kvorum.builder().getClass().getClassLoader();
+    ClassLoader server = TestCluster.builder().getClass().getClassLoader();
 
     assertThrows(ClassNotFoundException.class, () -> server.loadClass(Gateway.class.getName()));
   }

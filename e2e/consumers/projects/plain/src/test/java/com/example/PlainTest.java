@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.example.gateway.Gateway;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.KvorumException;
+import io.kvorum.embedded.EmbeddedException;
+import io.kvorum.embedded.TestCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.net.URL;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class PlainTest {
   private static final URL API_JAR =
-      Kvorum.class.getProtectionDomain().getCodeSource().getLocation();
+      TestCluster.class.getProtectionDomain().getCodeSource().getLocation();
 
   @Test
   void java21_putAndGet_succeedsQuietly() throws Exception {
@@ -29,7 +29,7 @@ class PlainTest {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     System.setErr(new PrintStream(output));
 
-    try (Kvorum kvorum = Kvorum.start()) {
+    try (TestCluster kvorum = TestCluster.start()) {
       assertEquals("hello", Gateway.putAndGet(kvorum.endpoints().getFirst(), "hello"));
       assertFalse(kvorum.members().getFirst().recentLogs().isEmpty());
     } finally {
@@ -66,12 +66,12 @@ class PlainTest {
   void allNativesExcluded_builder_namesTheMissingArtifact() throws Exception {
     try (URLClassLoader withoutNatives =
         new URLClassLoader(new URL[] {API_JAR}, ClassLoader.getPlatformClassLoader())) {
-      Class<?> kvorum = withoutNatives.loadClass(Kvorum.class.getName());
+      Class<?> kvorum = withoutNatives.loadClass(TestCluster.class.getName());
 
       Throwable error =
           assertThrows(Exception.class, () -> kvorum.getMethod("builder").invoke(null)).getCause();
 
-      assertEquals(KvorumException.class.getName(), error.getClass().getName());
+      assertEquals(EmbeddedException.class.getName(), error.getClass().getName());
       assertTrue(
           error.getMessage().contains("kvorum-embedded-natives with the classifier linux-"),
           error.getMessage());

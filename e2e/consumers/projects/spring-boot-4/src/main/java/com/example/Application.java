@@ -6,7 +6,7 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.spring.KvorumConnectionDetails;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -17,17 +17,17 @@ import org.springframework.context.annotation.Bean;
 @EnableAutoConfiguration
 public class Application {
   @Bean
-  Kvorum kvorum() {
-    return Kvorum.start();
+  TestCluster kvorum() {
+    return TestCluster.start();
   }
 
   @Bean
-  Client client(Kvorum kvorum) {
+  Client client(TestCluster kvorum) {
     return Client.builder().endpoints(kvorum.endpoints()).build();
   }
 
   @Bean
-  KvorumConnectionDetails connectionDetails(Kvorum kvorum) {
+  KvorumConnectionDetails connectionDetails(TestCluster kvorum) {
     return () -> KvorumClient.builder(kvorum.endpoints());
   }
 

@@ -3,7 +3,7 @@ package com.example;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.kvorum.client.KvorumClient;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testcontainers.KvorumContainer;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
@@ -18,7 +18,8 @@ class ServiceConnectionTest {
     try (ConfigurableApplicationContext context = SpringApplication.run(Containers.class)) {
       context.getBean(KvorumClient.class).put("greeting", "hello");
 
-      try (KvorumClient direct = KvorumClient.connect(context.getBean(Kvorum.class).endpoints())) {
+      try (KvorumClient direct =
+          KvorumClient.connect(context.getBean(TestCluster.class).endpoints())) {
         assertTrue(direct.get("greeting").isPresent());
       }
     }
@@ -27,14 +28,14 @@ class ServiceConnectionTest {
   @EnableAutoConfiguration
   static class Containers {
     @Bean
-    Kvorum server() {
-      return Kvorum.start();
+    TestCluster server() {
+      return TestCluster.start();
     }
 
     /// Reports the endpoint of the embedded server, so the test needs no container engine.
     @Bean
     @ServiceConnection
-    KvorumContainer container(Kvorum server) {
+    KvorumContainer container(TestCluster server) {
       return new KvorumContainer() {
         @Override
         public void start() {}

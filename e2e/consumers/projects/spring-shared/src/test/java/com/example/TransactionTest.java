@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.spring.KvorumAutoConfiguration;
 import io.kvorum.spring.LeaderElection;
 import io.kvorum.spring.LeaderOnly;
@@ -41,12 +41,12 @@ class TransactionTest {
           .generateUniqueName(true)
           .build();
   private final JdbcTemplate jdbc = new JdbcTemplate(database);
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
   private ConfigurableApplicationContext context;
   private Jobs jobs;
   private Step job;
 
-  TransactionTest(Kvorum kvorum) {
+  TransactionTest(TestCluster kvorum) {
     this.kvorum = kvorum;
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.embedded.runtime.fault;
 
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,7 +21,7 @@ public final class FaultInjector {
     return member;
   }
 
-  /// See [Kvorum#loseNextResponse].
+  /// See [TestCluster#loseNextResponse].
   public Fault loseNextResponse() {
     return track(responses.arm());
   }

@@ -4,7 +4,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.server.ServerHooks;
 import io.kvorum.server.transport.net.ClientPort;
 import io.netty.channel.Channel;
@@ -33,7 +33,7 @@ public final class MemberFaults implements ServerHooks {
     this.responses = responses;
   }
 
-  /// See [Member#isolate]. The caller checks the size of the cluster.
+  /// See [TestMember#isolate]. The caller checks the size of the cluster.
   public Fault isolate() {
     isolations.incrementAndGet();
     peers.forEach(this::updatePeer);
@@ -48,7 +48,7 @@ public final class MemberFaults implements ServerHooks {
     return isolations.get() > 0;
   }
 
-  /// See [Member#blockClients].
+  /// See [TestMember#blockClients].
   public Fault blockClients() {
     blocks.incrementAndGet();
     clients.forEach(this::updateClient);
@@ -59,7 +59,7 @@ public final class MemberFaults implements ServerHooks {
         });
   }
 
-  /// See [Member#delayClients].
+  /// See [TestMember#delayClients].
   ///
   /// @throws IllegalArgumentException if `delay` is negative
   public Fault delayClients(Duration delay) {
@@ -75,7 +75,7 @@ public final class MemberFaults implements ServerHooks {
         });
   }
 
-  /// See [Member#resetConnections].
+  /// See [TestMember#resetConnections].
   public void resetConnections() {
     clients.forEach(ClientPort::reset);
   }

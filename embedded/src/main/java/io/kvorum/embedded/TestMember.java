@@ -6,10 +6,10 @@ import java.util.List;
 
 /// A member of a temporary cluster. It keeps its name and endpoint across restarts.
 ///
-/// The rules for faults and exceptions in [Kvorum] apply, except that [#name], [#endpoint],
+/// The rules for faults and exceptions in [TestCluster] apply, except that [#name], [#endpoint],
 /// [#isRunning], and [#recentLogs] also work after the cluster has been closed. Instances are
 /// thread-safe.
-public interface Member {
+public interface TestMember {
   /// Returns the name that appears in the cluster's member list.
   String name();
 
@@ -20,7 +20,7 @@ public interface Member {
   boolean isRunning();
 
   /// Returns the member's most recent log lines at `INFO` and above, oldest first, regardless of
-  /// the logging configuration. [Kvorum#reset] clears them.
+  /// the logging configuration. [TestCluster#reset] clears them.
   List<String> recentLogs();
 
   /// Transfers leadership to this member, and returns once it is the leader.
@@ -56,9 +56,9 @@ public interface Member {
   Fault isolate();
 
   /// Fault: holds back all traffic between clients and the member without closing any connection,
-  /// so that calls hang. The traffic is delivered when the fault is closed, whereas [Kvorum#reset]
-  /// discards it and resets the connections. The member's own timeouts still apply: it closes a new
-  /// connection if no request gets through within 10 seconds.
+  /// so that calls hang. The traffic is delivered when the fault is closed, whereas
+  /// [TestCluster#reset] discards it and resets the connections. The member's own timeouts still
+  /// apply: it closes a new connection if no request gets through within 10 seconds.
   Fault blockClients();
 
   /// Fault: delays all traffic from the member to its clients by `delay`, preserving its order. If

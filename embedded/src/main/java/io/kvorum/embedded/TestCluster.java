@@ -9,7 +9,7 @@ import javax.net.ssl.SSLContext;
 /// A temporary cluster for tests, which runs in the current JVM and accepts any etcd v3 client.
 ///
 /// ```java
-/// try (Kvorum kvorum = Kvorum.start()) {
+/// try (TestCluster kvorum = TestCluster.start()) {
 ///   use(kvorum.endpoints());
 /// }
 /// ```
@@ -19,21 +19,21 @@ import javax.net.ssl.SSLContext;
 ///
 /// Methods marked as faults simulate failures. Every method except [#close] throws
 /// [IllegalStateException] after the cluster has been closed. Methods that wait for the cluster
-/// throw [KvorumException] if they time out or the calling thread is interrupted.
+/// throw [EmbeddedException] if they time out or the calling thread is interrupted.
 ///
 /// All threads are daemon threads, so an open cluster does not keep the JVM alive. Instances are
 /// thread-safe.
-public interface Kvorum extends AutoCloseable {
+public interface TestCluster extends AutoCloseable {
   /// Starts a temporary single-member cluster, and returns once it is serving clients.
   ///
-  /// @throws KvorumException if it cannot start
-  static Kvorum start() {
+  /// @throws EmbeddedException if it cannot start
+  static TestCluster start() {
     return builder().start();
   }
 
   /// Returns a builder for a temporary single-member cluster. The first call loads the server.
   ///
-  /// @throws KvorumException if this Java version or platform is not supported
+  /// @throws EmbeddedException if this Java version or platform is not supported
   static Builder builder() {
     return ServerClassLoader.newBuilder("TemporaryClusterBuilder", Builder.class);
   }
@@ -43,21 +43,21 @@ public interface Kvorum extends AutoCloseable {
   List<URI> endpoints();
 
   /// Returns the members in this JVM, whether they are running or not.
-  List<Member> members();
+  List<TestMember> members();
 
-  /// Returns the running member that is currently the leader. An [isolated][Member#isolate] member
-  /// does not count, even if it still believes that it is the leader.
+  /// Returns the running member that is currently the leader. An [isolated][TestMember#isolate]
+  /// member does not count, even if it still believes that it is the leader.
   ///
   /// @throws IllegalStateException if there is none; see [#awaitLeader]
-  Member leader();
+  TestMember leader();
 
   /// Returns a running member that is not the leader, preferably one that is not isolated.
   ///
   /// @throws IllegalStateException if there is none
-  Member follower();
+  TestMember follower();
 
   /// Waits up to 30 seconds until a member in this JVM is the leader and a quorum follows it.
-  Member awaitLeader();
+  TestMember awaitLeader();
 
   /// Returns the PEM file that clients must trust as their CA. It contains the members' self-signed
   /// certificate, which is valid for `localhost`, `127.0.0.1`, and the host of the endpoints.
@@ -75,7 +75,7 @@ public interface Kvorum extends AutoCloseable {
   /// settings.
   ///
   /// The revision keeps increasing, unless the cluster has to start over because half of its
-  /// members or more have been [wiped][Member#wipe], or because a client has changed its
+  /// members or more have been [wiped][TestMember#wipe], or because a client has changed its
   /// membership.
   void reset();
 
@@ -111,8 +111,8 @@ public interface Kvorum extends AutoCloseable {
   @Override
   void close();
 
-  /// Configures and starts a [Kvorum]. Setters throw [IllegalArgumentException] if their argument
-  /// is invalid. Not thread-safe.
+  /// Configures and starts a [TestCluster]. Setters throw [IllegalArgumentException] if their
+  /// argument is invalid. Not thread-safe.
   interface Builder {
     /// Sets the size of the cluster, from 1 to 7. Default: 1.
     Builder members(int count);
@@ -134,7 +134,7 @@ public interface Kvorum extends AutoCloseable {
 
     /// Sets a flag of `kvorum server` on every member, as in `set("quota-backend-bytes",
     /// "1048576")`. It overrides whatever the other methods imply for that flag, so use those for
-    /// the name, the URL, and TLS if [Member] is to report them. The flags for logging and
+    /// the name, the URL, and TLS if [TestMember] is to report them. The flags for logging and
     /// `config-file` concern the process, and are rejected.
     ///
     /// @param name the flag's name, without dashes in front
@@ -146,14 +146,14 @@ public interface Kvorum extends AutoCloseable {
     /// Sets the listener that is called when a member has stopped because of a disk error, an
     /// internal error, or its removal from the cluster. By then, the member has released its ports
     /// and its data directory. The listener runs on a thread of its own, and may call
-    /// [Kvorum#close]. By default, the failure is only logged.
+    /// [TestCluster#close]. By default, the failure is only logged.
     Builder onFailure(Consumer<Throwable> listener);
 
     /// Starts the members, and returns once all of them are serving clients. If this method throws,
     /// nothing is left running.
     ///
     /// @throws IllegalStateException if settings conflict
-    /// @throws KvorumException if the port is in use, or the calling thread is interrupted
-    Kvorum start();
+    /// @throws EmbeddedException if the port is in use, or the calling thread is interrupted
+    TestCluster start();
   }
 }

@@ -1,12 +1,12 @@
 package io.kvorum.embedded;
 
 /// Thrown when an embedded cluster cannot start or does not complete an operation in time.
-public final class KvorumException extends RuntimeException {
-  public KvorumException(String message) {
+public final class EmbeddedException extends RuntimeException {
+  public EmbeddedException(String message) {
     super(message);
   }
 
-  public KvorumException(String message, Throwable cause) {
+  public EmbeddedException(String message, Throwable cause) {
     super(message, cause);
   }
 }
