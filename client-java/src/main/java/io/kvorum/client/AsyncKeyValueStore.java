@@ -1,9 +1,12 @@
 package io.kvorum.client;
 
+import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/// The non-blocking view of a [KeyValueStore], whose documentation applies to each method.
+/// The non-blocking view of a [KeyValueStore], whose documentation applies to each method. It lacks
+/// the writes that call a function; for other conditions, use [Batch#commitAsync].
 ///
 /// Futures complete on the client's [callback executor][ClientBuilder#executor], and fail with
 /// [ClientException]. Calls that overlap can take effect in any order.
@@ -23,7 +26,15 @@ public interface AsyncKeyValueStore<K, V> {
 
   CompletableFuture<Long> put(K key, V value, Lease lease);
 
+  CompletableFuture<Long> put(K key, V value, Duration ttl);
+
   CompletableFuture<Boolean> putIfAbsent(K key, V value);
+
+  CompletableFuture<Boolean> putIfAbsent(K key, V value, Duration ttl);
+
+  CompletableFuture<OptionalLong> updateIfUnchanged(K key, V value, long modRevision);
+
+  CompletableFuture<Boolean> deleteIfUnchanged(K key, long modRevision);
 
   CompletableFuture<Boolean> delete(K key);
 

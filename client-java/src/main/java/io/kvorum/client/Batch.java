@@ -2,6 +2,7 @@ package io.kvorum.client;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// An atomic if-then-else, which the cluster executes in one request. If all conditions hold, or
@@ -34,6 +35,9 @@ public interface Batch<K, V> {
   /// @throws ClientException like any other write
   Result<K, V> commit();
 
+  /// Like [#commit], with a future that behaves as in [AsyncKeyValueStore].
+  CompletableFuture<Result<K, V>> commitAsync();
+
   /// The operations of a branch, which run in order and behave as in [KeyValueStore].
   interface Branch<K, V> {
     /// Reads a key for [Result#get]. It sees the writes that precede it.
@@ -44,6 +48,10 @@ public interface Batch<K, V> {
     Branch<K, V> put(K key, V value, Lease lease);
 
     Branch<K, V> put(K key, V value, Duration ttl);
+
+    /// Replaces a value, and keeps the lease. If the key does not exist, the whole batch fails with
+    /// the reason `INVALID_ARGUMENT`.
+    Branch<K, V> update(K key, V value);
 
     Branch<K, V> delete(K key);
 

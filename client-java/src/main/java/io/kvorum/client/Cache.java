@@ -15,6 +15,8 @@ import java.util.function.Consumer;
 /// contact the cluster, and return the last contents after the cache has ended. Slow listeners
 /// never delay it. Thread-safe.
 ///
+/// Until the first load, a read [waits][#awaitSynced] for up to the call timeout, and then throws.
+///
 /// After a reconnect, the cache checks that the cluster still has its revision, with the same
 /// number of keys and the same newest key. If the cluster was restored or has come back empty, the
 /// cache lists the keys again, and its revision can decrease.
@@ -30,6 +32,8 @@ public interface Cache<K, V> extends Subscription {
   void awaitSynced(Duration timeout);
 
   /// Returns the cached version of a key, or empty if there is none.
+  ///
+  /// @throws IllegalArgumentException if the cache does not cover the key
   Optional<KeyValue<K, V>> get(K key);
 
   /// Returns an immutable copy of the contents.
@@ -44,7 +48,7 @@ public interface Cache<K, V> extends Subscription {
 
   /// The keys of a cache at one revision.
   interface Contents<K, V> {
-    /// The revision at which the store had exactly these keys, or 0 before the first load.
+    /// The revision at which the store had exactly these keys.
     long revision();
 
     /// The keys, in order.

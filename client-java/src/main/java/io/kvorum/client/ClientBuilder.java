@@ -147,6 +147,7 @@ public final class ClientBuilder {
         new ClientRuntime(
             rpc.callTimeout(timeout)
                 .executor(Runnable::run)
+                .selfContained()
                 .balanceLoad()
                 .trackWatchProgress()
                 .build(),

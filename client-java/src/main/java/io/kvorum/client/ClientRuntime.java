@@ -21,6 +21,8 @@ final class ClientRuntime {
   /// How long [#close] keeps the connections open for the cluster to confirm releases.
   private static final Duration CLOSE_GRACE_PERIOD = Duration.ofSeconds(5);
 
+  private static final Duration THREAD_EXIT_TIMEOUT = Duration.ofSeconds(2);
+
   /// Something that must end when the client is closed, such as a watch or a lease.
   @FunctionalInterface
   interface Resource {
@@ -32,7 +34,7 @@ final class ClientRuntime {
   private final RpcClient rpc;
   private final CallbackExecutor callbacks;
   private final DurablePermitTracker durablePermits;
-  private final TtlLeases ttlLeases = new TtlLeases();
+  private final TtlLeases ttlLeases;
   private final Set<Resource> resources = new LinkedHashSet<>(); // guarded by itself
   private volatile boolean closed;
 
@@ -40,6 +42,7 @@ final class ClientRuntime {
     this.rpc = rpc;
     this.callbacks = callbacks;
     this.durablePermits = new DurablePermitTracker(rpc);
+    this.ttlLeases = new TtlLeases(rpc.lease());
   }
 
   RpcClient rpc() {
@@ -160,7 +163,7 @@ final class ClientRuntime {
   /// enough, because a new Raft leader restarts its TTL.
   ///
   /// @return completes normally when there is nothing left to retry
-  CompletableFuture<?> revoke(long leaseId, Duration timeout) {
+  CompletableFuture<Boolean> revoke(long leaseId, Duration timeout) {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     revoke(leaseId, timeout, 0, ended);
     return ended;
@@ -204,13 +207,25 @@ final class ClientRuntime {
         open.stream()
             .map(resource -> resource.onClientClose(Failures.closed(Outcome.NOT_APPLIED)))
             .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture<?> disconnected =
-        CompletableFuture.allOf(releases)
-            .orTimeout(CLOSE_GRACE_PERIOD.toNanos(), TimeUnit.NANOSECONDS)
-            .whenComplete((ignored, failure) -> rpc.close());
+    Thread closer =
+        new Thread(
+            () -> {
+              awaitRelease(CompletableFuture.allOf(releases), CLOSE_GRACE_PERIOD);
+              rpc.closeAndWait(THREAD_EXIT_TIMEOUT);
+            },
+            "kvorum-client-close");
+    closer.setDaemon(true);
+    closer.start();
+    if (CallbackExecutor.inCallback()) {
+      return;
+    }
     // An interrupt is the usual reason to shut down, and the process might exit right afterward.
     boolean wasInterrupted = Thread.interrupted();
-    awaitRelease(disconnected, CLOSE_GRACE_PERIOD.multipliedBy(2));
+    try {
+      closer.join(CLOSE_GRACE_PERIOD.multipliedBy(2).toMillis());
+    } catch (InterruptedException e) {
+      wasInterrupted = true;
+    }
     if (wasInterrupted) {
       Thread.currentThread().interrupt();
     }

@@ -40,7 +40,7 @@ record Coordinator(ClientRuntime runtime, SharedSession session, Duration timeou
               Outcome.NOT_APPLIED);
       Optional<String> leader =
           oldest.getKvsList().stream()
-              .filter(stored -> contender.contendsWith(stored.getKey()))
+              .filter(contender::contendsWith)
               .findFirst()
               .map(stored -> stored.getValue().toStringUtf8());
       if (leader.isPresent() || !oldest.getMore()) {

@@ -1,6 +1,8 @@
 package io.kvorum.client;
 
+import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -28,8 +30,28 @@ record DefaultAsyncKeyValueStore<K, V>(StoreReader<K, V> reader, StoreWriter<K, 
   }
 
   @Override
+  public CompletableFuture<Long> put(K key, V value, Duration ttl) {
+    return submit(() -> writer.put(key, value, ttl));
+  }
+
+  @Override
   public CompletableFuture<Boolean> putIfAbsent(K key, V value) {
     return submit(() -> writer.putIfAbsent(key, value));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> putIfAbsent(K key, V value, Duration ttl) {
+    return submit(() -> writer.putIfAbsent(key, value, ttl));
+  }
+
+  @Override
+  public CompletableFuture<OptionalLong> updateIfUnchanged(K key, V value, long modRevision) {
+    return submit(() -> writer.updateIfUnchanged(key, value, modRevision));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> deleteIfUnchanged(K key, long modRevision) {
+    return submit(() -> writer.deleteIfUnchanged(key, modRevision));
   }
 
   @Override
@@ -43,7 +65,7 @@ record DefaultAsyncKeyValueStore<K, V>(StoreReader<K, V> reader, StoreWriter<K, 
   }
 
   /// Reports a failure to encode or to start the call through the future, like any other.
-  private static <T> CompletableFuture<T> submit(Supplier<StoreCall<?, T>> call) {
+  static <T> CompletableFuture<T> submit(Supplier<StoreCall<?, T>> call) {
     try {
       return call.get().submit();
     } catch (ClientException e) {

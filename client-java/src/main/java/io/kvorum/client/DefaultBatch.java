@@ -1,14 +1,10 @@
 package io.kvorum.client;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.LeaseClient;
 import io.kvorum.client.core.Op;
-import io.kvorum.client.core.Put;
-import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.TxnResponse;
 import java.time.Duration;
@@ -17,23 +13,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /// The implementation of [Batch].
 final class DefaultBatch<K, V> implements Batch<K, V> {
   private final StoreWriter<K, V> writer;
   private final Keyspace<K, V> keyspace;
-  private final Duration timeout;
   private final List<Guard> guards = new ArrayList<>();
   private final Operations success = new Operations();
   private final Operations failure = new Operations();
-  private boolean usesTtl;
 
-  DefaultBatch(StoreWriter<K, V> writer, Duration timeout) {
+  DefaultBatch(StoreWriter<K, V> writer) {
     this.writer = writer;
     this.keyspace = writer.keyspace();
-    this.timeout = timeout;
   }
 
   @Override
@@ -76,45 +69,32 @@ final class DefaultBatch<K, V> implements Batch<K, V> {
 
   @Override
   public Result<K, V> commit() {
-    try {
-      return attempt();
-    } catch (ClientException e) {
-      if (!usesTtl || e.reason() != Reason.LEASE_LOST) {
-        throw e;
-      }
-      writer.runtime().ttlLeases().clear(); // someone has revoked a shared lease
-      return attempt();
-    }
+    return call().execute();
   }
 
-  private Result<K, V> attempt() {
-    Txn txn =
-        Txn.when(guards.toArray(Guard[]::new)).then(success.build()).otherwise(failure.build());
-    TxnResponse response = writer.txn(txn, result -> result).execute();
-    Operations executed = response.getSucceeded() ? success : failure;
-    return new Response<>(keyspace, response, Map.copyOf(executed.readIndexes));
+  @Override
+  public CompletableFuture<Result<K, V>> commitAsync() {
+    return DefaultAsyncKeyValueStore.submit(this::call);
   }
 
-  private long leaseFor(Duration ttl) {
-    ClientRuntime runtime = writer.runtime();
-    LeaseClient leases = runtime.rpc().lease().withTimeout(timeout);
-    return runtime
-        .ttlLeases()
-        .leaseFor(ttl, leaseTtl -> DefaultLease.grant(runtime, leases, leaseTtl).getID());
+  private StoreCall<?, Result<K, V>> call() {
+    Map<ByteString, Integer> successReads = Map.copyOf(success.readIndexes);
+    Map<ByteString, Integer> failureReads = Map.copyOf(failure.readIndexes);
+    return writer.txn(
+        guards,
+        success.operations,
+        failure.operations,
+        response ->
+            new Response<>(
+                keyspace, response, response.getSucceeded() ? successReads : failureReads));
   }
 
   private final class Operations implements Branch<K, V> {
-    /// Suppliers, because a TTL starts with the commit.
-    private final List<Supplier<Op>> operations = new ArrayList<>();
-
+    private final List<Operation> operations = new ArrayList<>();
     private final Map<ByteString, Integer> readIndexes = new HashMap<>();
 
-    Op[] build() {
-      return operations.stream().map(Supplier::get).toArray(Op[]::new);
-    }
-
     private Branch<K, V> add(Op operation) {
-      operations.add(() -> operation);
+      operations.add(Operation.of(operation));
       return this;
     }
 
@@ -137,11 +117,13 @@ final class DefaultBatch<K, V> implements Batch<K, V> {
 
     @Override
     public Branch<K, V> put(K key, V value, Duration ttl) {
-      Put put = writer.encode(key, value);
-      Duration validTtl = Durations.requirePositive(ttl, "ttl");
-      usesTtl = true;
-      operations.add(() -> put.lease(leaseFor(validTtl)));
+      operations.add(Operation.expiring(writer.encode(key, value), ttl));
       return this;
+    }
+
+    @Override
+    public Branch<K, V> update(K key, V value) {
+      return add(writer.encode(key, value).keepLease());
     }
 
     @Override

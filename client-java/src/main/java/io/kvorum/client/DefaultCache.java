@@ -38,6 +38,8 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
 
   private final ClientRuntime runtime;
   private final Keyspace<K, V> keyspace;
+  private final RequestRange range;
+  private final Duration loadTimeout;
   private final Termination termination;
   private final Executor serial;
   private final Set<CacheSubscription<K, V>> subscriptions = new CopyOnWriteArraySet<>();
@@ -52,16 +54,19 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
 
   private volatile @Nullable ClientException unsyncedCause;
 
-  DefaultCache(ClientRuntime runtime, Keyspace<K, V> keyspace) {
+  DefaultCache(
+      ClientRuntime runtime, Keyspace<K, V> keyspace, RequestRange range, Duration loadTimeout) {
+    this.range = range;
+    this.loadTimeout = loadTimeout;
     this.runtime = runtime;
     this.keyspace = keyspace;
     this.termination = new Termination(runtime.callbacks());
     this.serial = new SynchronizationContext((thread, bug) -> fail(Failures.translate(bug)));
   }
 
-  Cache<K, V> start(RequestRange range, Duration timeout) {
+  Cache<K, V> start() {
     runtime.register(this);
-    Reflector reflector = new Reflector(runtime, range, timeout, this, serial);
+    Reflector reflector = new Reflector(runtime, range, loadTimeout, this, serial);
     termination.onEnd(
         failure -> {
           runtime.unregister(this);
@@ -104,6 +109,10 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
   @Override
   public Optional<KeyValue<K, V>> get(K key) {
     ByteString stored = keyspace.encodeKey(key);
+    if (!range.contains(stored)) {
+      throw new IllegalArgumentException("the cache does not cover the key " + key);
+    }
+    awaitLoaded();
     CacheEntry<K, V> entry;
     synchronized (entries) {
       entry = entries.get(stored);
@@ -113,6 +122,7 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
 
   @Override
   public Contents<K, V> contents() {
+    awaitLoaded();
     long copiedRevision;
     List<CacheEntry<K, V>> copy;
     synchronized (entries) {
@@ -121,6 +131,12 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
     }
     return new Copy<>(
         copiedRevision, copy.stream().flatMap(entry -> entry.decode().stream()).toList());
+  }
+
+  private void awaitLoaded() {
+    if (revision() == 0) {
+      awaitSynced(loadTimeout);
+    }
   }
 
   private record Copy<K, V>(long revision, List<KeyValue<K, V>> keyValues)

@@ -7,6 +7,7 @@ import io.kvorum.client.core.KvClient;
 import io.kvorum.client.core.WatchSpec;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
     this.fence = fence;
     KvClient kv = runtime.rpc().kv().withTimeout(this.timeout);
     this.reader = new StoreReader<>(runtime, kv, keyspace, UnaryOperator.identity());
-    this.writer = new StoreWriter<>(runtime, kv, keyspace, fence);
+    this.writer = new StoreWriter<>(runtime, kv, keyspace, fence, this.timeout);
   }
 
   @Override
@@ -62,8 +63,28 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
+  public long put(K key, V value, Duration ttl) {
+    return writer.put(key, value, ttl).execute();
+  }
+
+  @Override
   public boolean putIfAbsent(K key, V value) {
     return writer.putIfAbsent(key, value).execute();
+  }
+
+  @Override
+  public boolean putIfAbsent(K key, V value, Duration ttl) {
+    return writer.putIfAbsent(key, value, ttl).execute();
+  }
+
+  @Override
+  public OptionalLong updateIfUnchanged(K key, V value, long modRevision) {
+    return writer.updateIfUnchanged(key, value, modRevision).execute();
+  }
+
+  @Override
+  public boolean deleteIfUnchanged(K key, long modRevision) {
+    return writer.deleteIfUnchanged(key, modRevision).execute();
   }
 
   @Override
@@ -85,7 +106,7 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
 
   @Override
   public <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function) {
-    return OptimisticTransaction.run(reader, writer, timeout, function::apply);
+    return OptimisticTransaction.run(reader, writer, timeout, function);
   }
 
   @Override
@@ -134,7 +155,7 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
 
   @Override
   public Batch<K, V> newBatch() {
-    return new DefaultBatch<>(writer, timeout);
+    return new DefaultBatch<>(writer);
   }
 
   @Override
@@ -168,11 +189,11 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
 
   @Override
   public Cache<K, V> cacheKey(K key) {
-    return new DefaultCache<>(runtime, keyspace).start(keyspace.keyRange(key), timeout);
+    return new DefaultCache<>(runtime, keyspace, keyspace.keyRange(key), timeout).start();
   }
 
   @Override
   public Cache<K, V> cachePrefix(K prefix) {
-    return new DefaultCache<>(runtime, keyspace).start(keyspace.prefixRange(prefix), timeout);
+    return new DefaultCache<>(runtime, keyspace, keyspace.prefixRange(prefix), timeout).start();
   }
 }

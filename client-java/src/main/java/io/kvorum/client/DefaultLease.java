@@ -45,7 +45,7 @@ final class DefaultLease implements Lease, ClientRuntime.Resource {
 
   /// Grants a lease. A failure always has the outcome `NOT_APPLIED`: a lease whose ID nobody has
   /// learned has no keys, and expires.
-  static LeaseGrantResponse grant(ClientRuntime runtime, LeaseClient leases, Duration ttl) {
+  private static LeaseGrantResponse grant(ClientRuntime runtime, LeaseClient leases, Duration ttl) {
     Duration validTtl = Durations.requirePositive(ttl, "ttl");
     try {
       return StoreCall.write(runtime, () -> leases.grant(validTtl), response -> response).execute();

@@ -24,6 +24,8 @@ record Fence(List<Guard> guards) {
     RequestRange key = RequestRange.key(ByteString.copyFrom(permit.key().toByteArray()));
     List<Guard> all = new ArrayList<>(guards);
     all.add(Guard.createRevision(key, CompareResult.EQUAL, permit.fencingToken()));
+    // A key that has been detached from its lease is no longer in the queue.
+    permit.leaseId().ifPresent(lease -> all.add(Guard.lease(key, CompareResult.EQUAL, lease)));
     return new Fence(all);
   }
 

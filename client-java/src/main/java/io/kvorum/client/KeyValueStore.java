@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// [outcome][ClientException#outcome] tells whether a failed write took effect. Keys must not be
 /// empty, and arguments must not be null. Thread-safe.
 ///
+/// Every `put` sets how long the key lives: for a TTL, as long as a lease, or otherwise forever.
+/// Every `update` changes only the value, and keeps the TTL or lease.
+///
 /// @param <K> the type of keys
 /// @param <V> the type of values
 public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
@@ -24,41 +27,23 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Keys that expire at about the same time share a lease, so a key can outlive its TTL by 5%, but
   /// by at least one and at most 60 seconds. That sum is rounded up to whole seconds and to the
   /// server's minimum. Revoking the lease deletes all of those keys.
-  default long put(K key, V value, Duration ttl) {
-    return newBatch().then(branch -> branch.put(key, value, ttl)).commit().revision();
-  }
+  long put(K key, V value, Duration ttl);
 
   /// Creates a key, and returns false if it already exists.
   boolean putIfAbsent(K key, V value);
 
   /// Creates a key that [expires][#put(Object, Object, Duration)] after `ttl`, and returns false if
   /// it already exists.
-  default boolean putIfAbsent(K key, V value, Duration ttl) {
-    return newBatch()
-        .ifAbsent(key)
-        .then(branch -> branch.put(key, value, ttl))
-        .commit()
-        .succeeded();
-  }
+  boolean putIfAbsent(K key, V value, Duration ttl);
 
-  /// Like [#put(Object, Object)], if the key's [KeyValue#modRevision] is `modRevision`. That of a
-  /// missing key is 0.
+  /// Replaces a value if the key's [KeyValue#modRevision] is `modRevision`. That of a missing key
+  /// is 0. The key keeps its lease.
   ///
   /// @return the revision of the write, or empty if the key has changed
-  default OptionalLong updateIfUnchanged(K key, V value, long modRevision) {
-    Batch.Result<K, V> result =
-        newBatch().ifUnchanged(key, modRevision).then(branch -> branch.put(key, value)).commit();
-    return result.succeeded() ? OptionalLong.of(result.revision()) : OptionalLong.empty();
-  }
+  OptionalLong updateIfUnchanged(K key, V value, long modRevision);
 
   /// Deletes a key if its [KeyValue#modRevision] is `modRevision`, and returns false if it is not.
-  default boolean deleteIfUnchanged(K key, long modRevision) {
-    return newBatch()
-        .ifUnchanged(key, modRevision)
-        .then(branch -> branch.delete(key))
-        .commit()
-        .succeeded();
-  }
+  boolean deleteIfUnchanged(K key, long modRevision);
 
   /// Deletes a key, and returns false if it did not exist.
   boolean delete(K key);
@@ -81,7 +66,7 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   /// Otherwise, the function is called again until the timeout, so it must have no side effects.
   ///
   /// If the function throws, nothing is written and its exception propagates. By default, a server
-  /// allows 128 reads and 128 writes per transaction, and one fewer for each permit of a
+  /// allows 128 reads and 128 writes per transaction, and two fewer for each permit of a
   /// [fenced][#fencedBy] view.
   <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function);
 

@@ -23,7 +23,7 @@ record Keyspace<K, V>(ByteString namespace, Codec<K> keys, Codec<V> values) {
 
   /// Returns the keyspace of the keys that start with `prefix`.
   Keyspace<K, V> nested(String prefix) {
-    return new Keyspace<>(namespace.concat(ROOT.encodeKey(prefix)), keys, values);
+    return new Keyspace<>(namespace.concat(ROOT.encodePrefix(prefix)), keys, values);
   }
 
   /// Returns the stored form of a key. An empty key is invalid in a namespace too, so that code

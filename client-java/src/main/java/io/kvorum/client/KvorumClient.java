@@ -63,8 +63,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// A request to join the queue that got no response might still arrive later. The client keeps a
   /// watch on that key until its session ends, and deletes the key if it appears.
   ///
-  /// @param name the queue is kept under the name and a slash. Other keys there are ignored, unless
-  ///   the rest of their name is a hexadecimal number
+  /// @param name the queue is kept under the name and a slash. Data there is ignored
   /// @param wait zero acquires the lock only if it is free
   /// @return empty if someone else holds the lock after `wait`, or is about to
   Optional<Permit> tryLock(String name, Duration wait);
@@ -111,7 +110,8 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
 
   /// Releases this client's locks, leases, and registrations, ends its watches and caches, and
   /// fails its in-flight calls with the reason `CLOSED`. Waits briefly for the cluster to confirm
-  /// the releases, except when it is called from a callback. Subsequent calls have no effect.
+  /// the releases and for its threads to exit, except when it is called from a callback. Subsequent
+  /// calls have no effect.
   ///
   /// A leader's task is interrupted, and has three seconds to exit before the leadership and the
   /// client's other permits are released. To wait longer, first close the [Leadership].

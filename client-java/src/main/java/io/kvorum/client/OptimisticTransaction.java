@@ -6,14 +6,13 @@ import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
-import io.kvorum.client.core.Op;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RequestRange;
-import io.kvorum.client.core.Txn;
 import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.RangeResponse;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -32,7 +31,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
   private final Map<ByteString, RangeResponse> reads = new LinkedHashMap<>();
 
   /// The last [Put] or [Delete] of each key, because a request must not write a key twice.
-  private final Map<ByteString, Op> writes = new LinkedHashMap<>();
+  private final Map<ByteString, Operation> writes = new LinkedHashMap<>();
 
   private long revision; // 0, which reads the current revision, until the first read
   private boolean compacted;
@@ -52,7 +51,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
       StoreReader<K, V> reader,
       StoreWriter<K, V> writer,
       Duration timeout,
-      Function<OptimisticTransaction<K, V>, R> function) {
+      Function<Transaction<K, V>, R> function) {
     reader.runtime().checkOpen();
     Deadline deadline = Deadline.after(timeout);
     long backoffMillis = INITIAL_BACKOFF_MILLIS;
@@ -101,11 +100,9 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
     if (writes.isEmpty()) {
       return true; // it is serialized at its first read
     }
-    Guard[] guards =
-        reads.entrySet().stream()
-            .map(read -> unchanged(read.getKey(), read.getValue()))
-            .toArray(Guard[]::new);
-    return writer.commit(Txn.when(guards).then(writes.values().toArray(Op[]::new))).execute();
+    List<Guard> guards =
+        reads.entrySet().stream().map(read -> unchanged(read.getKey(), read.getValue())).toList();
+    return writer.commit(guards, List.copyOf(writes.values())).execute();
   }
 
   private static Guard unchanged(ByteString key, RangeResponse read) {
@@ -113,8 +110,8 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
     return Guard.modRevision(RequestRange.key(key), CompareResult.EQUAL, modRevision);
   }
 
-  /// Implements [KeyValueStore#update].
-  @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
+  @Override
+  public @Nullable V update(K key, UnaryOperator<@Nullable V> function) {
     Optional<V> current = get(key);
     V updated = function.apply(current.orElse(null));
     if (updated == null) {
@@ -124,8 +121,12 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
     } else {
       ByteString storedKey = encodeKey(key);
       ByteString value = keyspace.encodeValue(updated);
-      if (!value.equals(reads.computeIfAbsent(storedKey, this::read).getKvs(0).getValue())) {
-        writes.put(storedKey, Put.of(storedKey, value).keepLease());
+      Operation earlier = writes.get(storedKey);
+      if (earlier != null && earlier.op() instanceof Put put) {
+        Put changed = new Put(put.request().toBuilder().setValue(value).build());
+        writes.put(storedKey, new Operation(changed, earlier.ttl()));
+      } else if (!value.equals(reads.computeIfAbsent(storedKey, this::read).getKvs(0).getValue())) {
+        writes.put(storedKey, Operation.of(Put.of(storedKey, value).keepLease()));
       }
     }
     return updated;
@@ -134,9 +135,9 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
   @Override
   public Optional<V> get(K key) {
     ByteString storedKey = encodeKey(key);
-    Op write = writes.get(storedKey);
+    Operation write = writes.get(storedKey);
     if (write != null) {
-      return write instanceof Put put
+      return write.op() instanceof Put put
           ? Optional.of(keyspace.decodeValue(storedKey, put.request().getValue()))
           : Optional.empty();
     }
@@ -160,15 +161,20 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
 
   @Override
   public void put(K key, V value) {
-    write(key, value, UnaryOperator.identity());
+    write(key, value, Operation::of);
   }
 
   @Override
   public void put(K key, V value, Lease lease) {
-    write(key, value, put -> put.lease(lease.id()));
+    write(key, value, put -> Operation.of(put.lease(lease.id())));
   }
 
-  private void write(K key, V value, UnaryOperator<Put> options) {
+  @Override
+  public void put(K key, V value, Duration ttl) {
+    write(key, value, put -> Operation.expiring(put, ttl));
+  }
+
+  private void write(K key, V value, Function<Put, Operation> options) {
     ByteString storedKey = encodeKey(key);
     writes.put(storedKey, options.apply(Put.of(storedKey, keyspace.encodeValue(value))));
   }
@@ -176,7 +182,7 @@ final class OptimisticTransaction<K, V> implements Transaction<K, V> {
   @Override
   public void delete(K key) {
     ByteString storedKey = encodeKey(key);
-    writes.put(storedKey, Delete.of(RequestRange.key(storedKey)));
+    writes.put(storedKey, Operation.of(Delete.of(RequestRange.key(storedKey))));
   }
 
   private ByteString encodeKey(K key) {

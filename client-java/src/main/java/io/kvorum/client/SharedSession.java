@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /// The session under which a client holds all of its locks, permits, and leaderships. It is opened
@@ -52,7 +52,7 @@ final class SharedSession implements ClientRuntime.Resource {
     }
     if (previous != null) {
       // A late keep-alive response must not revive a session that nobody would close.
-      var unused = previous.thenAccept(this::discard);
+      var unused = previous.thenCompose(this::discard);
     }
     // The opener lets the call itself time out, because its failure names the cause.
     return runtime.await(session.copy(), Outcome.NOT_APPLIED);
@@ -70,16 +70,15 @@ final class SharedSession implements ClientRuntime.Resource {
         .thenApply(
             keepAlive -> {
               Session session = new Session(rpc, keepAlive);
-              var unused = keepAlive.lost().thenRun(() -> discard(session));
+              var unused = keepAlive.lost().thenCompose(reason -> discard(session));
               return session;
             });
   }
 
   /// The cluster can still have a session that the client has given up, and its keys would block
   /// everyone, including the next session.
-  private void discard(Session session) {
-    var unused =
-        session.closeAsync().thenCompose(confirmed -> runtime.revoke(session.lease(), ttl));
+  private CompletableFuture<Boolean> discard(Session session) {
+    return session.closeWith(() -> runtime.revoke(session.lease(), ttl));
   }
 
   /// Makes closing the client keep the session until a leader's task has exited, so that the next
@@ -103,9 +102,12 @@ final class SharedSession implements ClientRuntime.Resource {
     }
     session.completeExceptionally(reason); // if it is still opening, it has no keys to release
     taskExits.remove(Thread.currentThread()); // a task that closes the client cannot exit first
-    return CompletableFuture.allOf(taskExits.values().toArray(CompletableFuture<?>[]::new))
-        .completeOnTimeout(null, TASK_EXIT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+    CompletableFuture<Void> exits =
+        CompletableFuture.allOf(taskExits.values().toArray(CompletableFuture<?>[]::new));
+    Future<?> timer = runtime.rpc().schedule(() -> exits.complete(null), TASK_EXIT_TIMEOUT);
+    return exits
+        .thenRun(() -> timer.cancel(false))
         .thenCompose(exited -> session)
-        .thenCompose(Session::closeAsync);
+        .thenCompose(this::discard);
   }
 }

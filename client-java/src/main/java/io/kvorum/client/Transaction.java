@@ -1,6 +1,9 @@
 package io.kvorum.client;
 
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /// One attempt of a [KeyValueStore#transaction]. Writes are buffered until the function returns.
 /// Valid only during that call, and not thread-safe.
@@ -14,6 +17,12 @@ public interface Transaction<K, V> {
 
   /// Sets a key that is deleted when `lease` ends.
   void put(K key, V value, Lease lease);
+
+  /// Sets a key that is deleted after `ttl`, which starts with the commit.
+  void put(K key, V value, Duration ttl);
+
+  /// Like [KeyValueStore#update]: reads the key, replaces its value, and keeps its TTL or lease.
+  @Nullable V update(K key, UnaryOperator<@Nullable V> function);
 
   void delete(K key);
 }

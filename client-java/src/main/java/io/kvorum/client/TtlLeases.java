@@ -1,10 +1,11 @@
 package io.kvorum.client;
 
+import io.kvorum.client.core.LeaseClient;
 import java.time.Duration;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.concurrent.CompletableFuture;
 
 /// The leases of keys with a TTL, which nobody keeps alive. Keys that expire at about the same time
 /// share one, because each lease takes memory on every member until it expires. Thread-safe.
@@ -19,42 +20,65 @@ final class TtlLeases {
   private static final int MAX_USES = 1000;
 
   private static final class SharedLease {
-    final long id;
+    final CompletableFuture<Long> id = new CompletableFuture<>();
+    final Duration grantTimeout;
     int uses = 1;
 
-    SharedLease(long id) {
-      this.id = id;
+    SharedLease(Duration grantTimeout) {
+      this.grantTimeout = grantTimeout;
+    }
+
+    boolean isUsableWithin(Duration timeout) {
+      return id.isDone() || grantTimeout.equals(timeout);
     }
   }
 
+  private final LeaseClient client;
   private final long originNanos = System.nanoTime();
 
   /// By the earliest time after `originNanos` at which they can expire. Guarded by itself.
   private final NavigableMap<Duration, SharedLease> leases = new TreeMap<>();
 
-  /// Returns a lease that lasts for at least `ttl` from now.
-  ///
-  /// @param grant grants a lease with the given TTL, and returns its ID
-  long leaseFor(Duration ttl, Function<Duration, Long> grant) {
+  TtlLeases(LeaseClient client) {
+    this.client = client;
+  }
+
+  /// Returns the ID of a lease that lasts for at least `ttl` from now.
+  CompletableFuture<Long> leaseFor(Duration ttl, Duration timeout) {
     Duration now = Duration.ofNanos(System.nanoTime() - originNanos);
     // Whole seconds, as the server grants them.
     Duration leaseTtl = Duration.ofSeconds(ttl.plus(slack(ttl)).minusNanos(1).toSeconds() + 1);
+    SharedLease created = new SharedLease(timeout);
     synchronized (leases) {
       leases.headMap(now).clear();
       Map.Entry<Duration, SharedLease> next = leases.ceilingEntry(now.plus(ttl));
-      if (next != null && next.getKey().compareTo(now.plus(leaseTtl)) <= 0) {
+      if (next != null
+          && next.getKey().compareTo(now.plus(leaseTtl)) <= 0
+          && next.getValue().isUsableWithin(timeout)) {
         SharedLease lease = next.getValue();
         if (++lease.uses == MAX_USES) {
           leases.remove(next.getKey());
         }
         return lease.id;
       }
+      leases.put(now.plus(leaseTtl), created);
     }
-    long id = grant.apply(leaseTtl);
-    synchronized (leases) {
-      leases.put(now.plus(leaseTtl), new SharedLease(id));
-    }
-    return id;
+    var unused =
+        client
+            .withTimeout(timeout)
+            .grant(leaseTtl)
+            .whenComplete(
+                (granted, failure) -> {
+                  if (failure == null) {
+                    created.id.complete(granted.getID());
+                    return;
+                  }
+                  synchronized (leases) {
+                    leases.remove(now.plus(leaseTtl), created);
+                  }
+                  created.id.completeExceptionally(failure);
+                });
+    return created.id;
   }
 
   private static Duration slack(Duration ttl) {

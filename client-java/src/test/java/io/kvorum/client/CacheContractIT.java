@@ -5,11 +5,13 @@ import static io.kvorum.client.RecordingListener.TIMEOUT;
 import static io.kvorum.client.RecordingListener.awaitDone;
 import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import java.io.IOException;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -228,5 +230,30 @@ class CacheContractIT {
 
     eventually().until(() -> reads.get() >= 2 && cache.isSynced());
     assertThat(reads).as("the listing and the check").hasValue(2);
+  }
+
+  @ContractTest
+  void cacheNotLoaded_read_waitsInsteadOfReportingAbsence(TestNamespace namespace)
+      throws Exception {
+    namespace.client().put("k", "v");
+    TcpProxy proxy = namespace.startProxy(namespace.endpoint());
+    proxy.freeze();
+    KvorumClient client = namespace.connect(proxy.endpoint());
+    Cache<String, String> patient = client.cacheKey("k");
+    Cache<String, String> hasty = client.withTimeout(Duration.ofMillis(20)).cacheKey("k");
+
+    assertFails(Reason.TIMEOUT, Outcome.NOT_APPLIED, () -> hasty.get("k"));
+    assertFails(Reason.TIMEOUT, Outcome.NOT_APPLIED, hasty::contents);
+    hasty.close();
+    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> hasty.get("k"));
+
+    proxy.thaw();
+    assertThat(patient.get("k")).isPresent();
+  }
+
+  @ContractTest
+  void keyOutsideTheCache_get_isRejected(KvorumClient client) {
+    assertThatIllegalArgumentException().isThrownBy(() -> client.cacheKey("cfg/").get("cfg/a"));
+    assertThatIllegalArgumentException().isThrownBy(() -> client.cachePrefix("cfg/").get("a"));
   }
 }

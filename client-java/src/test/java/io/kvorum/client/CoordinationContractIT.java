@@ -10,14 +10,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.coordination.LockHandle;
+import io.kvorum.client.core.coordination.Session;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /// Locks, semaphores, and elections behave the same on Kvorum and on etcd.
 class CoordinationContractIT {
@@ -241,16 +246,78 @@ class CoordinationContractIT {
   }
 
   @ContractTest
-  void dataNamedLikeALease_contenderWaitsForIt_logsItsKey() {
-    client.put("queue/17", "data");
+  void dataNamedLikeALease_contenders_ignoreIt() {
+    client.put("queue/17", "1");
+    client.put("queue/18", "1", Duration.ofHours(1));
+    client.put("queue/1735689600000", "0");
+    client.put("queue/1735689600000", "1");
 
-    try (RecordingLog log = new RecordingLog(namespace.prefix() + "queue/17")) {
-      Leadership candidate = client.campaign("queue", "");
+    assertThat(client.getLeader("queue")).isEmpty();
+    client.getSemaphore("queue", 1).tryAcquire(ZERO).orElseThrow().close();
+    assertThat(client.tryLock("queue", ZERO)).isPresent();
+    assertThat(other.tryLock("queue", ZERO)).isEmpty();
+  }
 
-      eventually().until(() -> !log.warnings.isEmpty());
-      client.delete("queue/17");
-      eventually().until(candidate::isLeader);
+  @ContractTest
+  void holdersKey_detachedFromItsLease_holderIsFencedAndWaiterAcquires() {
+    Permit held = client.tryLock("queue", ZERO).orElseThrow();
+    var waiter = Background.call(() -> other.tryLock("queue", LONG));
+    awaitQueueLength(2);
+
+    namespace.connect().put(held.key().toString(), "data");
+
+    assertFails(Reason.PERMIT_LOST, Outcome.NOT_APPLIED, () -> client.fencedBy(held).put("k", "v"));
+    assertThat(held.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.PERMIT_LOST);
+    assertThat(waiter.join()).isPresent();
+  }
+
+  /// That is what Go's `ResumeElection` and `Proclaim` do.
+  @ContractTest
+  void leadersKey_movedToAnotherLease_stillLeads() {
+    String key = "queue/694d7a1b2c3d4e5f";
+    other.put(key, "first");
+
+    other.put(key, "resumed", other.openLease(Duration.ofHours(1)));
+
+    assertThat(client.getLeader("queue")).contains("resumed");
+    assertThat(client.tryLock("queue", ZERO)).isEmpty();
+  }
+
+  @ContractTest
+  void permitIsSlowToEnd_clientClosed_revokesTheLeaseFirst() {
+    Session session = ((DefaultKvorumClient) client).session.get(LONG);
+    LockHandle handle = session.lock(namespace.prefix() + "queue").join();
+    CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+    var unused = handle.lost().thenRun(resumed::join);
+    client.get("lets the I/O thread finish acquiring");
+
+    var closing = Background.run(client::close);
+
+    try {
+      await().atMost(Duration.ofSeconds(20)).until(() -> other.countPrefix("queue/") == 0);
+      assertThat(handle.isHeld()).isFalse();
+    } finally {
+      resumed.complete(true);
     }
+    closing.join();
+  }
+
+  @Tag("full")
+  @ContractTest
+  void tenThousandLocks_clientClosed_areAllReleased() {
+    List<Permit> permits = Collections.synchronizedList(new ArrayList<>());
+    Runnable locker =
+        () -> {
+          for (int i = 0; i < 100; i++) {
+            permits.add(client.tryLock(UUID.randomUUID().toString(), ZERO).orElseThrow());
+          }
+        };
+    Stream.generate(() -> Background.run(locker)).limit(100).toList().forEach(Background::join);
+
+    client.close();
+
+    assertThat(permits).noneMatch(Permit::isHeld);
+    assertThat(other.countPrefix("")).isZero();
   }
 
   @ContractTest

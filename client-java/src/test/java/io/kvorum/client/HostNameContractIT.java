@@ -2,10 +2,8 @@ package io.kvorum.client;
 
 import static io.kvorum.client.RecordingListener.TIMEOUT;
 import static io.kvorum.client.RecordingListener.eventually;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,35 +28,8 @@ class HostNameContractIT {
     Path hosts =
         Files.write(
             directory.resolve("hosts"), ADDRESSES.stream().map(ip -> ip + " members").toList());
-    Path log = directory.resolve("log");
 
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Djdk.net.hosts.file=" + hosts,
-                "-cp",
-                System.getProperty("java.class.path"),
-                getClass().getName(),
-                namespace.endpoint().toString(),
-                namespace.prefix())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-
-    try {
-      assertThat(process.waitFor()).as(() -> read(log)).isZero();
-    } finally {
-      process.destroyForcibly();
-    }
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    ChildJvm.run(getClass(), "-Djdk.net.hosts.file=" + hosts, namespace, directory);
   }
 
   /// The arguments are the server's URL and a namespace.

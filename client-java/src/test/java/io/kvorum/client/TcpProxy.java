@@ -40,6 +40,10 @@ final class TcpProxy implements Closeable {
     for (Socket socket : sockets) {
       socket.close();
     }
+    thaw();
+  }
+
+  void thaw() {
     thawed.complete(true);
   }
 

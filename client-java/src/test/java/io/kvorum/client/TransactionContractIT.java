@@ -237,4 +237,57 @@ class TransactionContractIT {
         fenced.newBatch().ifAbsent("k").otherwise(branch -> branch.delete("k"))::commit);
     assertThat(client.get("k").orElseThrow().modRevision()).isEqualTo(revision);
   }
+
+  @ContractTest
+  void keyWithTtl_updateIfUnchanged_keepsIt(KvorumClient client) {
+    long revision = client.put("k", "1", Duration.ofHours(1));
+
+    assertThat(client.updateIfUnchanged("k", "2", revision)).isPresent();
+
+    assertThat(client.get("k").orElseThrow().leaseId()).isPresent();
+  }
+
+  @ContractTest
+  void keysWithTtl_updatedThroughEachApi_keepItUntilAPut(KvorumClient client) {
+    Duration hour = Duration.ofHours(1);
+    long revision = client.async().put("async", "1", hour).join();
+    assertThat(client.async().putIfAbsent("batch", "1", hour).join()).isTrue();
+    client.put("stored", "1", hour);
+
+    assertThat(client.async().updateIfUnchanged("async", "2", revision).join()).isPresent();
+    assertThat(client.async().deleteIfUnchanged("async", revision).join()).isFalse();
+    client.newBatch().then(branch -> branch.update("batch", "2")).commitAsync().join();
+    client.transaction(
+        txn -> {
+          txn.put("buffered", "1", hour);
+          txn.update("buffered", value -> "2");
+          txn.update("stored", value -> "2");
+          return true;
+        });
+
+    assertThat(client.scanPrefix(""))
+        .hasSize(4)
+        .allMatch(key -> key.value().equals("2") && key.leaseId().isPresent());
+    client.put("stored", "3");
+    assertThat(client.get("stored").orElseThrow().leaseId()).isEmpty();
+  }
+
+  @ContractTest
+  void asyncPutsShareAGrant_oneIsCanceled_onlyTheOthersAreSent(TestNamespace namespace)
+      throws Exception {
+    TcpProxy proxy = namespace.startProxy(namespace.endpoint());
+    proxy.freeze();
+    KvorumClient client = namespace.connect(proxy.endpoint());
+    var puts =
+        Stream.of("a", "b", "c")
+            .map(key -> client.async().put(key, "v", Duration.ofHours(1)))
+            .toList();
+
+    puts.get(0).cancel(false);
+    proxy.thaw();
+
+    puts.subList(1, 3).forEach(CompletableFuture::join);
+    assertThat(client.scanPrefix("").keys()).containsExactly("b", "c");
+    assertThat(client.scanPrefix("").stream().map(KeyValue::leaseId).distinct()).hasSize(1);
+  }
 }

@@ -125,7 +125,7 @@ class WatchFaultsIT {
       for (ThrowingCallable call : calls) {
         eventually().untilAsserted(() -> assertThatThrownBy(call).hasMessageContaining(address));
       }
-      assertThat(cache.contents().revision()).isZero();
+      assertThatThrownBy(cache::contents).isInstanceOf(ClientException.class);
       down.restart();
 
       cache.awaitSynced(TIMEOUT);

@@ -8,6 +8,11 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.concurrent.Promise;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -27,12 +32,14 @@ final class ClientThreads implements AutoCloseable {
   /// How long threads wait for more work after [#close], which fails calls asynchronously.
   private static final long CLOSED_IDLE_MILLIS = 100;
 
+  private final Set<Thread> created =
+      Collections.newSetFromMap(new WeakHashMap<>()); // guarded by itself
   private final ThreadPoolExecutor pool;
   private final ScheduledThreadPoolExecutor timer;
   private final @Nullable EventLoop eventLoop; // null if gRPC's shared event loops are used
 
   private ClientThreads(
-      ThreadFactory poolThreads, ThreadFactory timerThreads, @Nullable EventLoop eventLoop) {
+      ThreadFactory poolThreads, ThreadFactory timerThreads, boolean ownsEventLoop) {
     this.pool =
         new ThreadPoolExecutor(
             0,
@@ -40,9 +47,9 @@ final class ClientThreads implements AutoCloseable {
             IDLE_MILLIS,
             TimeUnit.MILLISECONDS,
             new SynchronousQueue<>(),
-            poolThreads);
-    this.timer = new ScheduledThreadPoolExecutor(1, timerThreads);
-    this.eventLoop = eventLoop;
+            tracked(poolThreads));
+    this.timer = new ScheduledThreadPoolExecutor(1, tracked(timerThreads));
+    this.eventLoop = ownsEventLoop ? newEventLoop(tracked(poolThreads)) : null;
     timer.setKeepAliveTime(IDLE_MILLIS, TimeUnit.MILLISECONDS);
     timer.allowCoreThreadTimeOut(true);
     timer.setRemoveOnCancelPolicy(true);
@@ -50,12 +57,13 @@ final class ClientThreads implements AutoCloseable {
 
   /// Uses daemon threads, and shares gRPC's event loops with the rest of the process.
   static ClientThreads defaults() {
-    return new ClientThreads(daemons("kvorum-client"), daemons("kvorum-client-timer"), null);
+    return new ClientThreads(
+        daemons("kvorum-client"), daemons("kvorum-client-timer"), /* ownsEventLoop= */ false);
   }
 
   /// Uses only threads from `factory`.
   static ClientThreads from(ThreadFactory factory) {
-    return new ClientThreads(factory, factory, newEventLoop(factory));
+    return new ClientThreads(factory, factory, /* ownsEventLoop= */ true);
   }
 
   /// Returns an event loop that notifies its termination listeners on its own thread. Netty's
@@ -80,6 +88,16 @@ final class ClientThreads implements AutoCloseable {
     };
   }
 
+  private ThreadFactory tracked(ThreadFactory factory) {
+    return task -> {
+      Thread thread = factory.newThread(task);
+      synchronized (created) {
+        created.add(thread);
+      }
+      return thread;
+    };
+  }
+
   private static ThreadFactory daemons(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
@@ -96,22 +114,39 @@ final class ClientThreads implements AutoCloseable {
     return timer;
   }
 
-  /// Makes a TCP channel run its I/O and name resolution on these threads, if it must not share
-  /// gRPC's.
-  void configure(NettyChannelBuilder channel) {
+  /// Makes a channel run its I/O and name resolution on these threads, if it must not share gRPC's.
+  void configure(NettyChannelBuilder channel, Endpoint endpoint) {
     if (eventLoop != null) {
-      channel.eventLoopGroup(eventLoop).channelType(NioSocketChannel.class).offloadExecutor(pool);
+      channel.eventLoopGroup(eventLoop).offloadExecutor(pool);
+      if (!endpoint.isDomainSocket()) {
+        channel.channelType(NioSocketChannel.class);
+      }
     }
   }
 
   /// Makes the threads exit soon, without waiting for them.
   @Override
   public void close() {
-    pool.setKeepAliveTime(CLOSED_IDLE_MILLIS, TimeUnit.MILLISECONDS);
-    timer.setKeepAliveTime(CLOSED_IDLE_MILLIS, TimeUnit.MILLISECONDS);
+    exitAfter(CLOSED_IDLE_MILLIS);
+  }
+
+  /// Makes the threads exit at once, and waits for that. The channels must have terminated.
+  void closeAndWait(long deadlineNanos) throws InterruptedException {
+    exitAfter(0);
+    List<Thread> threads;
+    synchronized (created) {
+      threads = new ArrayList<>(created);
+    }
+    for (Thread thread : threads) {
+      TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNanos - System.nanoTime());
+    }
+  }
+
+  private void exitAfter(long quietMillis) {
+    pool.setKeepAliveTime(Math.max(1, quietMillis), TimeUnit.MILLISECONDS);
+    timer.setKeepAliveTime(Math.max(1, quietMillis), TimeUnit.MILLISECONDS);
     if (eventLoop != null) {
-      var unused =
-          eventLoop.shutdownGracefully(CLOSED_IDLE_MILLIS, IDLE_MILLIS, TimeUnit.MILLISECONDS);
+      var unused = eventLoop.shutdownGracefully(quietMillis, IDLE_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 }

@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 /// @param options applies additional options to each channel
 record Connector(
     ClientTls tls,
+    ClientThreads threads,
     Consumer<NettyChannelBuilder> eventLoops,
     Consumer<NettyChannelBuilder> options) {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -38,6 +39,7 @@ record Connector(
     } else {
       channel.usePlaintext();
     }
+    threads.configure(channel, endpoint);
     if (!endpoint.isDomainSocket()) {
       eventLoops.accept(channel);
     }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 ///
 /// There is always a *current* connection, which changes only when it fails. Without load
 /// balancing, it is initially the first, and all calls use it.
-final class EndpointPool implements AutoCloseable {
+final class EndpointPool {
   private final Connector connector;
   private final boolean balancesLoad;
   private final AtomicReference<MemberConnection> current;
@@ -203,8 +203,8 @@ final class EndpointPool implements AutoCloseable {
     return closed;
   }
 
-  @Override
-  public void close() {
+  /// Starts to shut down the connections, and returns them.
+  List<MemberConnection> close() {
     List<MemberConnection> open;
     synchronized (this) {
       closed = true;
@@ -213,5 +213,6 @@ final class EndpointPool implements AutoCloseable {
     }
     open.forEach(connection -> connection.channel().shutdownNow());
     connectivity.update();
+    return open;
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.client.core;
 
 import com.google.protobuf.ByteString;
+import java.util.Comparator;
 
 /// A key or range of keys, encoded as in the etcd API. An empty `end` selects the single key `key`;
 /// a single zero byte selects all keys from `key` onward; any other `end` selects `[key, end)`.
@@ -36,6 +37,14 @@ public record RequestRange(ByteString key, ByteString end) {
 
   public static RequestRange all() {
     return from(ZERO);
+  }
+
+  public boolean contains(ByteString other) {
+    if (end.isEmpty()) {
+      return key.equals(other);
+    }
+    Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
+    return order.compare(key, other) <= 0 && (end.equals(ZERO) || order.compare(other, end) < 0);
   }
 
   /// Returns the smallest key greater than `key`.

@@ -9,8 +9,10 @@ import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -186,6 +188,12 @@ public final class RpcClient implements AutoCloseable {
     var unused = threads.timer().schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
+  /// Runs `task` on the client's timer. The JDK's shared timer would keep the class loader of its
+  /// first user alive.
+  public Future<?> schedule(Runnable task, Duration delay) {
+    return threads.timer().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
   public Connectivity connectivity() {
     return endpointPool.connectivity();
   }
@@ -202,11 +210,33 @@ public final class RpcClient implements AutoCloseable {
   /// Fails all watches, keep-alives and in-flight calls. Does not revoke leases, and never blocks.
   @Override
   public void close() {
+    var unused = disconnect();
+    threads.close();
+  }
+
+  /// Like [#close], but waits up to `timeout` for the client's threads to exit. Once a container
+  /// has closed the class loader, they could no longer load the classes that they need for that.
+  public void closeAndWait(Duration timeout) {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    try {
+      for (MemberConnection connection : disconnect()) {
+        connection
+            .channel()
+            .awaitTermination(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      }
+      threads.closeAndWait(deadlineNanos);
+    } catch (InterruptedException e) {
+      threads.close();
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private List<MemberConnection> disconnect() {
     periodicTasks.forEach(task -> task.cancel(false));
-    endpointPool.close();
+    List<MemberConnection> closing = endpointPool.close();
     watch.close();
     renewer.close();
-    threads.close();
+    return closing;
   }
 
   /// Configures and builds a client.
@@ -241,6 +271,7 @@ public final class RpcClient implements AutoCloseable {
     private @Nullable ThreadFactory threadFactory;
     private final List<ClientInterceptor> interceptors = new ArrayList<>();
     private Consumer<NettyChannelBuilder> eventLoops = channel -> {};
+    private Consumer<NettyChannelBuilder> allocator = channel -> {};
     private @Nullable Path caFile;
     private @Nullable Path certificate;
     private @Nullable Path key;
@@ -327,6 +358,12 @@ public final class RpcClient implements AutoCloseable {
       return this;
     }
 
+    /// Makes the client share no threads or buffer pools, so that closing it leaves nothing behind.
+    public Builder selfContained() {
+      allocator = channel -> channel.withOption(ChannelOption.ALLOCATOR, new HeapAllocator());
+      return threadFactory(new DefaultThreadFactory("kvorum-client", /* daemon= */ true));
+    }
+
     /// Adds a gRPC interceptor to every connection, for example for tracing or to route calls to an
     /// in-process server in tests. The interceptor added last runs first.
     public Builder interceptor(ClientInterceptor interceptor) {
@@ -336,7 +373,7 @@ public final class RpcClient implements AutoCloseable {
 
     /// Sets the event loops for connections. The caller must shut them down after closing the
     /// client. By default, all clients in the process share event loops, whose threads exit one
-    /// second after the last client closes. Unix domain sockets always use a dedicated event loop.
+    /// second after the last client closes. This does not apply to Unix domain sockets.
     public Builder eventLoops(EventLoopGroup loops, Class<? extends SocketChannel> channelType) {
       eventLoops = channel -> channel.eventLoopGroup(loops).channelType(channelType);
       return this;
@@ -451,13 +488,13 @@ public final class RpcClient implements AutoCloseable {
 
     /// Copies the settings, because discovery connects after the builder might have changed.
     private Connector connector(ClientTls tls, ClientThreads threads) {
-      Consumer<NettyChannelBuilder> defaultEventLoops = threads::configure;
       int maxBytes = maxResponseBytes;
       List<ClientInterceptor> chain = List.copyOf(interceptors);
       return new Connector(
           tls,
-          defaultEventLoops.andThen(eventLoops),
-          channel -> channel.maxInboundMessageSize(maxBytes).intercept(chain));
+          threads,
+          eventLoops,
+          allocator.andThen(channel -> channel.maxInboundMessageSize(maxBytes).intercept(chain)));
     }
 
     /// Builds the client. It connects on the first call.

@@ -124,7 +124,7 @@ public final class WatchClient {
 
   /// Cancels the watcher on the server. Responses still in flight are ignored.
   void pause(ClientWatcher watcher) {
-    if (watchersById.values().remove(watcher)) {
+    if (watchersById.remove(watcher.id(), watcher)) {
       cancel(watcher.id());
     }
   }

@@ -5,9 +5,11 @@ import io.kvorum.client.core.Txn;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /// The key-value operations that locks and elections are built on, plus the executor that guards
 /// their state. The Java client sends these requests to a cluster; a member executes them locally
@@ -34,4 +36,10 @@ public interface CoordinationStore {
 
   /// Returns an executor that runs tasks one at a time, in submission order.
   Executor serialExecutor();
+
+  /// Runs `task` on `executor` after a delay.
+  default void schedule(Runnable task, Duration delay, Executor executor) {
+    CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, executor)
+        .execute(task);
+  }
 }

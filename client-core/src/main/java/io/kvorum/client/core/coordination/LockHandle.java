@@ -13,7 +13,6 @@ import io.kvorum.proto.etcd.Compare.CompareResult;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.KeyValue;
-import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -27,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// State is confined to the session's serial executor.
 public final class LockHandle implements PermitHandle, AutoCloseable {
-  private static final System.Logger log = System.getLogger(LockHandle.class.getName());
-
   /// The most predecessors that one transaction checks. Servers allow 128 guards by default.
   private static final int MAX_GUARDED_PREDECESSORS = 100;
 
@@ -249,13 +246,6 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
       if (stopsWaiting) {
         // Later, so that it replaces the watch that the caller is about to start.
         session.store().serialExecutor().execute(LockHandle.this::leaveIfStillWaiting);
-      } else if (contender.ignoresOtherKeys()
-          && contender.permits().isEmpty()
-          && keys.get(0).getLease() == 0) {
-        log.log(
-            Level.WARNING,
-            "waiting for a key without a lease, which must be deleted if it is data: "
-                + keys.get(0).getKey().toStringUtf8());
       }
       session.dispatch(() -> enqueued.complete(null));
     }

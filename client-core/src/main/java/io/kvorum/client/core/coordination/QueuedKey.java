@@ -130,14 +130,14 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
             .maxCreateRevision(createRevision)
             .sorted(SortTarget.CREATE, SortOrder.DESCEND)
             .limit(limit);
-    // A response without values also lacks the leases, which give away data that is in the way.
+    // A response without values also lacks the leases, which tell contenders from data.
     Get get = contender.ignoresOtherKeys() ? older : older.keysOnly();
     sequencer.submit(
         coordinationStore -> coordinationStore.get(get),
         response -> {
           List<KeyValue> queue =
               response.getKvsList().stream()
-                  .filter(kv -> contender.contendsWith(kv.getKey()))
+                  .filter(contender::contendsWith)
                   .limit(contender.maxHolders() + 1L)
                   .toList();
           if (queue.size() <= contender.maxHolders() && response.getMore()) {
@@ -173,14 +173,19 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
               ? queue.stream().map(kv -> RequestRange.key(kv.getKey())).toList()
               : List.of(queueRange(name));
     }
-    // A predecessor might have been just another waiter, so recheck after every deletion.
-    List<WatchSpec> deletions =
+    // A predecessor might have been just another waiter, so recheck after every deletion. A put
+    // can turn a contender into data.
+    List<WatchSpec> changes =
         watched.stream()
-            .map(keys -> WatchSpec.of(keys).withoutPuts())
+            .map(
+                keys ->
+                    contender.ignoresOtherKeys() && keys.end().isEmpty()
+                        ? WatchSpec.of(keys)
+                        : WatchSpec.of(keys).withoutPuts())
             .map(watch -> watch.from(header.getRevision() + 1))
             .toList();
     sequencer.submit(
-        coordinationStore -> coordinationStore.awaitChangeOrReconnect(deletions),
+        coordinationStore -> coordinationStore.awaitChangeOrReconnect(changes),
         revision -> track(contender, sequencer, listener),
         listener::onLost);
   }

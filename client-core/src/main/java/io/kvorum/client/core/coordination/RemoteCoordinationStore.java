@@ -14,6 +14,7 @@ import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.Event;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -99,5 +100,10 @@ final class RemoteCoordinationStore implements CoordinationStore {
       syncContext.executeLater(task);
       client.executor().execute(syncContext::drain);
     };
+  }
+
+  @Override
+  public void schedule(Runnable task, Duration delay, Executor executor) {
+    var unused = client.schedule(() -> executor.execute(task), delay);
   }
 }

@@ -1,9 +1,9 @@
 package io.kvorum.client.core.coordination;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -11,7 +11,7 @@ import java.util.function.Function;
 /// Issues requests one at a time and retries transient failures. Confined to the serial executor of
 /// the [CoordinationStore].
 public final class RequestSequencer {
-  private static final long RETRY_DELAY_MILLIS = 100;
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private final CoordinationStore coordinationStore;
   private Future<?> current = CompletableFuture.completedFuture(null);
@@ -56,9 +56,8 @@ public final class RequestSequencer {
                       if (failure == null) {
                         onSuccess.accept(response);
                       } else if (coordinationStore.isRetryable(failure)) {
-                        CompletableFuture.delayedExecutor(
-                                RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS, executor)
-                            .execute(() -> submit(request, onSuccess, onFailure));
+                        coordinationStore.schedule(
+                            () -> submit(request, onSuccess, onFailure), RETRY_DELAY, executor);
                       } else {
                         onFailure.accept(failure);
                       }

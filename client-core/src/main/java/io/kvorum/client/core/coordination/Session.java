@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /// Acquires locks, leaderships, and semaphore permits under a single lease, which it keeps alive.
 ///
@@ -156,7 +157,19 @@ public final class Session implements AutoCloseable {
 
   /// Like [#close], without blocking. The result is whether the cluster confirmed the release.
   public CompletableFuture<Boolean> closeAsync() {
+    return closeWith(this::revokeWhileAlive);
+  }
+
+  /// Invalidates all handles, and starts `revocation` before it ends them one by one, which takes a
+  /// while if there are many.
+  public <T> CompletableFuture<T> closeWith(Supplier<CompletableFuture<T>> revocation) {
+    isTerminated = true;
+    CompletableFuture<T> revoked = revocation.get();
     terminateLater(new LockLostException("the session was closed"));
+    return revoked;
+  }
+
+  private CompletableFuture<Boolean> revokeWhileAlive() {
     long remainingNanos = keepAlive.remaining().toNanos();
     if (remainingNanos <= 0) {
       return CompletableFuture.completedFuture(false);

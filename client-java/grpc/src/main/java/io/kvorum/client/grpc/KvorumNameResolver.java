@@ -78,7 +78,7 @@ final class KvorumNameResolver extends NameResolver {
 
   private Cache<String, InetSocketAddress> openCache() {
     Cache<String, InetSocketAddress> opened =
-        client.withCodec(new AddressCodec()).cachePrefix(prefix);
+        client.withTimeout(LOAD_TIMEOUT).withCodec(new AddressCodec()).cachePrefix(prefix);
     cache = opened;
     opened.subscribe(event -> inContext(this::refresh));
     var unused = opened.done().whenComplete((result, error) -> inContext(() -> cache = null));
@@ -86,16 +86,15 @@ final class KvorumNameResolver extends NameResolver {
   }
 
   private void resolve(Cache<String, InetSocketAddress> source) {
+    Cache.Contents<String, InetSocketAddress> contents;
     try {
-      if (source.contents().revision() == 0) {
-        source.awaitSynced(LOAD_TIMEOUT);
-      }
+      contents = source.contents();
     } catch (ClientException e) {
       inContext(() -> onLoadFailed(e));
       return;
     }
     List<EquivalentAddressGroup> addresses =
-        source.contents().keyValues().stream()
+        contents.keyValues().stream()
             .flatMap(registered -> decode(registered).stream())
             .distinct()
             .flatMap(address -> lookUp(address).stream())
