@@ -5,13 +5,14 @@ import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.coordination.Contender;
 import io.kvorum.client.core.coordination.LockHandle;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -260,11 +261,11 @@ final class Campaign implements Leadership, ClientRuntime.Resource {
     }
   }
 
-  private static boolean completesWithin(CompletableFuture<?> future, long nanos) {
-    return future
-        .thenApply(result -> true)
-        .completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS)
-        .join();
+  private boolean completesWithin(CompletableFuture<?> future, long nanos) {
+    CompletableFuture<Boolean> completed = future.thenApply(result -> true);
+    Future<?> timer =
+        runtime.rpc().schedule(() -> completed.complete(false), Duration.ofNanos(nanos));
+    return completed.whenComplete((result, failure) -> timer.cancel(false)).join();
   }
 
   /// Whether a task threw `failure` because it was interrupted or its permit or client is gone.
