@@ -7,6 +7,7 @@ import io.kvorum.client.core.KvClient;
 import io.kvorum.client.core.WatchSpec;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
     this.fence = fence;
     KvClient kv = runtime.rpc().kv().withTimeout(this.timeout);
     this.reader = new StoreReader<>(runtime, kv, keyspace, UnaryOperator.identity());
-    this.writer = new StoreWriter<>(runtime, kv, keyspace, fence);
+    this.writer = new StoreWriter<>(runtime, kv, keyspace, fence, this.timeout);
   }
 
   @Override
@@ -37,18 +38,18 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public long count(K prefix) {
-    return reader.count(prefix);
+  public long countPrefix(K prefix) {
+    return reader.countPrefix(prefix);
   }
 
   @Override
-  public Scan<K, V> scan(K prefix) {
-    return reader.scan(prefix);
+  public Scan<K, V> scanPrefix(K prefix) {
+    return reader.scanPrefix(prefix);
   }
 
   @Override
-  public Scan<K, V> scan(K from, K to) {
-    return reader.scan(from, to);
+  public Scan<K, V> scanRange(K from, K to) {
+    return reader.scanRange(from, to);
   }
 
   @Override
@@ -62,8 +63,28 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
+  public long put(K key, V value, Duration ttl) {
+    return writer.put(key, value, ttl).execute();
+  }
+
+  @Override
   public boolean putIfAbsent(K key, V value) {
     return writer.putIfAbsent(key, value).execute();
+  }
+
+  @Override
+  public boolean putIfAbsent(K key, V value, Duration ttl) {
+    return writer.putIfAbsent(key, value, ttl).execute();
+  }
+
+  @Override
+  public OptionalLong updateIfUnchanged(K key, V value, long modRevision) {
+    return writer.updateIfUnchanged(key, value, modRevision).execute();
+  }
+
+  @Override
+  public boolean deleteIfUnchanged(K key, long modRevision) {
+    return writer.deleteIfUnchanged(key, modRevision).execute();
   }
 
   @Override
@@ -85,7 +106,23 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
 
   @Override
   public <R extends @Nullable Object> R transaction(Function<Transaction<K, V>, R> function) {
-    return OptimisticTransaction.run(reader, writer, timeout, function::apply);
+    return OptimisticTransaction.run(reader, writer, timeout, function);
+  }
+
+  @Override
+  public KeyValueStore<K, V> withNamespace(String prefix) {
+    return new DefaultKeyValueStore<>(runtime, keyspace.nested(prefix), timeout, fence);
+  }
+
+  @Override
+  public <W> KeyValueStore<K, W> withCodec(Codec<W> values) {
+    return withCodec(keyspace.keys(), values);
+  }
+
+  @Override
+  public <L, W> KeyValueStore<L, W> withCodec(Codec<L> keys, Codec<W> values) {
+    return new DefaultKeyValueStore<>(
+        runtime, new Keyspace<>(keyspace.namespace(), keys, values), timeout, fence);
   }
 
   @Override
@@ -97,7 +134,7 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public KeyValueReader<K, V> allowStale() {
+  public KeyValueReader<K, V> withStaleReads() {
     return reader.with(Get::serializable);
   }
 
@@ -117,8 +154,8 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public ConditionalTransaction<K, V> txn() {
-    return new DefaultConditionalTransaction<>(writer, timeout);
+  public Batch<K, V> newBatch() {
+    return new DefaultBatch<>(writer);
   }
 
   @Override
@@ -127,12 +164,12 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public Subscription watch(K key, WatchListener<K, V> listener) {
+  public Subscription watchKey(K key, WatchListener<K, V> listener) {
     return startWatch(WatchSpec.of(keyspace.keyRange(key)), listener);
   }
 
   @Override
-  public Subscription watch(K key, long fromRevision, WatchListener<K, V> listener) {
+  public Subscription watchKey(K key, long fromRevision, WatchListener<K, V> listener) {
     return startWatch(WatchSpec.of(keyspace.keyRange(key)).from(fromRevision), listener);
   }
 
@@ -151,12 +188,12 @@ class DefaultKeyValueStore<K, V> implements KeyValueStore<K, V> {
   }
 
   @Override
-  public Cache<K, V> cache(K key) {
-    return new DefaultCache<>(runtime, keyspace).start(keyspace.keyRange(key), timeout);
+  public Cache<K, V> cacheKey(K key) {
+    return new DefaultCache<>(runtime, keyspace, keyspace.keyRange(key), timeout).start();
   }
 
   @Override
   public Cache<K, V> cachePrefix(K prefix) {
-    return new DefaultCache<>(runtime, keyspace).start(keyspace.prefixRange(prefix), timeout);
+    return new DefaultCache<>(runtime, keyspace, keyspace.prefixRange(prefix), timeout).start();
   }
 }

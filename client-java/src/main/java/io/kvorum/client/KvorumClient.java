@@ -46,22 +46,6 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
     return builder(String.join(",", endpoints.stream().map(URI::toString).toList()));
   }
 
-  /// Returns a view in which all keys, locks, semaphores, and elections have `prefix` prepended.
-  /// The view shares this client's connections, so closing it closes the client.
-  KvorumClient namespace(String prefix);
-
-  /// Returns a view with a different timeout for each call. Closing it closes the client.
-  @Override
-  KvorumClient withTimeout(Duration timeout);
-
-  /// Returns a view with string keys, whose values are converted by `values`.
-  default <V> KeyValueStore<String, V> store(Codec<V> values) {
-    return store(Codec.string(), values);
-  }
-
-  /// Returns a view whose keys and values are converted by the given codecs.
-  <K, V> KeyValueStore<K, V> store(Codec<K> keys, Codec<V> values);
-
   /// Grants a lease, and keeps it alive until it is closed.
   ///
   /// @param ttl how long the cluster retains the lease's keys without hearing from this client,
@@ -79,19 +63,18 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// A request to join the queue that got no response might still arrive later. The client keeps a
   /// watch on that key until its session ends, and deletes the key if it appears.
   ///
-  /// @param name the queue is kept under the name and a slash. Other keys there are ignored, unless
-  ///   the rest of their name is a hexadecimal number
+  /// @param name the queue is kept under the name and a slash. Data there is ignored
   /// @param wait zero acquires the lock only if it is free
   /// @return empty if someone else holds the lock after `wait`, or is about to
   Optional<Permit> tryLock(String name, Duration wait);
 
-  /// Returns a reentrant view of the lock that [#tryLock] acquires. Does not contact the cluster.
-  DistributedLock lock(String name);
+  /// Returns a reentrant form of the lock that [#tryLock] acquires, without acquiring it.
+  DistributedLock getLock(String name);
 
   /// Returns a fair semaphore. All of its users must specify the same number of permits.
   ///
   /// @throws IllegalArgumentException if `permits` is not positive
-  DistributedSemaphore semaphore(String name, int permits);
+  DistributedSemaphore getSemaphore(String name, int permits);
 
   /// Campaigns in an election, and runs `task` on a daemon thread of its own during each term. Does
   /// not block.
@@ -104,7 +87,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// it throws, that is logged, and the candidate resigns and campaigns again after a backoff.
   ///
   /// @param name the name of the queue, as for [#tryLock]
-  /// @param value what [#leader] returns while this candidate leads, such as its address
+  /// @param value what [#getLeader] returns while this candidate leads, such as its address
   Leadership lead(String name, String value, LeaderTask task);
 
   /// Like [#lead], but tells `listener` about each term instead of running a task.
@@ -116,7 +99,7 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   }
 
   /// Returns the value of an election's current leader, or empty if there is none.
-  Optional<String> leader(String name);
+  Optional<String> getLeader(String name);
 
   /// Returns the current state of the client's connections.
   ConnectionState connectionState();
@@ -127,7 +110,8 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
 
   /// Releases this client's locks, leases, and registrations, ends its watches and caches, and
   /// fails its in-flight calls with the reason `CLOSED`. Waits briefly for the cluster to confirm
-  /// the releases, except when it is called from a callback. Subsequent calls have no effect.
+  /// the releases and for its threads to exit, except when it is called from a callback. Subsequent
+  /// calls have no effect.
   ///
   /// A leader's task is interrupted, and has three seconds to exit before the leadership and the
   /// client's other permits are released. To wait longer, first close the [Leadership].

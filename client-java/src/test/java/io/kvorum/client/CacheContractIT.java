@@ -5,11 +5,13 @@ import static io.kvorum.client.RecordingListener.TIMEOUT;
 import static io.kvorum.client.RecordingListener.awaitDone;
 import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
 import java.io.IOException;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -37,7 +39,7 @@ class CacheContractIT {
     assertThat(cache.get("a/1")).isEmpty();
     assertThat(cache.get("a/3")).isEqualTo(client.get("a/3"));
     assertThat(cache.contents().revision()).isGreaterThanOrEqualTo(revision);
-    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(client.scan("a/"));
+    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(client.scanPrefix("a/"));
   }
 
   @ContractTest
@@ -47,16 +49,17 @@ class CacheContractIT {
     }
     KvorumClient client = namespace.connect(builder -> builder.maxResponseBytes(50_000));
 
-    Cache<String, String> cache = client.namespace(namespace.prefix()).cachePrefix("");
+    Cache<String, String> cache = client.withNamespace(namespace.prefix()).cachePrefix("");
     cache.awaitSynced(TIMEOUT);
 
-    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(namespace.client().scan(""));
+    assertThat(cache.contents().keyValues())
+        .containsExactlyElementsOf(namespace.client().scanPrefix(""));
   }
 
   @ContractTest
   void revisionExceedsTheResponseLimit_cache_listsAgain(TestNamespace namespace) {
     KvorumClient client = namespace.connect(builder -> builder.maxResponseBytes(50_000));
-    Cache<String, String> cache = client.namespace(namespace.prefix()).cachePrefix("");
+    Cache<String, String> cache = client.withNamespace(namespace.prefix()).cachePrefix("");
     cache.awaitSynced(TIMEOUT);
 
     namespace
@@ -75,7 +78,7 @@ class CacheContractIT {
     RecordingListener<Long> numbers = new RecordingListener<>();
     client.put("k", "17");
     Cache<String, Long> cache =
-        client.store(Codec.<Long>text(Object::toString, Long::valueOf)).cachePrefix("");
+        client.withCodec(Codec.<Long>text(Object::toString, Long::valueOf)).cachePrefix("");
     cache.subscribe(numbers);
     numbers.awaitEvents("k=17");
 
@@ -92,8 +95,8 @@ class CacheContractIT {
   void subscriber_blocksTheOnlyCallbackThread_cacheAdvancesAndChangesAreMerged(
       TestNamespace namespace) {
     ExecutorService executor = Executors.newSingleThreadExecutor();
-    KvorumClient client =
-        namespace.connect(builder -> builder.executor(executor)).namespace(namespace.prefix());
+    KeyValueStore<String, String> client =
+        namespace.connect(builder -> builder.executor(executor)).withNamespace(namespace.prefix());
     CompletableFuture<Boolean> resume = new CompletableFuture<>();
     try {
       client.put("known", "0");
@@ -202,7 +205,7 @@ class CacheContractIT {
     assertThat(namespace.connect(restored).put("k", "restored")).isEqualTo(revision);
     namespace.connect(restored).put("unrelated", "v");
     TcpProxy proxy = namespace.startProxy(original);
-    namespace.connect(proxy.endpoint()).cache("k").subscribe(listener);
+    namespace.connect(proxy.endpoint()).cacheKey("k").subscribe(listener);
     listener.awaitEvents("k=lost");
 
     proxy.switchTo(restored);
@@ -227,5 +230,30 @@ class CacheContractIT {
 
     eventually().until(() -> reads.get() >= 2 && cache.isSynced());
     assertThat(reads).as("the listing and the check").hasValue(2);
+  }
+
+  @ContractTest
+  void cacheNotLoaded_read_waitsInsteadOfReportingAbsence(TestNamespace namespace)
+      throws Exception {
+    namespace.client().put("k", "v");
+    TcpProxy proxy = namespace.startProxy(namespace.endpoint());
+    proxy.freeze();
+    KvorumClient client = namespace.connect(proxy.endpoint());
+    Cache<String, String> patient = client.cacheKey("k");
+    Cache<String, String> hasty = client.withTimeout(Duration.ofMillis(20)).cacheKey("k");
+
+    assertFails(Reason.TIMEOUT, Outcome.NOT_APPLIED, () -> hasty.get("k"));
+    assertFails(Reason.TIMEOUT, Outcome.NOT_APPLIED, hasty::contents);
+    hasty.close();
+    assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> hasty.get("k"));
+
+    proxy.thaw();
+    assertThat(patient.get("k")).isPresent();
+  }
+
+  @ContractTest
+  void keyOutsideTheCache_get_isRejected(KvorumClient client) {
+    assertThatIllegalArgumentException().isThrownBy(() -> client.cacheKey("cfg/").get("cfg/a"));
+    assertThatIllegalArgumentException().isThrownBy(() -> client.cachePrefix("cfg/").get("a"));
   }
 }

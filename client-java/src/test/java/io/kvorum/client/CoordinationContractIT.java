@@ -10,43 +10,45 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.core.coordination.LockHandle;
+import io.kvorum.client.core.coordination.Session;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /// Locks, semaphores, and elections behave the same on Kvorum and on etcd.
 class CoordinationContractIT {
   private static final Duration LONG = Duration.ofMinutes(2);
 
   private TestNamespace namespace;
-  private KvorumClient owner; // closes `client`
   private KvorumClient client;
   private KvorumClient other;
 
   @BeforeEach
   void connect(TestNamespace namespace) {
     this.namespace = namespace;
-    owner = namespace.connect(builder -> builder.sessionTtl(Duration.ofHours(1)));
-    client = owner.namespace(namespace.prefix());
+    client = newClient();
     other = newClient();
   }
 
   private KvorumClient newClient() {
-    return namespace
-        .connect(builder -> builder.sessionTtl(Duration.ofHours(1)))
-        .namespace(namespace.prefix());
+    return namespace.connect(
+        builder -> builder.sessionTtl(Duration.ofHours(1)).namespace(namespace.prefix()));
   }
 
   private void awaitQueueLength(long length) {
     await()
         .pollInterval(Duration.ofMillis(5))
         .atMost(LONG)
-        .until(() -> other.count("queue/") == length);
+        .until(() -> other.countPrefix("queue/") == length);
   }
 
   @ContractTest
@@ -56,10 +58,10 @@ class CoordinationContractIT {
     assertThat(client.tryLock("queue", ZERO)).isEmpty();
     assertThat(other.tryLock("queue", Duration.ofMillis(20))).isEmpty();
 
-    assertThat(other.count("queue/")).isEqualTo(1);
+    assertThat(other.countPrefix("queue/")).isEqualTo(1);
     held.close();
     assertThat(held.isHeld()).isFalse();
-    assertThat(other.count("queue/")).isZero();
+    assertThat(other.countPrefix("queue/")).isZero();
   }
 
   @ContractTest
@@ -100,7 +102,7 @@ class CoordinationContractIT {
     var waiter = Background.call(() -> client.tryLock("queue", LONG));
     awaitQueueLength(2);
 
-    owner.close();
+    client.close();
 
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, waiter::join);
     assertThat(held.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.CLOSED);
@@ -134,9 +136,9 @@ class CoordinationContractIT {
   private void admitsOneWaiterPerRelease(int permits) {
     List<Permit> held = new ArrayList<>();
     for (int i = 0; i < permits; i++) {
-      held.add(client.semaphore("queue", permits).tryAcquire(ZERO).orElseThrow());
+      held.add(client.getSemaphore("queue", permits).tryAcquire(ZERO).orElseThrow());
     }
-    DistributedSemaphore semaphore = other.semaphore("queue", permits);
+    DistributedSemaphore semaphore = other.getSemaphore("queue", permits);
     assertThat(semaphore.tryAcquire(ZERO)).isEmpty();
     var first = Background.call(() -> semaphore.tryAcquire(LONG));
     awaitQueueLength(permits + 1);
@@ -154,41 +156,42 @@ class CoordinationContractIT {
 
   @ContractTest
   void semaphoreInUse_differentSize_isRejectedUntilTheQueueIsEmpty() {
-    Permit held = client.semaphore("queue", 2).tryAcquire(ZERO).orElseThrow();
-    DistributedSemaphore larger = other.semaphore("queue", 5);
+    Permit held = client.getSemaphore("queue", 2).tryAcquire(ZERO).orElseThrow();
+    DistributedSemaphore larger = other.getSemaphore("queue", 5);
 
     assertFails(Reason.INVALID_ARGUMENT, Outcome.NOT_APPLIED, () -> larger.tryAcquire(ZERO));
 
-    assertThat(other.count("queue/")).isEqualTo(1);
+    assertThat(other.countPrefix("queue/")).isEqualTo(1);
     held.close();
     assertThat(larger.tryAcquire(ZERO)).isPresent();
   }
 
   @ContractTest
   void durablePermit_clientClosed_isHeldUntilReleased() {
-    Permit held = client.semaphore("queue", 1).tryAcquireDurable("db-1", ZERO).orElseThrow();
+    Permit held = client.getSemaphore("queue", 1).tryAcquireDurable("db-1", ZERO).orElseThrow();
 
-    owner.close();
+    client.close();
 
-    DistributedSemaphore semaphore = other.semaphore("queue", 1);
+    DistributedSemaphore semaphore = other.getSemaphore("queue", 1);
     assertThat(semaphore.tryAcquire(ZERO)).isEmpty();
     assertThat(semaphore.tryAcquireDurable("db", ZERO)).isEmpty();
     assertThat(semaphore.releaseDurable("db")).isFalse();
     Permit found = semaphore.tryAcquireDurable("db-1", ZERO).orElseThrow();
     assertThat(found.fencingToken()).isEqualTo(held.fencingToken());
-    assertThat(newClient().semaphore("queue", 1).releaseDurable("db-1")).isTrue();
+    assertThat(newClient().getSemaphore("queue", 1).releaseDurable("db-1")).isTrue();
     assertThat(found.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.PERMIT_LOST);
     semaphore.tryAcquireDurable("db-2", ZERO).orElseThrow().close();
-    assertThat(other.count("queue/")).isZero();
+    assertThat(other.countPrefix("queue/")).isZero();
   }
 
   @ContractTest
   void durableWaiter_clientClosed_leavesTheQueue() {
-    assertThat(other.semaphore("queue", 1).tryAcquire(ZERO)).isPresent();
-    var waiter = Background.call(() -> client.semaphore("queue", 1).tryAcquireDurable("db", LONG));
+    assertThat(other.getSemaphore("queue", 1).tryAcquire(ZERO)).isPresent();
+    var waiter =
+        Background.call(() -> client.getSemaphore("queue", 1).tryAcquireDurable("db", LONG));
     awaitQueueLength(2);
 
-    owner.close();
+    client.close();
 
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, waiter::join);
     awaitQueueLength(1);
@@ -236,32 +239,94 @@ class CoordinationContractIT {
 
     first.close();
 
-    assertThat(other.leader("queue")).isEmpty();
+    assertThat(other.getLeader("queue")).isEmpty();
     eventually().until(other.campaign("queue", "second")::isLeader);
-    assertThat(client.leader("queue")).contains("second");
+    assertThat(client.getLeader("queue")).contains("second");
     assertThat(client.tryLock("queue", ZERO)).isEmpty();
   }
 
   @ContractTest
-  void dataNamedLikeALease_contenderWaitsForIt_logsItsKey() {
-    client.put("queue/17", "data");
+  void dataNamedLikeALease_contenders_ignoreIt() {
+    client.put("queue/17", "1");
+    client.put("queue/18", "1", Duration.ofHours(1));
+    client.put("queue/1735689600000", "0");
+    client.put("queue/1735689600000", "1");
 
-    try (RecordingLog log = new RecordingLog(namespace.prefix() + "queue/17")) {
-      Leadership candidate = client.campaign("queue", "");
+    assertThat(client.getLeader("queue")).isEmpty();
+    client.getSemaphore("queue", 1).tryAcquire(ZERO).orElseThrow().close();
+    assertThat(client.tryLock("queue", ZERO)).isPresent();
+    assertThat(other.tryLock("queue", ZERO)).isEmpty();
+  }
 
-      eventually().until(() -> !log.warnings.isEmpty());
-      client.delete("queue/17");
-      eventually().until(candidate::isLeader);
+  @ContractTest
+  void holdersKey_detachedFromItsLease_holderIsFencedAndWaiterAcquires() {
+    Permit held = client.tryLock("queue", ZERO).orElseThrow();
+    var waiter = Background.call(() -> other.tryLock("queue", LONG));
+    awaitQueueLength(2);
+
+    namespace.connect().put(held.key().toString(), "data");
+
+    assertFails(Reason.PERMIT_LOST, Outcome.NOT_APPLIED, () -> client.fencedBy(held).put("k", "v"));
+    assertThat(held.lost().toCompletableFuture().join().reason()).isEqualTo(Reason.PERMIT_LOST);
+    assertThat(waiter.join()).isPresent();
+  }
+
+  /// That is what Go's `ResumeElection` and `Proclaim` do.
+  @ContractTest
+  void leadersKey_movedToAnotherLease_stillLeads() {
+    String key = "queue/694d7a1b2c3d4e5f";
+    other.put(key, "first");
+
+    other.put(key, "resumed", other.openLease(Duration.ofHours(1)));
+
+    assertThat(client.getLeader("queue")).contains("resumed");
+    assertThat(client.tryLock("queue", ZERO)).isEmpty();
+  }
+
+  @ContractTest
+  void permitIsSlowToEnd_clientClosed_revokesTheLeaseFirst() {
+    Session session = ((DefaultKvorumClient) client).session.get(LONG);
+    LockHandle handle = session.lock(namespace.prefix() + "queue").join();
+    CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+    var unused = handle.lost().thenRun(resumed::join);
+    client.get("lets the I/O thread finish acquiring");
+
+    var closing = Background.run(client::close);
+
+    try {
+      await().atMost(Duration.ofSeconds(20)).until(() -> other.countPrefix("queue/") == 0);
+      assertThat(handle.isHeld()).isFalse();
+    } finally {
+      resumed.complete(true);
     }
+    closing.join();
+  }
+
+  @Tag("full")
+  @ContractTest
+  void tenThousandLocks_clientClosed_areAllReleased() {
+    List<Permit> permits = Collections.synchronizedList(new ArrayList<>());
+    Runnable locker =
+        () -> {
+          for (int i = 0; i < 100; i++) {
+            permits.add(client.tryLock(UUID.randomUUID().toString(), ZERO).orElseThrow());
+          }
+        };
+    Stream.generate(() -> Background.run(locker)).limit(100).toList().forEach(Background::join);
+
+    client.close();
+
+    assertThat(permits).noneMatch(Permit::isHeld);
+    assertThat(other.countPrefix("")).isZero();
   }
 
   @ContractTest
   void lockView_reentered_isReleasedByTheLastUnlock() {
-    DistributedLock lock = client.lock("queue");
+    DistributedLock lock = client.getLock("queue");
     assertThat(lock.tryLock()).isTrue();
     long token = lock.permit().fencingToken();
 
-    assertThat(client.lock("queue").tryLock()).isTrue();
+    assertThat(client.getLock("queue").tryLock()).isTrue();
     assertThat(lock.permit().fencingToken()).isEqualTo(token);
     assertThat(Background.call(lock::tryLock).join()).isFalse();
     assertThatThrownBy(Background.run(lock::unlock)::join)
@@ -278,7 +343,7 @@ class CoordinationContractIT {
 
   @ContractTest
   void lockView_lost_failsReentryAndUnlockAndCanBeLockedAgain() {
-    DistributedLock lock = client.lock("queue");
+    DistributedLock lock = client.getLock("queue");
     assertThat(lock.tryLock()).isTrue();
 
     other.deletePrefix("queue/");
@@ -292,7 +357,7 @@ class CoordinationContractIT {
   @ContractTest
   void lockViewWaiters_interrupted_onlyTheInterruptibleOneGivesUp() {
     Permit held = other.tryLock("queue", ZERO).orElseThrow();
-    DistributedLock lock = client.lock("queue");
+    DistributedLock lock = client.getLock("queue");
     var interruptible = Background.call(() -> catchThrowable(lock::lockInterruptibly));
     var uninterruptible =
         Background.call(

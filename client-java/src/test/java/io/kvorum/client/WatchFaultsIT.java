@@ -5,9 +5,10 @@ import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.client.ClientException.Reason;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
-import io.kvorum.embedded.Member;
+import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestMember;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
 import java.util.List;
@@ -21,12 +22,12 @@ import org.junit.jupiter.api.Test;
 @KvorumTest(members = 3)
 class WatchFaultsIT {
   private final RecordingListener<String> listener = new RecordingListener<>();
-  private Member member;
+  private TestMember member;
   private KvorumClient client;
   private KvorumClient writer;
 
   @BeforeEach
-  void connect(Kvorum kvorum) {
+  void connect(TestCluster kvorum) {
     member = kvorum.awaitLeader();
     client = KvorumClient.builder(List.of(member.endpoint())).timeout(TIMEOUT).build();
     writer = KvorumClient.builder(List.of(kvorum.follower().endpoint())).timeout(TIMEOUT).build();
@@ -51,7 +52,7 @@ class WatchFaultsIT {
   }
 
   @Test
-  void quietWatch_reconnectsAfterACompaction_continues(Kvorum kvorum) {
+  void quietWatch_reconnectsAfterACompaction_continues(TestCluster kvorum) {
     client.watchPrefix("quiet", listener);
     Cache<String, String> sameStream = client.cachePrefix("quiet");
     sameStream.awaitSynced(TIMEOUT);
@@ -67,7 +68,7 @@ class WatchFaultsIT {
   }
 
   @Test
-  void watch_revisionIsCompacted_tellsTheListener(Kvorum kvorum) {
+  void watch_revisionIsCompacted_tellsTheListener(TestCluster kvorum) {
     write("k", "1");
     long revision = client.get("k").orElseThrow().modRevision();
     write("k", "2");
@@ -76,11 +77,11 @@ class WatchFaultsIT {
 
     client.watchPrefix("k", revision, listener);
 
-    assertThat(listener.awaitError()).isInstanceOf(CompactedException.class);
+    assertThat(listener.awaitError().reason()).isEqualTo(Reason.COMPACTED);
   }
 
   @Test
-  void cache_missesACompactedHistory_relistsAndReportsTheDifferences(Kvorum kvorum) {
+  void cache_missesACompactedHistory_relistsAndReportsTheDifferences(TestCluster kvorum) {
     List.of("changed", "deleted", "same").forEach(key -> write(key, "1"));
     Cache<String, String> cache = client.cachePrefix("");
     cache.subscribe(listener);
@@ -102,17 +103,17 @@ class WatchFaultsIT {
     cache.awaitSynced(TIMEOUT);
     write("same", "2");
     eventually().until(() -> cache.get("same").equals(writer.get("same")));
-    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(writer.scan(""));
+    assertThat(cache.contents().keyValues()).containsExactlyElementsOf(writer.scanPrefix(""));
   }
 
   @Test
-  void member_isDown_failuresNameItAndTheCacheLoadsLater(Kvorum kvorum) {
+  void member_isDown_failuresNameItAndTheCacheLoadsLater(TestCluster kvorum) {
     write("k", "v");
-    Member down = kvorum.follower();
+    TestMember down = kvorum.follower();
     down.crash();
     String address = down.endpoint().getAuthority();
     try (KvorumClient lonely = KvorumClient.connect(List.of(down.endpoint()))) {
-      KvorumClient hasty = lonely.withTimeout(Duration.ofMillis(200));
+      KeyValueStore<String, String> hasty = lonely.withTimeout(Duration.ofMillis(200));
       Cache<String, String> cache = lonely.withTimeout(Duration.ofSeconds(1)).cachePrefix("");
 
       // On a slow machine, the first attempts can time out before the connection is refused.
@@ -124,7 +125,7 @@ class WatchFaultsIT {
       for (ThrowingCallable call : calls) {
         eventually().untilAsserted(() -> assertThatThrownBy(call).hasMessageContaining(address));
       }
-      assertThat(cache.contents().revision()).isZero();
+      assertThatThrownBy(cache::contents).isInstanceOf(ClientException.class);
       down.restart();
 
       cache.awaitSynced(TIMEOUT);

@@ -4,7 +4,7 @@ import static io.kvorum.client.RecordingListener.TIMEOUT;
 import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,14 +16,14 @@ class WatchStartIT {
   private static final int ROUNDS = 50;
 
   @Test
-  void writeAcknowledgedByAnotherMember_watchStarts_doesNotDeliverIt(Kvorum kvorum) {
+  void writeAcknowledgedByAnotherMember_watchStarts_doesNotDeliverIt(TestCluster kvorum) {
     try (KvorumClient writer =
             KvorumClient.builder(List.of(kvorum.awaitLeader().endpoint()))
                 .timeout(TIMEOUT)
                 .build();
         KvorumClient client =
             KvorumClient.builder(List.of(kvorum.follower().endpoint())).timeout(TIMEOUT).build()) {
-      client.watch("keeps the stream open", new RecordingListener<>());
+      client.watchKey("keeps the stream open", new RecordingListener<>());
       for (int round = 0; round < ROUNDS; round++) {
         String key = "k" + round;
         RecordingListener<String> listener = new RecordingListener<>();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.Leadership;
 import io.kvorum.client.Permit;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -52,9 +52,9 @@ class LeaderElectionIT {
         @Override
         public void close() {}
       };
-  private final Kvorum kvorum;
+  private final TestCluster kvorum;
 
-  LeaderElectionIT(Kvorum kvorum) {
+  LeaderElectionIT(TestCluster kvorum) {
     this.kvorum = kvorum;
   }
 
@@ -97,7 +97,7 @@ class LeaderElectionIT {
 
     Permit second = b.getBean(Recorder.class).permits.take();
     assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
-    assertThat(b.getBean(KvorumClient.class).leader("scheduler")).contains("b");
+    assertThat(b.getBean(KvorumClient.class).getLeader("scheduler")).contains("b");
     assertThat(warnings).isEmpty();
   }
 
@@ -118,7 +118,7 @@ class LeaderElectionIT {
     CompletableFuture.allOf(job, closed).get();
     try (KvorumClient client = KvorumClient.connect(kvorum.endpoints())) {
       assertThat(client.get("result")).isPresent();
-      assertThat(client.leader("scheduler")).isEmpty();
+      assertThat(client.getLeader("scheduler")).isEmpty();
     }
   }
 
@@ -165,7 +165,7 @@ class LeaderElectionIT {
 
     eventually(
         () -> warnings.stream().anyMatch(w -> w.getMessage().contains("Jobs.ignoreInterrupts")));
-    assertThat(a.getBean(KvorumClient.class).leader("scheduler")).isEmpty();
+    assertThat(a.getBean(KvorumClient.class).getLeader("scheduler")).isEmpty();
     recorder.ticks.release();
     job.get();
     eventually(a.getBean(LeaderElection.class)::isLeader);
@@ -200,7 +200,10 @@ class LeaderElectionIT {
   @Test
   void annotationThatCannotWork_contextStarted_fails() {
     assertThatThrownBy(() -> start("a", "0s", FinalMethod.class)).hasMessageContaining("or final");
-    assertThatThrownBy(() -> instances.start("a", List.of(), WithoutDependencies.class))
+    assertThatThrownBy(
+            () ->
+                instances.start(
+                    "a", List.of("kvorum.endpoints=localhost:1"), WithoutDependencies.class))
         .hasMessageContaining("requires the property kvorum.election");
   }
 

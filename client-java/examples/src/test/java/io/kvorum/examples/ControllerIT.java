@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.client.KeyValue;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.embedded.Fault;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.testkit.KvorumTest;
 import java.io.IOException;
 import java.net.URI;
@@ -36,7 +36,7 @@ class ControllerIT {
   private KvorumClient client;
 
   @BeforeEach
-  void connect(Kvorum kvorum) {
+  void connect(TestCluster kvorum) {
     endpoints = kvorum.endpoints().stream().map(URI::toString).collect(joining(","));
     client = KvorumClient.builder(endpoints).timeout(TIMEOUT).build();
   }
@@ -60,20 +60,20 @@ class ControllerIT {
     EVENTUALLY.untilAsserted(
         () ->
             assertThat(
-                    client.scan("apps/").stream()
+                    client.scanPrefix("apps/").stream()
                         .filter(kv -> kv.key().endsWith("/status"))
                         .collect(toMap(kv -> kv.key().split("/", -1)[1], KeyValue::value)))
                 .isEqualTo(expected));
   }
 
   @Test
-  void twoControllers_faults_keepReconciling(Kvorum kvorum) {
+  void twoControllers_faults_keepReconciling(TestCluster kvorum) {
     client.put("apps/web/spec", "v1");
     client.put("apps/orphan/status", "running v0");
     Future<?> first = startController();
     awaitStatuses(Map.of("web", "running v1"));
     var _ = startController();
-    EVENTUALLY.until(() -> client.count("controller/") == 2);
+    EVENTUALLY.until(() -> client.countPrefix("controller/") == 2);
 
     first.cancel(true);
     client.put("apps/db/spec", "v2");
@@ -90,9 +90,9 @@ class ControllerIT {
     awaitStatuses(Map.of("web", "running v3"));
   }
 
-  private void expireLeader(Kvorum kvorum) {
+  private void expireLeader(TestCluster kvorum) {
     kvorum.expireLease(
-        client.scan("controller/").stream()
+        client.scanPrefix("controller/").stream()
             .min(Comparator.comparingLong(KeyValue::createRevision))
             .orElseThrow()
             .leaseId()
@@ -100,7 +100,7 @@ class ControllerIT {
   }
 
   @Test
-  void controller_writeFails_retriesIt(Kvorum kvorum) {
+  void controller_writeFails_retriesIt(TestCluster kvorum) {
     client.put("apps/web/spec", "v1");
     client.put("apps/db/spec", "v2");
     var _ = startController();

@@ -9,7 +9,7 @@ import io.grpc.ManagedChannel;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.client.LeaderTask;
 import io.kvorum.client.Permit;
-import io.kvorum.embedded.Kvorum;
+import io.kvorum.embedded.TestCluster;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
 import io.kvorum.proto.lock.LockResponse;
@@ -43,7 +43,7 @@ class LockInteropIT {
   private KvorumClient client;
 
   @BeforeEach
-  void start(Kvorum kvorum) throws Exception {
+  void start(TestCluster kvorum) throws Exception {
     endpoint = kvorum.endpoints().getFirst().getAuthority();
     etcdctl = ExternalProgram.etcdctl(directory).with("ETCDCTL_ENDPOINTS", endpoint);
     client =
@@ -59,7 +59,7 @@ class LockInteropIT {
 
   private void awaitWaiters(String name, long count) throws InterruptedException {
     long startNanos = System.nanoTime();
-    while (client.count(name + "/") != count) {
+    while (client.countPrefix(name + "/") != count) {
       assertThat(System.nanoTime() - startNanos).isLessThan(TIMEOUT.toNanos());
       TimeUnit.MILLISECONDS.sleep(10);
     }
@@ -134,14 +134,14 @@ class LockInteropIT {
     Process third = etcdctl.startReadable(List.of("elect", "office", "third"));
     awaitWaiters("office", 3);
 
-    assertThat(client.leader("office")).contains("etcdctl");
+    assertThat(client.getLeader("office")).contains("etcdctl");
     assertThat(elected).isNotDone();
     interrupt(first);
     assertThat(elected).succeedsWithin(TIMEOUT);
-    assertThat(client.leader("office")).contains("kvorum");
+    assertThat(client.getLeader("office")).contains("kvorum");
     resign.countDown();
     awaitAcquired(third, "office");
-    assertThat(client.leader("office")).contains("third");
+    assertThat(client.getLeader("office")).contains("third");
     interrupt(third);
   }
 }
