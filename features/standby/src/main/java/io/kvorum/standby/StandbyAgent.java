@@ -11,7 +11,7 @@ import io.kvorum.proto.standby.StandbyStatus;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.StandbyRecord;
-import io.kvorum.server.member.bootstrap.Bootstrapper;
+import io.kvorum.server.member.bootstrap.DiscoveryClientFactory;
 import io.kvorum.server.member.config.MemberConfig.Discovery;
 import io.kvorum.standby.FollowSession.SessionEnd;
 import java.nio.file.Path;
@@ -136,7 +136,7 @@ final class StandbyAgent implements Runnable {
     List<String> endpoints = new ArrayList<>(config.endpoints());
     Collections.rotate(endpoints, -sessions++);
     try {
-      return Bootstrapper.connect(
+      return DiscoveryClientFactory.create(
           config.withEndpoints(endpoints),
           client ->
               client

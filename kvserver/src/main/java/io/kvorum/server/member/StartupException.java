@@ -1,8 +1,7 @@
 package io.kvorum.server.member;
 
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.server.member.bootstrap.Bootstrapper;
+import io.kvorum.server.member.bootstrap.DiscoveryException;
 import io.kvorum.server.member.lifecycle.FailureKind;
 import java.util.Optional;
 
@@ -24,8 +23,7 @@ public final class StartupException extends Exception {
 
   /// Returns whether the member failed to discover or join its cluster.
   public boolean isDiscoveryFailure() {
-    return getCause() instanceof DataDirectoryException failure
-        && Bootstrapper.isDiscoveryFailure(failure);
+    return getCause() instanceof DiscoveryException;
   }
 
   /// Returns what an operator should do if the log or the store is corrupt or inaccessible.

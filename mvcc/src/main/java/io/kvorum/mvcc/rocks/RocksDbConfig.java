@@ -224,13 +224,13 @@ final class RocksDbConfig implements AutoCloseable {
     return families;
   }
 
-  /// Must be called after the database has been closed. Returns the [NativePath] of `directory`,
-  /// which is valid until this object is closed.
+  /// Returns the [NativePath] of `directory`, which is valid until this object is closed.
   Path pathTo(Path directory) throws RocksDBException {
     paths.add(NativePath.open(directory));
     return paths.getLast().path();
   }
 
+  /// Must be called after the database has been closed.
   @Override
   public void close() {
     while (!resources.isEmpty()) {

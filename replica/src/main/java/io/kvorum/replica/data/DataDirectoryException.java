@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Thrown when the data directory cannot be opened or created without operator intervention. The
 /// message describes the problem and, where possible, the fix.
-public final class DataDirectoryException extends Exception {
+public class DataDirectoryException extends Exception {
   private final boolean isStale;
 
   public DataDirectoryException(String message) {

@@ -3,8 +3,6 @@ package io.kvorum.server.member.bootstrap;
 import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER;
 
-import io.kvorum.client.core.RpcClient;
-import io.kvorum.client.core.RpcException;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
@@ -29,7 +27,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,47 +107,21 @@ public final class Bootstrapper {
     if (identity.discovery() instanceof Discovery.Join) {
       return identity;
     }
-    MemberConfig.Identity resolved = resolveDns(identity);
+    MemberConfig.Identity resolved =
+        verify(
+            identity.discovery() instanceof Discovery.Dns dns
+                ? identity.withCluster(DnsDiscovery.discover(identity, dns))
+                : identity);
     return switch (resolved.cluster().state()) {
       case NEW -> resolveDiscovery(resolved);
       case EXISTING -> resolved;
     };
   }
 
-  /// Returns a new client for a running cluster.
-  public static RpcClient connect(Discovery.ClientConfig cluster) throws DataDirectoryException {
-    return connect(cluster, client -> {});
-  }
-
-  /// Like [#connect(Discovery.ClientConfig)], with further settings.
-  public static RpcClient connect(
-      Discovery.ClientConfig cluster, Consumer<RpcClient.Builder> settings)
-      throws DataDirectoryException {
-    try {
-      return DiscoveryClientFactory.create(cluster, settings);
-    } catch (DiscoveryException e) {
-      throw new DataDirectoryException(e);
-    }
-  }
-
-  /// Throws if `failure` means that the cluster will never let this member join.
-  public static void checkRetryable(RpcException failure) throws DataDirectoryException {
-    try {
-      ClusterJoiner.checkRetryable(failure);
-    } catch (DiscoveryException e) {
-      throw new DataDirectoryException(e);
-    }
-  }
-
   /// Throws if this member is too old for the cluster of `members`.
   public static void checkCompatible(MemberConfig config, List<Member> members)
       throws DataDirectoryException {
     checkCompatible(RemoteClusterClient.of(members, config.tls().peers()), version(config));
-  }
-
-  /// Returns whether [#open] failed because the member could not discover or join its cluster.
-  public static boolean isDiscoveryFailure(DataDirectoryException failure) {
-    return failure.getCause() instanceof DiscoveryException;
   }
 
   /// Returns the URL, if any, where another process is already running as this member, which means
@@ -186,12 +157,7 @@ public final class Bootstrapper {
   private static BootstrapInfo joinCluster(
       MemberConfig.Identity identity, Discovery.Join join, ApiVersion version, TlsConfig tls)
       throws DataDirectoryException {
-    ClusterJoiner.JoinResult cluster;
-    try {
-      cluster = ClusterJoiner.joinCluster(identity, join, tls);
-    } catch (DiscoveryException e) {
-      throw new DataDirectoryException(e);
-    }
+    ClusterJoiner.JoinResult cluster = ClusterJoiner.joinCluster(identity, join, tls);
     checkCompatible(RemoteClusterClient.of(cluster.members(), tls), version);
     if (new RemoteClusterClient.ClusterInfo(cluster.clusterId(), cluster.members())
         .hasStarted(cluster.self())) {
@@ -202,19 +168,6 @@ public final class Bootstrapper {
         cluster.self(),
         cluster.members(),
         BootstrapInfo.Kind.EXISTING_CLUSTER);
-  }
-
-  /// Returns the identity with its member list resolved from the configuration or DNS.
-  private static MemberConfig.Identity resolveDns(MemberConfig.Identity identity)
-      throws DataDirectoryException {
-    if (identity.discovery() instanceof Discovery.Dns dns) {
-      try {
-        return verify(identity.withCluster(DnsDiscovery.discover(identity, dns)));
-      } catch (DiscoveryException e) {
-        throw new DataDirectoryException(e);
-      }
-    }
-    return verify(identity);
   }
 
   /// Returns the identity with its initial members resolved through the discovery service, if one
@@ -232,8 +185,7 @@ public final class Bootstrapper {
           .addKeyValue("error", e.getMessage())
           .log("failed to bootstrap; discovery token was already used");
       log.atWarn().log("do not reuse discovery token; generate a new one to bootstrap a cluster");
-      throw new DataDirectoryException(
-          "failed to join discovery cluster (" + e.getMessage() + ")", e);
+      throw new DiscoveryException("failed to join discovery cluster (" + e.getMessage() + ")", e);
     }
   }
 

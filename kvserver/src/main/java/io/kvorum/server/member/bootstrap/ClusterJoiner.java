@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// A learner that has lost its data is removed and re-added, which is safe because a learner has
 /// never voted.
-final class ClusterJoiner {
+public final class ClusterJoiner {
   private static final Logger log = LoggerFactory.getLogger(ClusterJoiner.class);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
@@ -119,7 +119,8 @@ final class ClusterJoiner {
         .build();
   }
 
-  static void checkRetryable(RpcException failure) throws DiscoveryException {
+  /// Throws if `failure` means that the cluster will never let this member join.
+  public static void checkRetryable(RpcException failure) throws DiscoveryException {
     if (isPermanent(failure)) {
       throw new DiscoveryException("cannot join the cluster: " + describe(failure), failure);
     }

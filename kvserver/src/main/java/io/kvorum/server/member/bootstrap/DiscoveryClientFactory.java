@@ -7,13 +7,14 @@ import io.kvorum.server.member.config.MemberConfig.Discovery.UserCredentials;
 import java.util.function.Consumer;
 
 /// Creates clients for connecting to a running cluster.
-final class DiscoveryClientFactory {
+public final class DiscoveryClientFactory {
   private DiscoveryClientFactory() {}
 
   /// Returns a new client for the cluster.
   ///
   /// @throws DiscoveryException if the configured certificates are unusable
-  static RpcClient create(Discovery.ClientConfig cluster, Consumer<RpcClient.Builder> settings)
+  public static RpcClient create(
+      Discovery.ClientConfig cluster, Consumer<RpcClient.Builder> settings)
       throws DiscoveryException {
     RpcClient.Builder client =
         RpcClient.builder(cluster.endpoints().toArray(String[]::new))

@@ -5,7 +5,8 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.proto.peer.PeerReport;
-import io.kvorum.server.member.bootstrap.Bootstrapper;
+import io.kvorum.server.member.bootstrap.ClusterJoiner;
+import io.kvorum.server.member.bootstrap.DiscoveryClientFactory;
 import io.kvorum.server.member.config.MemberConfig.Discovery.ClientConfig;
 import java.time.Duration;
 import java.util.List;
@@ -39,7 +40,7 @@ final class ClusterRequests {
   /// Returns the peer URLs of each member, according to one of the configured endpoints.
   List<List<String>> listPeerUrls()
       throws TransientException, DataDirectoryException, InterruptedException {
-    try (RpcClient client = Bootstrapper.connect(config)) {
+    try (RpcClient client = DiscoveryClientFactory.create(config, builder -> {})) {
       return await(client.members().listSerializable()).getMembersList().stream()
           .<List<String>>map(member -> List.copyOf(member.getPeerURLsList()))
           .toList();
@@ -57,7 +58,8 @@ final class ClusterRequests {
     if (endpoints.isEmpty()) {
       throw new TransientException("no running voter has published its client URLs");
     }
-    try (RpcClient client = Bootstrapper.connect(config.withEndpoints(endpoints))) {
+    try (RpcClient client =
+        DiscoveryClientFactory.create(config.withEndpoints(endpoints), builder -> {})) {
       try {
         checkReaches(client, cluster.getClusterId());
       } catch (TransientException e) {
@@ -114,7 +116,7 @@ final class ClusterRequests {
       if (!(e.getCause() instanceof RpcException failure)) {
         throw new IllegalStateException("a call to the cluster failed unexpectedly", e);
       }
-      Bootstrapper.checkRetryable(failure);
+      ClusterJoiner.checkRetryable(failure);
       throw new TransientException(String.valueOf(failure.getMessage()));
     }
   }

@@ -181,7 +181,6 @@ public final class HttpEndpoints implements HttpExchange.Handler {
               307, List.of(new Header("location", location.get())), ByteString.EMPTY));
     } else if (!isClientUrl && !MONITORING_PATH.matcher(path).matches()) {
       notFound(exchange);
-
     } else if (path.equals("/metrics")) {
       metrics.handle(exchange);
     } else if (isGatewayEnabled && Gateway.handles(path)) {
@@ -204,7 +203,6 @@ public final class HttpEndpoints implements HttpExchange.Handler {
 
   private Optional<HttpExchange.Handler> endpoint(
       String path, ServerState current, Optional<Routes> member) {
-
     Optional<HttpExchange.Handler> own = member.map(attached -> attached.byPath().get(path));
     return current instanceof ServerState.Serving || (member.isPresent() && own.isEmpty())
         ? own

@@ -17,6 +17,7 @@ import io.kvorum.server.transport.tls.Tls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.socket.SocketChannelConfig;
@@ -114,7 +115,7 @@ public final class ClientPort implements AutoCloseable {
                     ? Optional.of(tls.orElseThrow())
                     : Optional.empty()),
             isTlsOptional);
-    SocketAddress address = listener.address(loops);
+    SocketAddress address = listener.address();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address, InternalNettyServerCredentials.create(negotiator))
             .channelFactory(
@@ -130,8 +131,8 @@ public final class ClientPort implements AutoCloseable {
     configureLimits(builder);
     configureKeepAlive(builder);
     if (listener.url().scheme().isUnixSocket()) {
-      builder.withChildOption(
-          ChannelOption.SO_KEEPALIVE, null); // gRPC sets it, and Netty would warn
+      // gRPC sets this option, and Netty would warn about it.
+      builder.withChildOption(ChannelOption.SO_KEEPALIVE, null);
     } else {
       configureTcp(builder);
     }
@@ -173,7 +174,7 @@ public final class ClientPort implements AutoCloseable {
     builder
         .withOption(ChannelOption.SO_REUSEADDR, true)
         .withChildOption(ChannelOption.TCP_NODELAY, true);
-    if (limits.reusePort() && loops.usesEpoll()) {
+    if (limits.reusePort() && Epoll.isAvailable()) {
       builder.withOption(UnixChannelOption.SO_REUSEPORT, true);
     }
   }

@@ -8,6 +8,7 @@ import io.kvorum.raft.peer.TcpChannels;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.api.RpcTable;
+import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.DomainSocketAddress;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -108,9 +109,9 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
 
   /// Returns the address to bind, first removing any stale Unix socket file that would make the
   /// bind fail.
-  SocketAddress address(NettyEventLoops loops) throws IOException {
+  SocketAddress address() throws IOException {
     if (url.scheme().isUnixSocket()) {
-      return unixSocketAddress(loops);
+      return unixSocketAddress();
     }
     try {
       return TcpChannels.listenAddress(url.host(), url.port());
@@ -119,8 +120,8 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
     }
   }
 
-  private SocketAddress unixSocketAddress(NettyEventLoops loops) throws IOException {
-    if (!loops.usesEpoll()) {
+  private SocketAddress unixSocketAddress() throws IOException {
+    if (!Epoll.isAvailable()) {
       throw new IOException("cannot listen on " + url + ": Unix domain sockets require Linux");
     }
     if (isListening(url.host())) {

@@ -24,7 +24,6 @@ import java.util.concurrent.TimeUnit;
 /// number of `handshake-n` threads, which start only if a port uses TLS.
 public final class NettyEventLoops implements EventLoops, AutoCloseable {
   private static final int MAX_LOOPS = 8;
-  private static final int MAX_CORES_FOR_ONE_LOOP = 2;
 
   private final EventLoopGroup group;
   private final ExecutorService handshakeThreads;
@@ -52,7 +51,7 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   /// the other core for the `peer`, `log` and `apply` threads. Larger machines get one per two
   /// cores, up to eight.
   public static int loopCountFor(int cores) {
-    return cores <= MAX_CORES_FOR_ONE_LOOP ? 1 : Math.min(MAX_LOOPS, cores / 2);
+    return Math.clamp(cores / 2, 1, MAX_LOOPS);
   }
 
   public static NettyEventLoops start(int count) {
@@ -88,11 +87,6 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   /// Waits, for a few seconds at most, until each loop has run the tasks that are queued now.
   void awaitQueuedTasks() {
     loops.forEach(loop -> loop.submit(() -> {}).awaitUninterruptibly(2, TimeUnit.SECONDS));
-  }
-
-  /// Returns whether the loops use epoll, which some socket options require.
-  boolean usesEpoll() {
-    return Epoll.isAvailable();
   }
 
   EventLoopGroup group() {

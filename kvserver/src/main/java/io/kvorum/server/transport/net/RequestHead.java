@@ -22,7 +22,6 @@ public record RequestHead(
       new RequestHead("", new RequestTarget("/", ""), new TreeMap<>());
 
   public RequestHead {
-
     headers = Collections.unmodifiableNavigableMap(new TreeMap<>(headers));
   }
 

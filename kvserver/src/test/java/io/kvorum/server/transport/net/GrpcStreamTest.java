@@ -43,7 +43,8 @@ class GrpcStreamTest {
             channel.pipeline().firstContext(),
             new DefaultHttp2ConnectionEncoder(connection, new DefaultHttp2FrameWriter()),
             connection.remote().createStream(3, false).close(),
-            new ClientBudget(1 << 20, 1).open("10.0.0.7", () -> {}).openCall());
+            new ClientBudget(1 << 20, 1).open("10.0.0.7", () -> {}).openCall(),
+            new ClientSendQueue(0));
     List<String> events = new ArrayList<>();
 
     stream.write(new byte[1], () -> events.add("written"), () -> events.add("closed"));
