@@ -218,7 +218,11 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
       return server.autoReplace.isPresent()
           ? server.autoReplace.get().open(storeOptions, options)
           : Bootstrapper.open(
-              config, storeOptions, options, server.lifecycle, server.bootstrapGuard);
+              config,
+              storeOptions,
+              options,
+              server.lifecycle,
+              () -> Bootstrapper.bootstrap(config, server.bootstrapGuard));
     } catch (DataDirectoryException e) {
       throw new StartupException(e);
     }

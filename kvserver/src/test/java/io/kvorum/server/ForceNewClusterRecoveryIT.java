@@ -106,7 +106,7 @@ class ForceNewClusterRecoveryIT {
             StoreOptions.defaults(),
             LogOptions.defaults(System::nanoTime),
             new Lifecycle(),
-            new BootstrapGuard(config, List.of()));
+            () -> Bootstrapper.bootstrap(config, new BootstrapGuard(config, List.of())));
     try {
       storageAction.run(files);
     } finally {

@@ -40,27 +40,10 @@ public final class Bootstrapper {
 
   private Bootstrapper() {}
 
-  /// Opens a member's storage.
+  /// Opens a member's storage. `bootstrapper` decides what a new directory becomes.
   ///
   /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
   ///   cluster
-  public static MemberStorage open(
-      MemberConfig config,
-      StoreOptions storeOptions,
-      LogOptions logOptions,
-      Lifecycle lifecycle,
-      BootstrapGuard guard)
-      throws DataDirectoryException {
-    return open(
-        config,
-        storeOptions,
-        logOptions,
-        lifecycle,
-        () -> bootstrap(config, guard, version(config)));
-  }
-
-  /// Like [#open(MemberConfig, StoreOptions, LogOptions, Lifecycle, BootstrapGuard)], but
-  /// `bootstrapper` decides what a new directory becomes.
   public static MemberStorage open(
       MemberConfig config,
       StoreOptions storeOptions,
@@ -137,37 +120,31 @@ public final class Bootstrapper {
   /// Resolves the bootstrap state for a new data directory from the configuration and by querying
   /// peers.
   ///
-  /// @param version the API version that this member supports
   /// @throws DataDirectoryException with etcd's message, if the configuration or the peers do not
   ///   allow bootstrapping
-  private static BootstrapInfo bootstrap(
-      MemberConfig config, BootstrapGuard guard, ApiVersion version) throws DataDirectoryException {
-    TlsConfig tls = config.tls().peers();
+  public static BootstrapInfo bootstrap(MemberConfig config, BootstrapGuard guard)
+      throws DataDirectoryException {
     if (config.identity().discovery() instanceof Discovery.Join join) {
-      return joinCluster(config.identity(), join, version, tls);
+      return joinCluster(config, join);
     }
     MemberConfig.Identity resolved = discover(config.identity());
     return switch (resolved.cluster().state()) {
       case NEW -> forNewCluster(config, guard, resolved);
-      case EXISTING -> forExistingCluster(resolved, version, tls);
+      case EXISTING -> forExistingCluster(resolved, version(config), config.tls().peers());
     };
   }
 
   /// Adds this member to a running cluster and returns its bootstrap state.
-  private static BootstrapInfo joinCluster(
-      MemberConfig.Identity identity, Discovery.Join join, ApiVersion version, TlsConfig tls)
+  private static BootstrapInfo joinCluster(MemberConfig config, Discovery.Join join)
       throws DataDirectoryException {
-    ClusterJoiner.JoinResult cluster = ClusterJoiner.joinCluster(identity, join, tls);
-    checkCompatible(RemoteClusterClient.of(cluster.members(), tls), version);
+    BootstrapInfo cluster =
+        ClusterJoiner.joinCluster(config.identity(), join, config.tls().peers());
+    checkCompatible(config, cluster.members());
     if (new RemoteClusterClient.ClusterInfo(cluster.clusterId(), cluster.members())
         .hasStarted(cluster.self())) {
       throw alreadyBootstrappedError(cluster.self());
     }
-    return new BootstrapInfo(
-        cluster.clusterId(),
-        cluster.self(),
-        cluster.members(),
-        BootstrapInfo.Kind.EXISTING_CLUSTER);
+    return cluster;
   }
 
   /// Returns the identity with its initial members resolved through the discovery service, if one
@@ -204,14 +181,12 @@ public final class Bootstrapper {
   }
 
   /// A container's name can appear in DNS only after the container has started.
-  private static void awaitResolvable(List<ListenUrl> urls) {
+  private static void awaitResolvable(List<ListenUrl> urls) throws DiscoveryException {
     StartupProgressLogger wait = StartupProgressLogger.begin("the addresses of " + urls);
     try (wait) {
       for (int i = 0; i < MAX_LOOKUPS && urls.stream().anyMatch(Bootstrapper::isUnresolved); i++) {
-        Thread.sleep(LOOKUP_INTERVAL);
+        ClusterJoiner.sleep(LOOKUP_INTERVAL);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 

@@ -5,6 +5,7 @@ import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.MemberListResponse;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.member.config.MemberConfig.Discovery;
@@ -39,18 +40,11 @@ public final class ClusterJoiner {
     this.client = client;
   }
 
-  /// The cluster after this member has been added.
-  record JoinResult(long clusterId, MemberId self, List<Member> members) {
-    JoinResult {
-      members = List.copyOf(members);
-    }
-  }
-
   /// Blocks until this member is in the cluster's member list.
   ///
   /// @param tls the peer TLS settings
   /// @throws DiscoveryException if the cluster rejects the member with a non-retryable error
-  static JoinResult joinCluster(Identity identity, Discovery.Join join, TlsConfig tls)
+  static BootstrapInfo joinCluster(Identity identity, Discovery.Join join, TlsConfig tls)
       throws DiscoveryException {
     StartupProgressLogger wait = StartupProgressLogger.begin("the cluster to add this member");
     try (wait;
@@ -61,11 +55,11 @@ public final class ClusterJoiner {
     }
   }
 
-  private JoinResult joinCluster() throws DiscoveryException {
+  private BootstrapInfo joinCluster() throws DiscoveryException {
     String lastReason = "";
     while (true) {
       try {
-        Optional<JoinResult> joined = findSelf(client.members().list().join());
+        Optional<BootstrapInfo> joined = findSelf(client.members().list().join());
         if (joined.isPresent()) {
           return joined.get();
         }
@@ -80,12 +74,12 @@ public final class ClusterJoiner {
           log.atWarn().addKeyValue("reason", reason).log("waiting to join the cluster");
           lastReason = reason;
         }
-        sleepBeforeRetry();
+        sleep(RETRY_INTERVAL);
       }
     }
   }
 
-  private Optional<JoinResult> findSelf(MemberListResponse cluster) {
+  private Optional<BootstrapInfo> findSelf(MemberListResponse cluster) {
     List<Member> members =
         cluster.getMembersList().stream().map(ClusterJoiner::toStoredMember).toList();
     Optional<Member> self =
@@ -106,7 +100,8 @@ public final class ClusterJoiner {
       client.members().remove(id.value()).join();
       return Optional.empty();
     }
-    return Optional.of(new JoinResult(clusterId, id, members));
+    return Optional.of(
+        new BootstrapInfo(clusterId, id, members, BootstrapInfo.Kind.EXISTING_CLUSTER));
   }
 
   private static Member toStoredMember(io.kvorum.proto.etcd.Member member) {
@@ -144,9 +139,10 @@ public final class ClusterJoiner {
         || UNKNOWN_USER.equals(failure.getMessage());
   }
 
-  private static void sleepBeforeRetry() throws DiscoveryException {
+  /// Waits between two attempts to find or join a cluster.
+  static void sleep(Duration duration) throws DiscoveryException {
     try {
-      Thread.sleep(RETRY_INTERVAL);
+      Thread.sleep(duration);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new DiscoveryException("interrupted while joining the cluster", e);

@@ -13,7 +13,6 @@ import io.kvorum.server.transport.net.PeerHttpResponse;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -79,15 +78,11 @@ final class RemoteClusterClient {
   /// @param name the name of the local member, which is skipped
   /// @param tls the peer TLS settings
   static RemoteClusterClient forPeers(String name, InitialCluster cluster, TlsConfig tls) {
-    List<String> peerUrls = new ArrayList<>();
-    cluster
-        .members()
-        .forEach(
-            (member, urls) -> {
-              if (!member.equals(name)) {
-                peerUrls.addAll(MemberIds.sortedUrls(urls));
-              }
-            });
+    List<String> peerUrls =
+        cluster.members().entrySet().stream()
+            .filter(member -> !member.getKey().equals(name))
+            .flatMap(member -> MemberIds.sortedUrls(member.getValue()).stream())
+            .toList();
     return new RemoteClusterClient(peerUrls, tls);
   }
 
@@ -102,7 +97,8 @@ final class RemoteClusterClient {
 
   /// Returns whether a running cluster reports that this member has started before.
   boolean hasStarted(MemberId member) {
-    return fetchClusterInfo(SHORT_TIMEOUT).stream().anyMatch(info -> info.hasStarted(member));
+    return get(SHORT_TIMEOUT, MEMBERS_PATH, RemoteClusterClient::parseClusterInfo).stream()
+        .anyMatch(info -> info.hasStarted(member));
   }
 
   /// Returns the URL of a peer that has started on etcd's files.
@@ -170,10 +166,6 @@ final class RemoteClusterClient {
   /// Fetches the cluster version from the first peer that responds.
   Optional<RemoteClusterVersion> fetchVersion() {
     return get(LONG_TIMEOUT, VERSION_PATH, RemoteClusterClient::parseVersion);
-  }
-
-  private Optional<ClusterInfo> fetchClusterInfo(Duration timeout) {
-    return get(timeout, MEMBERS_PATH, RemoteClusterClient::parseClusterInfo);
   }
 
   /// Returns the first valid response to a GET of `path`.

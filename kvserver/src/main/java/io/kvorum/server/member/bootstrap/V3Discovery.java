@@ -122,7 +122,7 @@ final class V3Discovery {
             .addKeyValue("found-peers", lastCount)
             .log("waiting for peers from discovery service");
       }
-      sleep(POLL_INTERVAL);
+      ClusterJoiner.sleep(POLL_INTERVAL);
     }
   }
 
@@ -158,17 +158,8 @@ final class V3Discovery {
             .addKeyValue("backoff", backoff)
             .addKeyValue("error", String.valueOf(e.getCause().getMessage()))
             .log("retry connecting to discovery service");
-        sleep(backoff);
+        ClusterJoiner.sleep(backoff);
       }
-    }
-  }
-
-  private static void sleep(Duration duration) throws DiscoveryException {
-    try {
-      Thread.sleep(duration);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new DiscoveryException("interrupted while querying the discovery service", e);
     }
   }
 }

@@ -32,14 +32,10 @@ public record RequestHead(
       return MALFORMED;
     }
     NavigableMap<String, String> headers = new TreeMap<>();
-    head.headers()
-        .forEach(
-            header ->
-                headers.merge(
-                    header.getKey().toLowerCase(Locale.ROOT),
-                    header.getValue(),
-                    (first, next) -> first + ", " + next));
-
+    for (Map.Entry<String, String> header : head.headers()) {
+      String name = header.getKey().toLowerCase(Locale.ROOT);
+      headers.merge(name, header.getValue(), (first, next) -> first + ", " + next);
+    }
     try {
       HttpUtil.getContentLength(head, 0L); // throws if it is not a number
       return new RequestHead(head.method().name(), target.get(), headers);
