@@ -274,6 +274,11 @@ final class RequestDecoder {
 
     @Override
     public void onCancel() {
+      Deadline limit = Context.current().getDeadline();
+      if (limit != null && limit.isExpired() && !call.isClosed()) {
+        Status status = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+        StreamResetTracer.currentStream().ifPresent(stream -> stream.sendStatusBeforeReset(status));
+      }
       cancel();
     }
 

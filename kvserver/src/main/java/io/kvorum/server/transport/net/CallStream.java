@@ -2,6 +2,7 @@ package io.kvorum.server.transport.net;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.Context;
+import io.grpc.Status;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import java.time.Duration;
 import java.util.Optional;
@@ -69,6 +70,10 @@ public interface CallStream {
   /// Resets the stream and discards unsent data. Clients treat this as a broken connection and
   /// retry. gRPC must be notified separately.
   void reset();
+
+  /// Sends a status on a stream that gRPC is about to reset, unless data is still queued. A proxy
+  /// would report the bare reset as a failure of the server.
+  default void sendStatusBeforeReset(Status status) {}
 
   /// Schedules `action` on the event loop after a delay.
   @CanIgnoreReturnValue

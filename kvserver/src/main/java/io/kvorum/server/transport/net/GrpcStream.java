@@ -1,11 +1,14 @@
 package io.kvorum.server.transport.net;
 
+import io.grpc.Status;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.time.Duration;
 import java.util.concurrent.Future;
@@ -51,6 +54,8 @@ final class GrpcStream implements CallStream {
     int ticks;
     long queuedFrames; // frames of complete messages not yet requested by the handler
     long chargedBytes;
+    long reservedBytes; // the part of the charge that is not allocated yet
+    long lastFrameNanos;
   }
 
   GrpcStream(
@@ -92,6 +97,7 @@ final class GrpcStream implements CallStream {
     if (rejection != null) {
       return false;
     }
+    inboundState.lastFrameNanos = System.nanoTime();
     if (!hasData) {
       hasData = true;
       queuedNanos = sendQueue.onMessage(headersNanos, System.nanoTime());
@@ -115,6 +121,7 @@ final class GrpcStream implements CallStream {
       return false;
     }
     inboundState.chargedBytes = bytes;
+    inboundState.reservedBytes = reservedBytes;
     return true;
   }
 
@@ -166,12 +173,23 @@ final class GrpcStream implements CallStream {
     tickAction.run();
   }
 
+  /// Rejects the call if it holds memory for a message of which nothing has arrived since then.
+  void rejectIfSilentSince(long nanos) {
+    if (inboundState.reservedBytes > SMALL_MESSAGE_BYTES
+        && inboundState.lastFrameNanos - nanos < 0
+        && unconsumedBytes() == 0) {
+      reject(Rejection.OVER_BUDGET);
+    }
+  }
+
   private int unconsumedBytes() {
     return encoder.connection().local().flowController().unconsumedBytes(stream);
   }
 
   /// Discards the rest of the call's input.
   private void reject(Rejection reason) {
+    account.charge(-inboundState.reservedBytes);
+    inboundState.reservedBytes = 0;
     rejection = reason;
     rejectionListener.accept(reason);
   }
@@ -222,6 +240,32 @@ final class GrpcStream implements CallStream {
       stream.close(); // otherwise Netty retains the data until the reset can be written
       context.channel().flush();
     }
+  }
+
+  @Override
+  public void sendStatusBeforeReset(Status status) {
+    if (!stream.state().localSideOpen()
+        || stream.isResetSent()
+        || stream.isTrailersSent()
+        || encoder.flowController().hasFlowControlled(stream)) {
+      return;
+    }
+    Http2Headers trailers =
+        new DefaultHttp2Headers()
+            .setInt("grpc-status", status.getCode().value())
+            .set("grpc-message", String.valueOf(status.getDescription()));
+    if (!stream.isHeadersSent()) {
+      trailers.status("200").set("content-type", "application/grpc");
+    }
+    // Bypasses the encoder, which would fail the connection if a handler then sent its headers.
+    var unused =
+        encoder
+            .frameWriter()
+            .writeHeaders(context, stream.id(), trailers, 0, true, context.newPromise());
+    // Netty omits gRPC's own reset if this one has not been flushed yet.
+    unused =
+        encoder.writeRstStream(
+            context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
   }
 
   @Override

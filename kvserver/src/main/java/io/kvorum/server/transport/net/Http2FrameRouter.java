@@ -4,6 +4,7 @@ import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_PRIORITY_WEIGH
 import static io.netty.handler.codec.http2.Http2Exception.streamError;
 
 import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
 import io.netty.buffer.ByteBuf;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private static final AsciiString GRPC = AsciiString.cached("application/grpc");
   private static final HttpVersion HTTP_2 = new HttpVersion("HTTP", 2, 0, true);
+  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Http2ConnectionEncoder encoder;
   private final Http2Connection connection;
@@ -51,6 +53,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private final HttpExchange.ListenerContext http;
   private final ConnectionAdmitter admitter;
   private final ClientSendQueue sendQueue = new ClientSendQueue(System.nanoTime());
+  private long lastStallCheckNanos = System.nanoTime();
   private @Nullable Future<?> tickTask; // null until the first call
 
   Http2FrameRouter(
@@ -127,6 +130,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       case GrpcStream grpcStream ->
           throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "unexpected request trailers");
       case null, default -> {
+        rejectStalledCalls(account);
         CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null && isGrpc(type)) {
           account.activity().recordUserAgent(headers.get(HttpHeaderNames.USER_AGENT));
@@ -147,13 +151,26 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       Future<?> task =
           context
               .executor()
-              .scheduleWithFixedDelay(() -> tick(context), millis, millis, TimeUnit.MILLISECONDS);
+              .scheduleWithFixedDelay(
+                  () -> calls().forEach(GrpcStream::tick), millis, millis, TimeUnit.MILLISECONDS);
       context.channel().closeFuture().addListener(future -> task.cancel(false));
       tickTask = task;
     }
   }
 
-  private void tick(ChannelHandlerContext context) {
+  /// Behind a proxy, messages that one client only announces would use up the memory of all.
+  private void rejectStalledCalls(ConnectionAccount account) {
+    long cutoffNanos = System.nanoTime() - STALL_NANOS;
+    if (lastStallCheckNanos - cutoffNanos < 0
+        && (account.isUnderPressure()
+            || !account.fitsWithinSoftLimit(2 * account.chargedBytes()))) {
+      lastStallCheckNanos = System.nanoTime();
+      calls().forEach(call -> call.rejectIfSilentSince(cutoffNanos));
+    }
+  }
+
+  /// Returns a copy, so that the caller can close streams.
+  private List<GrpcStream> calls() {
 
     List<GrpcStream> calls = new ArrayList<>();
     try {
@@ -167,7 +184,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     } catch (Http2Exception e) {
       throw new IllegalStateException("unexpected visitor exception", e);
     }
-    calls.forEach(GrpcStream::tick); // after iterating, because a tick can close its stream
+    return calls;
   }
 
   private void startCall(
@@ -187,6 +204,9 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     try {
       super.onHeadersRead(
           context, streamId, headers, 0, DEFAULT_PRIORITY_WEIGHT, false, 0, endOfStream);
+    } catch (Http2Exception.StreamException e) {
+      call.sendStatusBeforeReset(Status.INTERNAL.withDescription("malformed request headers"));
+      throw e;
     } finally {
       callContext.detach(previous);
     }
