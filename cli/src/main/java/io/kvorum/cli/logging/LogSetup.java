@@ -8,13 +8,18 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.EncoderBase;
+import ch.qos.logback.core.util.CloseUtil;
 import io.kvorum.cli.logging.LogConfig.LogOutput;
 import io.kvorum.cli.logging.LogConfig.LogRotation;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.PrivateFiles;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -30,6 +35,9 @@ public final class LogSetup {
   /// write, so only its errors are logged.
   private static final String GRPC_TRANSPORT_LOGGER = "io.grpc.netty";
 
+  /// Netty warns if the host has only a loopback interface, although it needs no hardware address.
+  private static final String MAC_ADDRESS_LOGGER = "io.netty.util.internal.MacAddressUtil";
+
   private LogSetup() {}
 
   /// Configures logging for the whole process, including `java.util.logging`.
@@ -37,16 +45,27 @@ public final class LogSetup {
   /// @throws LoggingSetupException if a log file is not writable, in which case the previous
   ///   configuration is unchanged
   public static void apply(LogConfig logging) throws LoggingSetupException {
-    for (LogOutput output : logging.outputs()) {
-      if (output instanceof LogOutput.File(var path)) {
-        requireWritable(path);
+    // They stay open until Logback has opened the files, or the reader of a named pipe would exit.
+    List<FileChannel> probes = new ArrayList<>();
+    try {
+      for (LogOutput output : logging.outputs()) {
+        if (output instanceof LogOutput.File(var path)) {
+          probes.add(probe(path, logging.rotation()));
+        }
       }
+      configure(logging);
+    } finally {
+      probes.forEach(CloseUtil::closeQuietly);
     }
+  }
+
+  private static void configure(LogConfig logging) {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(logging.level() == LogConfig.LogLevel.ERROR ? Level.ERROR : Level.WARN);
     context.getLogger(GRPC_TRANSPORT_LOGGER).setLevel(Level.ERROR);
+    context.getLogger(MAC_ADDRESS_LOGGER).setLevel(Level.ERROR);
     context.getLogger(KVORUM_LOGGER).setLevel(toLogbackLevel(logging.level()));
 
     for (LogOutput output : logging.outputs()) {
@@ -69,9 +88,13 @@ public final class LogSetup {
   }
 
   /// Fails fast, because Logback would silently drop the output.
-  private static void requireWritable(Path path) throws LoggingSetupException {
+  private static FileChannel probe(Path path, Optional<LogRotation> rotation)
+      throws LoggingSetupException {
     try {
-      createIfMissing(path);
+      if (rotation.isPresent() && Files.notExists(path)) {
+        createIfMissing(path); // etcd creates the directory only for a rotated log
+      }
+      return PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     } catch (IOException e) {
       throw new LoggingSetupException(
           "cannot write log output " + path + ": " + ErrorMessages.of(e), e);

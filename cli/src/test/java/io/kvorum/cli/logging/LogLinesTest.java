@@ -174,6 +174,14 @@ class LogLinesTest {
   }
 
   @Test
+  void logDirectoryIsMissing_configuredWithoutRotation_isRejected() {
+    file = directory.resolve("missing/member.log");
+
+    assertThatThrownBy(() -> configureLogging(LogLevel.INFO, LogFormat.JSON))
+        .isInstanceOf(LoggingSetupException.class);
+  }
+
+  @Test
   void logDirectoryIsRegularFile_configured_isRejected() throws Exception {
     Files.createFile(file);
     Path below = file.resolve("member.log");

@@ -63,6 +63,7 @@ class FileModesIT {
                 "--wal-dir=" + created.resolve("wal/new"),
                 "--archive=" + backups,
                 "--log-outputs=stderr," + created.resolve("logs/member.log"),
+                "--enable-log-rotation", // which creates the directory
                 "--auto-tls",
                 "--listen-peer-urls=http://127.0.0.1:" + loopbackPort(),
                 "--advertise-client-urls=" + plain,
