@@ -22,7 +22,6 @@ import io.kvorum.server.member.StartupException;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import io.kvorum.server.member.config.ConfigException;
 import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.Setting;
 import io.kvorum.server.member.config.SettingValues;
 import io.kvorum.server.member.lifecycle.Lifecycle;
 import io.kvorum.server.pipeline.ClientServices;
@@ -266,13 +265,6 @@ public final class KvorumServer implements AutoCloseable {
     ///   the process, as those for logging do
     @CanIgnoreReturnValue
     public Builder set(String name, String value) {
-      if (settings
-          .table()
-          .find(name)
-          .filter(it -> it.policy() instanceof Setting.Policy.ProgramOnly)
-          .isPresent()) {
-        throw new ConfigException("--" + name + " applies only to the kvorum program");
-      }
       settings.set(name, value);
       return this;
     }

@@ -8,7 +8,6 @@ import io.kvorum.cli.config.YamlReader.Mapping;
 import io.kvorum.cli.config.YamlReader.Node;
 import io.kvorum.cli.config.YamlReader.Scalar;
 import io.kvorum.cli.config.YamlReader.Sequence;
-import io.kvorum.cli.features.Features;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.server.member.config.GoDuration;
 import io.kvorum.server.member.config.Setting;
@@ -127,7 +126,7 @@ final class ConfigFile {
       Set.of("cors", "host-whitelist", "initial-cluster-state");
 
   private final List<Notice> notices;
-  private final SettingValues values = new SettingValues(Features.SETTINGS);
+  private final SettingValues values = new SettingValues(ProgramSettings.TABLE);
   private int valueCount;
 
   private ConfigFile(List<Notice> notices) {
@@ -212,7 +211,7 @@ final class ConfigFile {
   }
 
   private Optional<String> reasonToIgnore(String key) {
-    Optional<Setting<?>> flag = Features.SETTINGS.find(key);
+    Optional<Setting<?>> flag = ProgramSettings.TABLE.find(key);
     if (flag.isEmpty()) {
       return Optional.of("unknown key");
     }
@@ -307,7 +306,7 @@ final class ConfigFile {
   }
 
   private static Setting<?> flag(String name) {
-    return Features.SETTINGS.find(name).orElseThrow();
+    return ProgramSettings.TABLE.find(name).orElseThrow();
   }
 
   private static boolean isNull(Node node) {

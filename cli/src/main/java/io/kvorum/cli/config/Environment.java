@@ -1,6 +1,5 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.cli.features.Features;
 import io.kvorum.server.member.config.Setting;
 import io.kvorum.server.member.config.Settings;
 import java.util.LinkedHashMap;
@@ -32,7 +31,7 @@ final class Environment {
 
   private static Map<String, Setting<?>> flagsByVariable() {
     Map<String, Setting<?>> flags = new LinkedHashMap<>();
-    for (Setting<?> flag : Features.SETTINGS.all()) {
+    for (Setting<?> flag : ProgramSettings.TABLE.all()) {
       String name = flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
       if (Settings.isKvorumSpecific(flag)) {
         flags.put(name.startsWith(KVORUM_PREFIX) ? name : KVORUM_PREFIX + name, flag);

@@ -1,6 +1,5 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.cli.features.Features;
 import io.kvorum.server.member.config.Setting;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,7 +48,7 @@ final class GoFlagParser {
       if (raw.name().isEmpty() || raw.name().startsWith("-")) {
         return new Result.UsageError("bad flag syntax: " + argument);
       }
-      Optional<Setting<?>> flag = Features.SETTINGS.find(raw.name());
+      Optional<Setting<?>> flag = ProgramSettings.TABLE.find(raw.name());
       if (flag.isEmpty()) {
         return handleUndefinedFlag(raw.name());
       }

@@ -1,11 +1,11 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.member.config.Settings.ENABLE_LOG_ROTATION;
-import static io.kvorum.server.member.config.Settings.LOGGER;
-import static io.kvorum.server.member.config.Settings.LOG_FORMAT;
-import static io.kvorum.server.member.config.Settings.LOG_LEVEL;
-import static io.kvorum.server.member.config.Settings.LOG_OUTPUTS;
-import static io.kvorum.server.member.config.Settings.LOG_ROTATION_CONFIG_JSON;
+import static io.kvorum.cli.config.ProgramSettings.ENABLE_LOG_ROTATION;
+import static io.kvorum.cli.config.ProgramSettings.LOGGER;
+import static io.kvorum.cli.config.ProgramSettings.LOG_FORMAT;
+import static io.kvorum.cli.config.ProgramSettings.LOG_LEVEL;
+import static io.kvorum.cli.config.ProgramSettings.LOG_OUTPUTS;
+import static io.kvorum.cli.config.ProgramSettings.LOG_ROTATION_CONFIG_JSON;
 
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.server.member.config.SettingValues;
@@ -84,7 +84,8 @@ final class LoggingConfigParser {
     if (path.matches("\\w+://.*")) {
       throw InvalidFlagException.invalid("--log-outputs: not a local file: " + name);
     }
-    return SettingValues.toPath("log-outputs", path).orElse(Path.of(""));
+    return SettingValues.toPath("log-outputs", path)
+        .orElseThrow(() -> InvalidFlagException.invalid("--log-outputs must not be empty"));
   }
 
   private static Optional<LogConfig.LogRotation> parseRotation(

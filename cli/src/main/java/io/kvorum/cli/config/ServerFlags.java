@@ -6,7 +6,6 @@ import static io.kvorum.server.member.config.Settings.LISTEN_CLIENT_URLS;
 import static io.kvorum.server.member.config.Settings.LISTEN_PEER_URLS;
 import static io.kvorum.server.member.config.Settings.NAME;
 
-import io.kvorum.cli.features.Features;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.replica.membership.ListenUrl;
@@ -57,7 +56,7 @@ public final class ServerFlags {
     for (int i = 0; i < redacted.size(); i++) {
       String argument = redacted.get(i);
       String name = argument.replaceFirst("(?s)^--?([^=]*).*", "$1");
-      if (Features.SETTINGS.find(name).filter(Setting::isSecret).isEmpty()) {
+      if (ProgramSettings.TABLE.find(name).filter(Setting::isSecret).isEmpty()) {
         continue;
       }
       int equalsIndex = argument.indexOf('=');
@@ -150,12 +149,16 @@ public final class ServerFlags {
   private static SettingValues loadSettings(
       Map<String, String> values, Map<String, String> environment, List<Notice> notices)
       throws InvalidFlagException {
-
     String flag = values.getOrDefault("config-file", "");
     String file = flag.isEmpty() ? environment.getOrDefault("ETCD_CONFIG_FILE", "") : flag;
     if (file.isEmpty()) {
-      SettingValues settings = new SettingValues(Features.SETTINGS);
+      SettingValues settings = new SettingValues(ProgramSettings.TABLE);
       values.forEach(settings::set);
+      for (String name : List.of("host-whitelist", "log-outputs")) {
+        if ("".equals(values.get(name))) {
+          settings.set(name, List.of("")); // as in etcd, this is not the default
+        }
+      }
       Environment.read(environment, values, notices).forEach(settings::set);
       return settings;
     }

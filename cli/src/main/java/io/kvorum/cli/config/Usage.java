@@ -1,6 +1,5 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.cli.features.Features;
 import io.kvorum.server.member.config.Setting;
 import java.util.Locale;
 import java.util.Optional;
@@ -34,7 +33,7 @@ final class Usage {
   static String formatFlags() {
     StringBuilder text = new StringBuilder();
     String section = "";
-    for (Setting<?> setting : Features.SETTINGS.all()) {
+    for (Setting<?> setting : ProgramSettings.TABLE.all()) {
       if (!setting.section().equals(section)) {
         section = setting.section();
         text.append('\n').append(section).append(":\n");
@@ -48,7 +47,7 @@ final class Usage {
   private static void append(StringBuilder text, Setting<?> flag) {
     String note =
         switch (flag.policy()) {
-          case Setting.Policy.Supported _, Setting.Policy.ProgramOnly _ -> "";
+          case Setting.Policy.Supported _ -> "";
           case Setting.Policy.Ignored(var reason) -> "No effect: " + reason + ".";
           case Setting.Policy.Unsupported(var reason) -> "Unsupported: " + reason + ".";
           case Setting.Policy.RenamedTo(var name) -> "Deprecated: use --" + name + ".";

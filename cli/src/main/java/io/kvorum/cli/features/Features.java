@@ -9,8 +9,6 @@ import io.kvorum.cli.admin.ConsoleCommand;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.standby.PromoteCommand;
 import io.kvorum.server.feature.Feature;
-import io.kvorum.server.member.config.SettingTable;
-import io.kvorum.server.member.config.Settings;
 import io.kvorum.standby.StandbyFeature;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,10 +21,6 @@ public final class Features {
           new StandbyFeature(),
           new ArchiveFeature(new FullArchiveProvider()),
           new AdminFeature());
-
-  /// All flags of `kvorum server`.
-  public static final SettingTable SETTINGS =
-      Settings.table().with(ALL.stream().flatMap(feature -> feature.settings().stream()).toList());
 
   private Features() {}
 

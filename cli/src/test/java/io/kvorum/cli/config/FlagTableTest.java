@@ -2,7 +2,6 @@ package io.kvorum.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.cli.features.Features;
 import io.kvorum.server.member.config.Setting;
 import io.kvorum.server.member.config.Setting.Policy;
 import io.kvorum.server.member.config.Settings;
@@ -29,7 +28,7 @@ class FlagTableTest {
     String generated = page;
 
     for (var section :
-        Features.SETTINGS.all().stream()
+        ProgramSettings.TABLE.all().stream()
             .collect(Collectors.groupingBy(Setting::section))
             .entrySet()) {
       generated = withTable(generated, section.getKey(), section.getValue());
@@ -75,7 +74,7 @@ class FlagTableTest {
     String initial = flag.defaultValue().isEmpty() ? "" : "`" + flag.defaultValue() + "`";
     String fate =
         switch (flag.policy()) {
-          case Policy.Supported _, Policy.ProgramOnly _ -> "yes";
+          case Policy.Supported _ -> "yes";
           case Policy.Ignored(var why) -> "no effect: " + why;
           case Policy.Unsupported(var why) -> "unsupported: " + why;
           case Policy.RenamedTo(var name) -> "means `--" + name + "`";
@@ -89,7 +88,7 @@ class FlagTableTest {
   void help_printed_describesEveryFlag() {
     String help = Usage.formatFlags();
 
-    for (Setting<?> flag : Features.SETTINGS.all()) {
+    for (Setting<?> flag : ProgramSettings.TABLE.all()) {
       assertThat(help)
           .contains("\n  --" + flag.name() + " ")
           .contains(flag.help().replace("`", ""));

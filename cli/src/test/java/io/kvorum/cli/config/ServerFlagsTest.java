@@ -18,13 +18,13 @@ import static io.kvorum.server.member.config.Settings.WARNING_APPLY_DURATION;
 import static io.kvorum.server.member.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.cli.features.Features;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.server.member.config.FeatureGates;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.config.MemberConfig.TokenKind;
 import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.config.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,6 +58,11 @@ class ServerFlagsTest {
 
     assertThat(config.clientMemoryBytes(0) * 3 / 4)
         .isGreaterThan(3L * config.requestSizes().requestBytes());
+  }
+
+  @Test
+  void emptyHostWhitelist_parsed_allowsNoHostName() {
+    assertThat(config("--host-whitelist=").get(Settings.HOST_WHITELIST)).containsExactly("");
   }
 
   @Test
@@ -298,6 +303,8 @@ class ServerFlagsTest {
         "--feature-gates=LeaseCheckpointPersist=true"
             + "|setting LeaseCheckpointPersist requires LeaseCheckpoint to be on",
         "--logger=capnslog|unknown logger option \"capnslog\"",
+        "--log-outputs=|--log-outputs must not be empty",
+        "--auto-compaction-mode=|undefined auto-compaction-mode",
         "--log-level=loud|unrecognized level: \"loud\"",
         "--log-outputs=default,stdout|multi logoutput for \"default\" is not supported yet",
         "--enable-log-rotation|--log-outputs requires a single file path when"
@@ -505,20 +512,22 @@ class ServerFlagsTest {
 
   static List<String> allFlagNames() {
     List<String> names = new ArrayList<>();
-    Features.SETTINGS.all().forEach(flag -> names.add(flag.name()));
+    ProgramSettings.TABLE.all().forEach(flag -> names.add(flag.name()));
     names.remove("experimental-txn-mode-write-with-shared-buffer"); // its gate is on by default
+    names.remove("host-whitelist"); // it has no default, and an empty value allows no host
     return names;
   }
 
   @ParameterizedTest
   @MethodSource("allFlagNames")
   void everyFlag_setToDocumentedDefault_changesNothing(String name) {
-    String initial = Features.SETTINGS.find(name).orElseThrow().defaultValue();
+    String initial = ProgramSettings.TABLE.find(name).orElseThrow().defaultValue();
     String required = "--advertise-client-urls=http://localhost:2379";
 
     CommandLine parsed = parse(Map.of(), required, "--" + name + "=" + initial);
 
     assertThat(config(parsed))
-        .isEqualTo(MemberConfig.of(new SettingValues(Features.SETTINGS), UnaryOperator.identity()));
+        .isEqualTo(
+            MemberConfig.of(new SettingValues(ProgramSettings.TABLE), UnaryOperator.identity()));
   }
 }

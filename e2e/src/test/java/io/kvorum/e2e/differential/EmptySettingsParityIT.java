@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,7 @@ class EmptySettingsParityIT {
                 .filter(setting -> canBeEmpty(setting, notation))
                 .map(Setting::name)
                 .toList());
+    names.addAll(programSettings(notation));
     names.removeAll(REQUIRED);
     if (notation.equals("flag")) {
       names.remove("host-whitelist"); // etcd would reject every health check
@@ -80,6 +82,24 @@ class EmptySettingsParityIT {
       case "''" -> isText;
       case "[]" -> isText && setting.name().matches(".*(outputs|suites|endpoints|-allowed-.*)");
       default -> true;
+    };
+  }
+
+  /// The same selection among the program's own settings, which are not on the class path.
+  private static List<String> programSettings(String notation) {
+    List<String> texts =
+        List.of(
+            "config-file",
+            "logger",
+            "log-outputs",
+            "log-level",
+            "log-format",
+            "log-rotation-config-json");
+    return switch (notation) {
+      case "flag", "''" -> texts;
+      case "[]" -> List.of("log-outputs");
+      default ->
+          Stream.concat(texts.stream(), Stream.of("version", "enable-log-rotation")).toList();
     };
   }
 

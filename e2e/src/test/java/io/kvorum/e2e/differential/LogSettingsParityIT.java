@@ -60,6 +60,8 @@ class LogSettingsParityIT {
             "file:///proc/self/cwd/a.log",
             "file://localhost/proc/self/cwd/a.log",
             "tcp://localhost:514",
+            "",
+            "stderr,missing/a.log",
             ".")) {
       cases.add(List.of("--log-outputs=" + outputs));
     }
@@ -156,6 +158,24 @@ class LogSettingsParityIT {
                                 .replace(newYear, "")
                                 .replaceAll("[-\\d]{10}T[-\\d]{8}\\.\\d{3}", "NEW"))
                         .isEqualTo(backups + " a-other.log a.log"));
+      }
+    }
+  }
+
+  /// A reader such as `cat` exits when the last writer closes the pipe.
+  @Test
+  void namedPipe_usedAsOutput_staysOpen() throws Exception {
+    for (ServerKind kind : List.of(ServerKind.ETCD, ServerKind.KVORUM)) {
+      Path home = Files.createDirectory(directory.resolve(kind.name()));
+      String pipe = home.resolve("pipe").toString();
+      Path copy = home.resolve("copy");
+      assertThat(new ProcessBuilder("mkfifo", pipe).start().waitFor()).isZero();
+      Process reader = new ProcessBuilder("cat", pipe).redirectOutput(copy.toFile()).start();
+
+      try (var _ = ServerProcess.start(kind.command(), home, "--log-outputs=" + pipe)) {
+        Polling.await(kind + " logs").until(() -> Files.readString(copy).contains("Running:"));
+      } finally {
+        reader.destroy();
       }
     }
   }

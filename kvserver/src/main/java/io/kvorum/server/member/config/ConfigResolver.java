@@ -182,7 +182,8 @@ record ConfigResolver(SettingValues settings) {
   private AutoCompaction compaction() {
     String retention = settings.get(AUTO_COMPACTION_RETENTION);
     return switch (settings.get(AUTO_COMPACTION_MODE)) {
-      case "periodic", "" ->
+      case "" -> throw new ConfigException("undefined auto-compaction-mode");
+      case "periodic" ->
           periodic(
               parseCount(retention, MAX_RETENTION_HOURS)
                   .map(Duration::ofHours)

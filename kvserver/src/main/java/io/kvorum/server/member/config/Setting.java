@@ -112,9 +112,6 @@ public record Setting<T>(
     /// The value takes effect.
     record Supported() implements Policy {}
 
-    /// The value concerns the process, so it takes effect only in the `kvorum` program.
-    record ProgramOnly() implements Policy {}
-
     /// The flag is accepted but ignored. A non-default value logs a warning that includes `reason`.
     record Ignored(String reason) implements Policy {}
 

@@ -106,7 +106,6 @@ public final class SettingValues {
     boolean isDefault = text.equals(setting.defaultValue());
     switch (setting.policy()) {
       case Policy.Supported() -> {}
-      case Policy.ProgramOnly() -> {}
       case Policy.Ignored(var reason) -> {
         if (!isDefault) {
           log.atWarn()

@@ -149,15 +149,6 @@ public final class Settings {
           "",
           "Feature gates to enable or disable, such as"
               + " `InitialCorruptCheck=true,LeaseCheckpoint=false`.");
-  public static final Setting<String> CONFIG_FILE =
-      MEMBER.addForProgram(
-          "config-file",
-          TEXT,
-          "",
-          "Path to a YAML or JSON configuration file. If set, all other flags and environment"
-              + " variables are ignored.");
-  public static final Setting<Boolean> VERSION =
-      MEMBER.addForProgram("version", BOOL, "false", "Print the version and exit.");
   public static final Setting<List<ListenUrl>> INITIAL_ADVERTISE_PEER_URLS =
       CLUSTERING.add(
           "initial-advertise-peer-urls",
@@ -395,34 +386,6 @@ public final class Settings {
           LISTEN_URLS,
           "",
           "Additional URLs to listen on for the metrics and health endpoints.");
-  public static final Setting<String> LOGGER =
-      OBSERVABILITY.addForProgram(
-          "logger", TEXT, "zap", "Logging library. Only `zap` is accepted.");
-  public static final Setting<List<String>> LOG_OUTPUTS =
-      OBSERVABILITY.addForProgram(
-          "log-outputs",
-          LIST,
-          "default",
-          "Log destinations: `stderr`, `stdout`, `systemd/journal`, file paths, or"
-              + " `/dev/null` to discard.");
-  public static final Setting<String> LOG_LEVEL =
-      OBSERVABILITY.addForProgram(
-          "log-level",
-          TEXT,
-          "info",
-          "Minimum log level: `debug`, `info`, `warn`, `error`, `panic` or `fatal`.");
-  public static final Setting<String> LOG_FORMAT =
-      OBSERVABILITY.addForProgram("log-format", TEXT, "json", "Log format: `json` or `console`.");
-  public static final Setting<Boolean> ENABLE_LOG_ROTATION =
-      OBSERVABILITY.addForProgram(
-          "enable-log-rotation", BOOL, "false", "Enable log rotation. Requires a single log file.");
-  public static final Setting<String> LOG_ROTATION_CONFIG_JSON =
-      OBSERVABILITY.addForProgram(
-          "log-rotation-config-json",
-          TEXT,
-          "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}",
-          "Log rotation settings: the maximum size in MB, and the number of days and files to"
-              + " retain.");
   public static final Setting<Duration> WARNING_UNARY_REQUEST_DURATION =
       OBSERVABILITY.add(
           "warning-unary-request-duration",
@@ -821,11 +784,6 @@ public final class Settings {
       Setting<T> setting = new Setting<>(name, title, type, defaultValue, help, policy);
       Invariant.check(BY_NAME.put(name, setting) == null, "%s is defined twice", name);
       return setting;
-    }
-
-    <T> Setting<T> addForProgram(
-        String name, SettingType<T> type, String defaultValue, String help) {
-      return add(name, type, defaultValue, help, new Policy.ProgramOnly());
     }
 
     void ignore(String name, SettingType<?> type, String defaultValue, String help, String reason) {
