@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Kvorum.
 class HttpParityIT {
   private static final List<String> METHODS =
-      words("GET HEAD POST PUT DELETE OPTIONS PATCH TRACE PROPFIND");
+      words("GET HEAD POST PUT DELETE OPTIONS PATCH TRACE PROPFIND get Post");
   private static final List<String> PATHS =
       words(
           """
@@ -109,6 +110,34 @@ class HttpParityIT {
     }
 
     compare(requests);
+  }
+
+  @Test
+  @Tag("full")
+  void emptyHostWhitelist_probed_rejectsOnlyOnTheClientUrl() throws Exception {
+    for (ServerKind kind : List.of(ServerKind.ETCD, ServerKind.KVORUM)) {
+      int client = loopbackPort();
+      int metrics = loopbackPort();
+      Path home = Files.createDirectory(directory.resolve(kind.name()));
+      List<String> flags =
+          List.of(
+              "--host-whitelist=",
+              "--data-dir=" + home.resolve("data"),
+              "--listen-client-urls=http://127.0.0.1:" + client,
+              "--advertise-client-urls=http://127.0.0.1:" + client,
+              "--listen-metrics-urls=http://127.0.0.1:" + metrics,
+              "--listen-peer-urls=http://127.0.0.1:" + loopbackPort());
+      String probe = request("GET /health");
+
+      try (ServerProcess server =
+          ServerProcess.spawn(kind.command(), home, Map.of(), metrics, flags)) {
+        server.awaitHealthy();
+
+        assertThat(send(client, probe)).startsWith("421");
+        assertThat(send(metrics, probe.replace("localhost", "rebound.example")))
+            .startsWith(kind == ServerKind.ETCD ? "200" : "421");
+      }
+    }
   }
 
   private static List<String> words(String text) {

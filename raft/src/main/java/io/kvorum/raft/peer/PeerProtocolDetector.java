@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 ///
 /// Confined to the connection's event loop.
 final class PeerProtocolDetector extends ByteToMessageDecoder {
-  private static final Pattern HTTP_METHOD = Pattern.compile("GET |PUT |[A-Z]{4}");
+  private static final Pattern HTTP_METHOD = Pattern.compile("(?i)GET |PUT |[A-Z]{4}");
   private static final int TLS_HANDSHAKE = 0x1603; // the first two bytes
   private static final byte[] NO_TLS_RESPONSE =
       "HTTP/1.0 400 Bad Request\r\n\r\nClient sent a TLS handshake to a port without TLS.\n"

@@ -324,7 +324,7 @@ class PeerRejectionIT {
   void floodOfGarbage_rejected_logsALimitedNumberOfLines() throws Exception {
     for (int i = 0; i < RejectionLog.MAX_LINES_PER_MINUTE + 20; i++) {
       try (RawPeer raw = fixture.raw(server)) {
-        raw.write("noise").readToEof();
+        raw.write("#noise").readToEof();
       }
     }
 

@@ -148,7 +148,10 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   private void handle(HttpExchange exchange, boolean isClientUrl) {
     RequestHead request = exchange.request();
     exchange.addHeaders(policy.corsHeaders(request));
-    switch (policy.check(request, exchange.isEncrypted())) {
+    boolean isProbe = !isClientUrl && OriginPolicy.isDirect(request);
+    switch (isProbe
+        ? OriginPolicy.Verdict.ALLOWED
+        : policy.check(request, exchange.isEncrypted())) {
       case ALLOWED -> route(exchange, isClientUrl);
       case HOST_NOT_WHITELISTED -> exchange.send(HOST_NOT_WHITELISTED);
       case CROSS_ORIGIN -> exchange.send(CROSS_ORIGIN);

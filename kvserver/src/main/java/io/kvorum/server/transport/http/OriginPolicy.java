@@ -61,6 +61,13 @@ final class OriginPolicy {
     return isKnown ? Verdict.ALLOWED : Verdict.UNKNOWN_HOST;
   }
 
+  /// Whether no other site can read the response: the request has no origin, and its host cannot be
+  /// rebound. Health probes and scrapes are such requests.
+  static boolean isDirect(RequestHead request) {
+    Authority host = Authority.parse(request.header("host").orElse(""));
+    return request.header("origin").isEmpty() && LITERAL_HOST.matcher(host.name()).matches();
+  }
+
   /// Returns the headers that let a page from another origin read the response, if it may.
   List<Header> corsHeaders(RequestHead request) {
     return allowedOrigin(request)

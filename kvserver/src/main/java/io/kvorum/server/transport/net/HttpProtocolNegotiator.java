@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// ```
 /// "PRI "            HTTP/2: grpc-java's handler, with Http2FrameRouter wrapping its listener
-/// other uppercase   HTTP/1: Http1Connection
+/// another letter    HTTP/1: Http1Connection
 /// TLS handshake     rejected with an HTTP/1 response, which tells the client that the port is plaintext
 /// anything else     closed (port scanners, garbage)
 /// ```
@@ -191,7 +191,7 @@ record HttpProtocolNegotiator(
 
     private void switchToHttp1OrClose(ChannelHandlerContext context, ByteBuf in) {
       byte first = in.getByte(in.readerIndex());
-      if (first < 'A' || first > 'Z') {
+      if (!Character.isLetter(first)) {
         in.skipBytes(in.readableBytes());
         reject(context, first == TLS_HANDSHAKE && listenerContext.tls().isEmpty());
         return;
