@@ -3,8 +3,6 @@ package io.kvorum.server.member.bootstrap;
 import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER;
 
-import io.kvorum.client.core.RpcClient;
-import io.kvorum.client.core.RpcException;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
@@ -29,7 +27,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,27 +40,10 @@ public final class Bootstrapper {
 
   private Bootstrapper() {}
 
-  /// Opens a member's storage.
+  /// Opens a member's storage. `bootstrapper` decides what a new directory becomes.
   ///
   /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
   ///   cluster
-  public static MemberStorage open(
-      MemberConfig config,
-      StoreOptions storeOptions,
-      LogOptions logOptions,
-      Lifecycle lifecycle,
-      BootstrapGuard guard)
-      throws DataDirectoryException {
-    return open(
-        config,
-        storeOptions,
-        logOptions,
-        lifecycle,
-        () -> bootstrap(config, guard, version(config)));
-  }
-
-  /// Like [#open(MemberConfig, StoreOptions, LogOptions, Lifecycle, BootstrapGuard)], but
-  /// `bootstrapper` decides what a new directory becomes.
   public static MemberStorage open(
       MemberConfig config,
       StoreOptions storeOptions,
@@ -110,47 +90,21 @@ public final class Bootstrapper {
     if (identity.discovery() instanceof Discovery.Join) {
       return identity;
     }
-    MemberConfig.Identity resolved = resolveDns(identity);
+    MemberConfig.Identity resolved =
+        verify(
+            identity.discovery() instanceof Discovery.Dns dns
+                ? identity.withCluster(DnsDiscovery.discover(identity, dns))
+                : identity);
     return switch (resolved.cluster().state()) {
       case NEW -> resolveDiscovery(resolved);
       case EXISTING -> resolved;
     };
   }
 
-  /// Returns a new client for a running cluster.
-  public static RpcClient connect(Discovery.ClientConfig cluster) throws DataDirectoryException {
-    return connect(cluster, client -> {});
-  }
-
-  /// Like [#connect(Discovery.ClientConfig)], with further settings.
-  public static RpcClient connect(
-      Discovery.ClientConfig cluster, Consumer<RpcClient.Builder> settings)
-      throws DataDirectoryException {
-    try {
-      return DiscoveryClientFactory.create(cluster, settings);
-    } catch (DiscoveryException e) {
-      throw new DataDirectoryException(e);
-    }
-  }
-
-  /// Throws if `failure` means that the cluster will never let this member join.
-  public static void checkRetryable(RpcException failure) throws DataDirectoryException {
-    try {
-      ClusterJoiner.checkRetryable(failure);
-    } catch (DiscoveryException e) {
-      throw new DataDirectoryException(e);
-    }
-  }
-
   /// Throws if this member is too old for the cluster of `members`.
   public static void checkCompatible(MemberConfig config, List<Member> members)
       throws DataDirectoryException {
     checkCompatible(RemoteClusterClient.of(members, config.tls().peers()), version(config));
-  }
-
-  /// Returns whether [#open] failed because the member could not discover or join its cluster.
-  public static boolean isDiscoveryFailure(DataDirectoryException failure) {
-    return failure.getCause() instanceof DiscoveryException;
   }
 
   /// Returns the URL, if any, where another process is already running as this member, which means
@@ -166,55 +120,31 @@ public final class Bootstrapper {
   /// Resolves the bootstrap state for a new data directory from the configuration and by querying
   /// peers.
   ///
-  /// @param version the API version that this member supports
   /// @throws DataDirectoryException with etcd's message, if the configuration or the peers do not
   ///   allow bootstrapping
-  private static BootstrapInfo bootstrap(
-      MemberConfig config, BootstrapGuard guard, ApiVersion version) throws DataDirectoryException {
-    TlsConfig tls = config.tls().peers();
+  public static BootstrapInfo bootstrap(MemberConfig config, BootstrapGuard guard)
+      throws DataDirectoryException {
     if (config.identity().discovery() instanceof Discovery.Join join) {
-      return joinCluster(config.identity(), join, version, tls);
+      return joinCluster(config, join);
     }
     MemberConfig.Identity resolved = discover(config.identity());
     return switch (resolved.cluster().state()) {
       case NEW -> forNewCluster(config, guard, resolved);
-      case EXISTING -> forExistingCluster(resolved, version, tls);
+      case EXISTING -> forExistingCluster(resolved, version(config), config.tls().peers());
     };
   }
 
   /// Adds this member to a running cluster and returns its bootstrap state.
-  private static BootstrapInfo joinCluster(
-      MemberConfig.Identity identity, Discovery.Join join, ApiVersion version, TlsConfig tls)
+  private static BootstrapInfo joinCluster(MemberConfig config, Discovery.Join join)
       throws DataDirectoryException {
-    ClusterJoiner.JoinResult cluster;
-    try {
-      cluster = ClusterJoiner.joinCluster(identity, join, tls);
-    } catch (DiscoveryException e) {
-      throw new DataDirectoryException(e);
-    }
-    checkCompatible(RemoteClusterClient.of(cluster.members(), tls), version);
+    BootstrapInfo cluster =
+        ClusterJoiner.joinCluster(config.identity(), join, config.tls().peers());
+    checkCompatible(config, cluster.members());
     if (new RemoteClusterClient.ClusterInfo(cluster.clusterId(), cluster.members())
         .hasStarted(cluster.self())) {
       throw alreadyBootstrappedError(cluster.self());
     }
-    return new BootstrapInfo(
-        cluster.clusterId(),
-        cluster.self(),
-        cluster.members(),
-        BootstrapInfo.Kind.EXISTING_CLUSTER);
-  }
-
-  /// Returns the identity with its member list resolved from the configuration or DNS.
-  private static MemberConfig.Identity resolveDns(MemberConfig.Identity identity)
-      throws DataDirectoryException {
-    if (identity.discovery() instanceof Discovery.Dns dns) {
-      try {
-        return verify(identity.withCluster(DnsDiscovery.discover(identity, dns)));
-      } catch (DiscoveryException e) {
-        throw new DataDirectoryException(e);
-      }
-    }
-    return verify(identity);
+    return cluster;
   }
 
   /// Returns the identity with its initial members resolved through the discovery service, if one
@@ -232,8 +162,7 @@ public final class Bootstrapper {
           .addKeyValue("error", e.getMessage())
           .log("failed to bootstrap; discovery token was already used");
       log.atWarn().log("do not reuse discovery token; generate a new one to bootstrap a cluster");
-      throw new DataDirectoryException(
-          "failed to join discovery cluster (" + e.getMessage() + ")", e);
+      throw new DiscoveryException("failed to join discovery cluster (" + e.getMessage() + ")", e);
     }
   }
 
@@ -252,14 +181,12 @@ public final class Bootstrapper {
   }
 
   /// A container's name can appear in DNS only after the container has started.
-  private static void awaitResolvable(List<ListenUrl> urls) {
+  private static void awaitResolvable(List<ListenUrl> urls) throws DiscoveryException {
     StartupProgressLogger wait = StartupProgressLogger.begin("the addresses of " + urls);
     try (wait) {
       for (int i = 0; i < MAX_LOOKUPS && urls.stream().anyMatch(Bootstrapper::isUnresolved); i++) {
-        Thread.sleep(LOOKUP_INTERVAL);
+        ClusterJoiner.sleep(LOOKUP_INTERVAL);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 

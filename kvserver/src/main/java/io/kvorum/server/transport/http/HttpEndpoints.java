@@ -148,7 +148,10 @@ public final class HttpEndpoints implements HttpExchange.Handler {
   private void handle(HttpExchange exchange, boolean isClientUrl) {
     RequestHead request = exchange.request();
     exchange.addHeaders(policy.corsHeaders(request));
-    switch (policy.check(request, exchange.isEncrypted())) {
+    boolean isProbe = !isClientUrl && OriginPolicy.isDirect(request);
+    switch (isProbe
+        ? OriginPolicy.Verdict.ALLOWED
+        : policy.check(request, exchange.isEncrypted())) {
       case ALLOWED -> route(exchange, isClientUrl);
       case HOST_NOT_WHITELISTED -> exchange.send(HOST_NOT_WHITELISTED);
       case CROSS_ORIGIN -> exchange.send(CROSS_ORIGIN);
@@ -181,7 +184,6 @@ public final class HttpEndpoints implements HttpExchange.Handler {
               307, List.of(new Header("location", location.get())), ByteString.EMPTY));
     } else if (!isClientUrl && !MONITORING_PATH.matcher(path).matches()) {
       notFound(exchange);
-
     } else if (path.equals("/metrics")) {
       metrics.handle(exchange);
     } else if (isGatewayEnabled && Gateway.handles(path)) {
@@ -204,7 +206,6 @@ public final class HttpEndpoints implements HttpExchange.Handler {
 
   private Optional<HttpExchange.Handler> endpoint(
       String path, ServerState current, Optional<Routes> member) {
-
     Optional<HttpExchange.Handler> own = member.map(attached -> attached.byPath().get(path));
     return current instanceof ServerState.Serving || (member.isPresent() && own.isEmpty())
         ? own
