@@ -38,7 +38,7 @@ public final class DnsResolver {
   public DnsResolver() {
     for (List<String> line : readFields("/etc/resolv.conf")) {
       List<String> values = line.subList(1, line.size());
-      switch (line.getFirst()) {
+      switch (line.get(0)) {
         case "nameserver" -> values.stream().limit(1).forEach(this::addServer);
         case "domain" -> searchList = values.stream().limit(1).toList();
         case "search" ->
@@ -50,7 +50,7 @@ public final class DnsResolver {
     if (searchList.isEmpty()) {
       searchList =
           readFields("/proc/sys/kernel/hostname").stream()
-              .flatMap(line -> Stream.of(line.getFirst().split("\\.", 2)).skip(1))
+              .flatMap(line -> Stream.of(line.get(0).split("\\.", 2)).skip(1))
               .toList();
     }
   }
@@ -67,7 +67,7 @@ public final class DnsResolver {
   public List<String> namesOf(InetAddress address) {
     List<String> names = new ArrayList<>();
     for (List<String> line : readFields(System.getProperty("jdk.net.hosts.file", "/etc/hosts"))) {
-      if (address.equals(NetUtil.createInetAddressFromIpAddressString(line.getFirst()))) {
+      if (address.equals(NetUtil.createInetAddressFromIpAddressString(line.get(0)))) {
         names.addAll(line.subList(1, line.size()));
       }
     }
@@ -97,7 +97,7 @@ public final class DnsResolver {
     }
     long dots = name.chars().filter(c -> c == '.').count();
     candidates.add(dots >= option("ndots", 1) ? 0 : candidates.size(), name);
-    String last = candidates.removeLast();
+    String last = candidates.remove(candidates.size() - 1);
     for (String candidate : candidates) {
       try {
         return query(candidate, type);

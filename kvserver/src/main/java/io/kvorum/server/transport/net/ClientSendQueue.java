@@ -4,21 +4,29 @@ package io.kvorum.server.transport.net;
 /// need no window, so they arrive that much earlier than their message.
 ///
 /// A message can also be late for reasons of its own. It was not queued if that of a later call has
-/// overtaken it, or if the one before it was on time. Confined to the connection's event loop.
+/// overtaken it, or if hardly any data has arrived since its headers. Confined to the connection's
+/// event loop.
 final class ClientSendQueue {
-  private long lastMessageNanos;
-  private long lastWaitNanos;
+  private static final int MIN_QUEUE_BYTES = 16 << 10;
+
+  private long newestHeadersNanos; // of the calls whose message has begun
+  private long receivedBytes;
 
   ClientSendQueue(long nowNanos) {
-    this.lastMessageNanos = nowNanos;
+    this.newestHeadersNanos = nowNanos;
+  }
+
+  void onData(int bytes) {
+    receivedBytes += bytes;
+  }
+
+  long receivedBytes() {
+    return receivedBytes;
   }
 
   /// Records that a call's first message has begun, and returns how long it was queued.
-  long onMessage(long headersNanos, long nowNanos) {
-    long previousWaitNanos = lastWaitNanos;
-    lastWaitNanos =
-        Math.min(nowNanos - headersNanos, previousWaitNanos + nowNanos - lastMessageNanos);
-    lastMessageNanos = nowNanos;
-    return Math.min(previousWaitNanos, lastWaitNanos);
+  long onMessage(long headersNanos, long bytesBeforeHeaders, long nowNanos) {
+    newestHeadersNanos += Math.max(0, headersNanos - newestHeadersNanos);
+    return receivedBytes - bytesBeforeHeaders < MIN_QUEUE_BYTES ? 0 : nowNanos - newestHeadersNanos;
   }
 }

@@ -37,7 +37,7 @@ final class GrpcStream implements CallStream {
   private final Http2Stream stream;
   private final CallAccount account;
   private final ClientSendQueue sendQueue;
-  private final long headersNanos = System.nanoTime();
+  private final long bytesBeforeHeaders;
   private final InboundState inboundState = new InboundState();
   private Consumer<Rejection> rejectionListener = rejection -> {};
   private @Nullable Rejection rejection; // null unless the input was rejected
@@ -55,7 +55,7 @@ final class GrpcStream implements CallStream {
     long queuedFrames; // frames of complete messages not yet requested by the handler
     long chargedBytes;
     long reservedBytes; // the part of the charge that is not allocated yet
-    long lastFrameNanos;
+    long lastFrameNanos = System.nanoTime();
   }
 
   GrpcStream(
@@ -69,6 +69,7 @@ final class GrpcStream implements CallStream {
     this.stream = stream;
     this.account = account;
     this.sendQueue = sendQueue;
+    this.bytesBeforeHeaders = sendQueue.receivedBytes();
   }
 
   @Override
@@ -97,11 +98,13 @@ final class GrpcStream implements CallStream {
     if (rejection != null) {
       return false;
     }
-    inboundState.lastFrameNanos = System.nanoTime();
+    long nowNanos = System.nanoTime();
     if (!hasData) {
       hasData = true;
-      queuedNanos = sendQueue.onMessage(headersNanos, System.nanoTime());
+      queuedNanos = sendQueue.onMessage(inboundState.lastFrameNanos, bytesBeforeHeaders, nowNanos);
     }
+    inboundState.lastFrameNanos = nowNanos;
+    sendQueue.onData(data.readableBytes());
     boolean startsMessage = advance(data);
     // Each frame still queued for the handler has at least one unconsumed byte.
     inboundState.queuedFrames =
@@ -175,7 +178,8 @@ final class GrpcStream implements CallStream {
 
   /// Rejects the call if it holds memory for a message of which nothing has arrived since then.
   void rejectIfSilentSince(long nanos) {
-    if (inboundState.reservedBytes > SMALL_MESSAGE_BYTES
+    if (rejection == null
+        && (!hasData || inboundState.reservedBytes > SMALL_MESSAGE_BYTES)
         && inboundState.lastFrameNanos - nanos < 0
         && unconsumedBytes() == 0) {
       reject(Rejection.OVER_BUDGET);

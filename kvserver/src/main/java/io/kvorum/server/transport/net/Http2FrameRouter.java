@@ -171,7 +171,6 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
 
   /// Returns a copy, so that the caller can close streams.
   private List<GrpcStream> calls() {
-
     List<GrpcStream> calls = new ArrayList<>();
     try {
       connection.forEachActiveStream(

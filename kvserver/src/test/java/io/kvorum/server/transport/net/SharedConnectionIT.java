@@ -73,6 +73,7 @@ class SharedConnectionIT {
   void openWatch_timeoutExpires_endsWithAStatus() throws Exception {
     start("Watch/Watch", "grpc-timeout", "500m");
     send(
+        stream,
         WatchRequest.newBuilder()
             .setCreateRequest(WatchCreateRequest.getDefaultInstance())
             .build()
@@ -93,23 +94,71 @@ class SharedConnectionIT {
     await().atMost(CallStream.TICK_INTERVAL.multipliedBy(2)).until(this::put, "0"::equals);
   }
 
+  @Test
+  void headersFillTheBudget_messagesNeverArrive_otherCallsAreServed() throws Exception {
+    for (int i = 0; i < 700; i++) {
+      start("KV/Put", "padding", "x".repeat(8 << 10));
+    }
+
+    await().atMost(CallStream.TICK_INTERVAL.multipliedBy(2)).until(this::put, "0"::equals);
+  }
+
+  @Test
+  void idleCalls_pastAThirdOfTheirTimeout_neitherTheyNorOthersAreRejected() throws Exception {
+    openCallsAndWait();
+
+    for (int idle = 1; idle < 9; idle += 2) {
+      assertThat(finishPut(idle, 1)).isEqualTo("0");
+    }
+    for (int i = 0; i < 20; i++) {
+      start("KV/Put", "grpc-timeout", "6S");
+      assertThat(finishPut(stream, 2_000)).isEqualTo("0");
+    }
+    assertThat(finishPut(9, 1)).isEqualTo("0");
+  }
+
+  @Test
+  void queuedCalls_messagesArriveLateBehindOthers_areRejectedWithAStatus() throws Exception {
+    openCallsAndWait();
+
+    assertThat(finishPut(1, 10_000)).isEqualTo("0");
+    assertThat(finishPut(3, 10_000)).isEqualTo("0");
+    assertThat(finishPut(5, 10_000)).isEqualTo("8");
+    assertThat(put()).isEqualTo("0");
+  }
+
+  /// Lets a third of the calls' timeout pass.
+  private void openCallsAndWait() throws Exception {
+    for (int i = 0; i < 20; i++) {
+      start("KV/Put", "grpc-timeout", "6S");
+    }
+    start("KV/Put", "grpc-timeout", "2100m");
+    assertThat(readStatus()).isEqualTo("4");
+  }
+
+  private String finishPut(int call, int valueBytes) throws Exception {
+    var put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("a"))
+            .setValue(ByteString.copyFrom(new byte[valueBytes]));
+    send(call, put.build().toByteArray(), RawHttp2.END_STREAM);
+    return String.valueOf(proxy.readResponse(call).trailers().get("grpc-status"));
+  }
+
   private void start(String method, String... headers) throws Exception {
     stream += 2;
     proxy.request(stream, "POST", "/etcdserverpb." + method, "application/grpc", 0, headers);
   }
 
-  private void send(byte[] message, int flags) throws Exception {
+  private void send(int call, byte[] message, int flags) throws Exception {
     ByteBuffer framed = ByteBuffer.allocate(5 + message.length);
     proxy.send(
-        RawHttp2.DATA, flags, stream, framed.putInt(1, message.length).put(5, message).array());
+        RawHttp2.DATA, flags, call, framed.putInt(1, message.length).put(5, message).array());
   }
 
   private String put() throws Exception {
     start("KV/Put");
-    send(
-        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build().toByteArray(),
-        RawHttp2.END_STREAM);
-    return readStatus();
+    return finishPut(stream, 0);
   }
 
   private String readStatus() throws Exception {
