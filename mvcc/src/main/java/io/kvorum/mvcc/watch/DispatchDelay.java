@@ -1,6 +1,5 @@
 package io.kvorum.mvcc.watch;
 
-import java.time.Duration;
 import java.util.OptionalLong;
 
 /// How long the events of a [WatchLoop] take from their turn being due to being flushed.
@@ -9,7 +8,7 @@ import java.util.OptionalLong;
 /// one burst. Written by the event loop, and read by any thread.
 final class DispatchDelay {
   /// Bounds the time to recover. Writes have reached their floor by this delay.
-  private static final long MAX_NANOS = Duration.ofMillis(200).toNanos();
+  private static final long MAX_NANOS = 200_000_000;
 
   private static final int DECAY_DIVISOR = 16;
 

@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Context;
 import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the heap used by one gRPC call or HTTP request and charges it to the connection.
 ///
@@ -20,15 +20,13 @@ public final class CallAccount {
   private final ConnectionAccount connection;
   private volatile ClientId client;
   private volatile boolean isFinished;
-  private volatile @Nullable Request request; // null unless the call can be shed
+  private volatile LongPredicate shedder = nowNanos -> false;
 
   @GuardedBy("this")
   private long chargedBytes;
 
   @GuardedBy("this")
   private int refCount = 1;
-
-  private record Request(long sentNanos, long timeoutNanos) {}
 
   CallAccount(ConnectionAccount connection) {
     this.connection = connection;
@@ -104,14 +102,12 @@ public final class CallAccount {
   ///
   /// @param sentNanos when the request began to wait for this member
   public void allowShedding(long sentNanos, long timeoutNanos) {
-    request = new Request(sentNanos, timeoutNanos);
+    shedder = nowNanos -> connection.tryShed(nowNanos - sentNanos, timeoutNanos, nowNanos);
   }
 
   /// Returns whether the call has waited too long, in which case the caller must reject it.
   public boolean tryShed(long nowNanos) {
-    Request waiting = request;
-    return waiting != null
-        && connection.tryShed(nowNanos - waiting.sentNanos(), waiting.timeoutNanos(), nowNanos);
+    return shedder.test(nowNanos);
   }
 
   /// Returns whether the client has stopped waiting for a response.

@@ -127,17 +127,14 @@ public final class FairLimiter {
       }
       FairQueue<Waiter>.Entry next = queue.take();
       Waiter waiter = next.item();
-      boolean isAdmitted = !isExpired(waiter, nanoClock.getAsLong());
+      long nowNanos = nanoClock.getAsLong();
+      CallAccount call = waiter.call();
+      boolean isAdmitted =
+          !call.isFinished() && !call.tryShed(nowNanos) && nowNanos - waiter.expiryNanos() < 0;
       long cost = isAdmitted ? waiter.cost() : 0;
       admit(cost);
       queue.complete(next, cost);
       return new Decision(waiter, isAdmitted);
     }
-  }
-
-  private static boolean isExpired(Waiter waiter, long nowNanos) {
-    return waiter.call().isFinished()
-        || waiter.call().tryShed(nowNanos)
-        || nowNanos - waiter.expiryNanos() >= 0;
   }
 }
