@@ -146,9 +146,8 @@ final class ClientApi {
             self,
             threads.pools().bulkReads(),
             replica::clusterState,
-            new WriteExecutor.Throttle(
-                member.watches::dispatchDelayNanos,
-                task -> threads.scheduleAtFixedRate(TICK_MILLIS, now -> task.run())),
+            member.watches::dispatchDelayNanos,
+            task -> threads.scheduleAtFixedRate(TICK_MILLIS, now -> task.run()),
             config.requestTimeout(),
             CLOCK);
     submitter =

@@ -79,15 +79,11 @@ public final class WriteExecutor {
     this.rejectsGrowth = rejectsGrowth;
   }
 
-  /// What slows client writes down for the sake of watchers.
-  ///
-  /// @param timer runs the task that it is given ten times per second
-  public record Throttle(LongSupplier dispatchDelayNanos, Consumer<Runnable> timer) {}
-
   /// Returns the submitter for client commands, which pass through [WriteAuthorizer],
   /// [WriteAdmissionController] and [QuotaEnforcer] on their way to `proposals`.
   ///
   /// @param reads looks up the sizes of stored values
+  /// @param timer runs the task that it is given ten times per second
   public static Submitter pipeline(
       ProposalTracker proposals,
       LinearizableReads.Barrier readIndex,
@@ -96,19 +92,18 @@ public final class WriteExecutor {
       MemberId self,
       Executor reads,
       Supplier<ClusterState> clusterState,
-      Throttle throttle,
+      LongSupplier watchDelayNanos,
+      Consumer<Runnable> timer,
       Duration requestTimeout,
       LongSupplier nanoClock) {
     var admission =
         new WriteAdmissionController(
             new QuotaEnforcer(proposals::submit, quota, self, access::valueSize, reads),
             access::canReadInline,
-            () ->
-                proposals.backlog().ageNanos(nanoClock.getAsLong())
-                    + throttle.dispatchDelayNanos().getAsLong(),
+            () -> proposals.backlog().ageNanos(nanoClock.getAsLong()) + watchDelayNanos.getAsLong(),
             requestTimeout,
             nanoClock);
-    throttle.timer().accept(admission::tick);
+    timer.accept(admission::tick);
     return new WriteAuthorizer(
         admission,
         new WriteAdmissionController(

@@ -6,7 +6,6 @@ import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
@@ -37,16 +36,17 @@ record NativePath(Path path, @Nullable FileChannel descriptor) implements AutoCl
     }
   }
 
-  /// Java hides a descriptor's number. A random offset tells this one from others for the same
-  /// directory, which their owners may close at any time.
+  /// Java hides a descriptor's number. An offset that only this thread uses tells this one from
+  /// others for the same directory, which their owners may close at any time.
   private static Path findLink(FileChannel descriptor, Path directory) throws IOException {
-    int offset = ThreadLocalRandom.current().nextInt(1 << 20, Integer.MAX_VALUE);
+    long offset = Integer.MAX_VALUE - Thread.currentThread().threadId();
     descriptor.position(offset);
     for (Path link : FileOperations.list(Path.of("/proc/self/fd"))) {
       Path info = Path.of("/proc/self/fdinfo/" + link.getFileName());
       try {
         if (Files.isSameFile(link, directory)
             && Files.readAllLines(info).contains("pos:\t" + offset)) {
+          descriptor.position(0);
           return link;
         }
       } catch (IOException ignored) {

@@ -178,10 +178,13 @@ final class GrpcStream implements CallStream {
 
   /// Rejects the call if it holds memory for a message of which nothing has arrived since then.
   void rejectIfSilentSince(long nanos) {
-    if (rejection == null
-        && (!hasData || inboundState.reservedBytes > SMALL_MESSAGE_BYTES)
-        && inboundState.lastFrameNanos - nanos < 0
-        && unconsumedBytes() == 0) {
+    if (inboundState.lastFrameNanos - nanos >= 0 || unconsumedBytes() > 0) {
+      return;
+    }
+    if (!stream.state().localSideOpen()) {
+      reset(Http2Error.NO_ERROR); // it has its status, but the client keeps the stream open
+    } else if (rejection == null
+        && (!hasData || inboundState.reservedBytes > SMALL_MESSAGE_BYTES)) {
       reject(Rejection.OVER_BUDGET);
     }
   }
@@ -237,10 +240,12 @@ final class GrpcStream implements CallStream {
 
   @Override
   public void reset() {
+    reset(Http2Error.INTERNAL_ERROR);
+  }
+
+  private void reset(Http2Error error) {
     if (encoder.connection().stream(stream.id()) != null) {
-      var unused =
-          encoder.writeRstStream(
-              context, stream.id(), Http2Error.INTERNAL_ERROR.code(), context.newPromise());
+      var unused = encoder.writeRstStream(context, stream.id(), error.code(), context.newPromise());
       stream.close(); // otherwise Netty retains the data until the reset can be written
       context.channel().flush();
     }
