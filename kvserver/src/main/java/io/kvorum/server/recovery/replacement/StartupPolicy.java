@@ -153,7 +153,9 @@ final class StartupPolicy {
     if (former.isEmpty()) {
       return isEmptyAnd(Origin.JOIN)
           ? new Join()
-          : new Wait("an operator to add this member, because the cluster does not have it");
+          : new Wait(
+              "an operator to add this member with --peer-urls="
+                  + String.join(",", local.peerUrls()));
     }
     StartupDecision next = findConflict(former.get()).orElseGet(() -> succeed(former.get()));
     long committedIndex = local.lastCommitted().get().entry().index();

@@ -265,7 +265,7 @@ class StartupPolicyTest {
     assertThat(decide(USABLE)).isEqualTo(new Open());
     assertThat(shouldStop()).isFalse();
     assertWaits(decide(CORRUPT), "an operator");
-    assertWaits(decide(EMPTY), "an operator");
+    assertWaits(decide(EMPTY), "an operator to add this member with --peer-urls=http://a");
     assertThat(decide(new Empty(Origin.JOIN))).isEqualTo(new Join()); // which the cluster refuses
   }
 
