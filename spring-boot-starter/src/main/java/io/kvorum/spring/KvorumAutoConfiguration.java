@@ -2,12 +2,14 @@ package io.kvorum.spring;
 
 import io.kvorum.client.CallListener;
 import io.kvorum.client.ClientBuilder;
+import io.kvorum.client.ClientException;
 import io.kvorum.client.KvorumClient;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -69,6 +71,32 @@ public final class KvorumAutoConfiguration {
       builder.namespace(properties.namespace());
     }
     return builder.build();
+  }
+
+  /// Stops the rollout of a wrong password, which would leave every instance ready and none able to
+  /// lead. Other users are not checked, because they can be created only once the members run.
+  @Bean
+  @ConditionalOnProperty("kvorum.embedded.root-password")
+  ApplicationRunner kvorumRootPasswordCheck(
+      ObjectProvider<KvorumClient> client, KvorumProperties properties) {
+    return arguments -> {
+      if (properties.usesEmbeddedCluster()
+          && properties.username() == null
+          && properties.token() == null) {
+        client.ifUnique(KvorumAutoConfiguration::checkRootPassword);
+      }
+    };
+  }
+
+  private static void checkRootPassword(KvorumClient client) {
+    try {
+      client.get("health");
+    } catch (ClientException e) {
+      // An outage must not keep the application from starting.
+      if (e.reason() == ClientException.Reason.UNAUTHENTICATED) {
+        throw new IllegalStateException("the cluster rejects kvorum.embedded.root-password", e);
+      }
+    }
   }
 
   @Bean

@@ -209,6 +209,21 @@ class EmbeddedClusterIT {
 
   @Test
   @Tag("full")
+  void wrongRootPassword_started_failsInsteadOfBecomingReady() throws Exception {
+    listMembers(List.of("a"));
+    addTls();
+    properties.add("kvorum.embedded.root-password=secret");
+    launch("a").awaitReady();
+
+    properties.remove("kvorum.embedded.root-password=secret");
+    properties.add("kvorum.embedded.root-password=edited");
+
+    assertThatThrownBy(() -> launch("b").awaitReady())
+        .hasStackTraceContaining("the cluster rejects kvorum.embedded.root-password");
+  }
+
+  @Test
+  @Tag("full")
   void clientWithCredentials_authTurnedOnLater_keepsWorking() {
     listMembers(List.of("a"));
     properties.addAll(
