@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -57,7 +56,6 @@ public final class WriteExecutor {
   private final MemberId self;
   private final AccessControl access;
   private final BooleanSupplier rejectsGrowth;
-  private final AtomicInteger pendingWrites = new AtomicInteger();
   private final AtomicReference<@Nullable CompletableFuture<Void>> pendingAlarm =
       new AtomicReference<>();
 
@@ -130,11 +128,6 @@ public final class WriteExecutor {
     var unused =
         raiseNoSpaceAlarm().thenRunAsync(() -> reply.fail(GrpcErrors.NO_SPACE), loops.current());
     return false;
-  }
-
-  /// Returns the number of writes that have no outcome yet.
-  public int pendingWrites() {
-    return pendingWrites.get();
   }
 
   private boolean lacksDiskSpaceFor(long costBytes) {
@@ -213,7 +206,6 @@ public final class WriteExecutor {
     Optional<AuditedCall> audit = AuditedCall.current();
     Consumer<Outcome> onOutcome =
         audit.isPresent() ? audit.get().recordProposal(principal, command, next) : next;
-    pendingWrites.incrementAndGet();
     submitter.submit(
         principal,
         command,
@@ -221,13 +213,11 @@ public final class WriteExecutor {
         new ProposalTracker.Callback() {
           @Override
           public void onApplied(ApplyResult result) {
-            pendingWrites.decrementAndGet();
             onOutcome.accept(new Outcome.Completed(result));
           }
 
           @Override
           public void onFailed(ProposalFailure failure) {
-            pendingWrites.decrementAndGet();
             onOutcome.accept(new Outcome.Failed(failure));
           }
         });

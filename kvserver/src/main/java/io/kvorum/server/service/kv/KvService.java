@@ -69,7 +69,6 @@ public final class KvService implements BindableService {
     RangeStreamFactory streams =
         new RangeStreamFactory(
             context.access(),
-            context.writes()::pendingWrites,
             context.pools().bulkReads(),
             context.headers(),
             context.loops(),

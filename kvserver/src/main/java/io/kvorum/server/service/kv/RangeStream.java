@@ -21,9 +21,6 @@ import io.kvorum.replica.kv.RangeConverter;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.ResponseMemoryLimiter;
 import io.kvorum.server.pipeline.StreamAuthorizer;
-import io.kvorum.server.pipeline.StreamResetTracer;
-import io.kvorum.server.transport.net.CallStream;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -45,13 +42,6 @@ import java.util.concurrent.RejectedExecutionException;
 /// Confined to the call's event loop, except that a pool thread accesses `position`, `sizer` and
 /// `authorizer` while `reading` is true.
 final class RangeStream {
-  /// With more writes than this waiting, the stream pauses before each chunk.
-  private static final int MAX_PENDING_WRITES = 64;
-
-  /// The pauses add at most about ten seconds per gigabyte.
-  private static final long PAUSE_NANOS_PER_BYTE = 10;
-
-  private final Optional<CallStream> transport = StreamResetTracer.currentStream();
   private final RangeRequest request;
   private final RangeQuery query;
   private final ServerCallStreamObserver<RangeStreamResponse> call;
@@ -133,7 +123,7 @@ final class RangeStream {
     }
     try {
       Chunk chunk = position.isPresent() ? nextChunk(position.get()) : firstChunk();
-      loop.execute(() -> yieldToWrites(chunk));
+      loop.execute(() -> send(chunk));
     } catch (RevisionOutOfRangeException e) {
       loop.execute(() -> fail(GrpcErrors.toStatus(e)));
     } catch (StatusRuntimeException e) {
@@ -186,15 +176,6 @@ final class RangeStream {
         RangeStreamResponse.newBuilder().setRangeResponse(response).build(),
         true,
         Optional.empty());
-  }
-
-  private void yieldToWrites(Chunk chunk) {
-    if (transport.isPresent() && factory.pendingWrites().getAsInt() > MAX_PENDING_WRITES) {
-      Duration pause = Duration.ofNanos(PAUSE_NANOS_PER_BYTE * chunk.message.getSerializedSize());
-      transport.get().schedule(pause, () -> loop.execute(() -> send(chunk)));
-    } else {
-      send(chunk);
-    }
   }
 
   private void send(Chunk chunk) {

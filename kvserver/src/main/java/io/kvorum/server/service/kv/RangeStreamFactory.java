@@ -9,7 +9,6 @@ import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.admission.ReadBudget;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.concurrent.Executor;
-import java.util.function.IntSupplier;
 
 /// Creates range streams and holds their shared dependencies.
 ///
@@ -18,7 +17,6 @@ import java.util.function.IntSupplier;
 /// @param maxRequestBytes twice the target chunk size, as in etcd
 record RangeStreamFactory(
     AccessControl access,
-    IntSupplier pendingWrites,
     Executor executor,
     ResponseHeaders headers,
     EventLoops loops,
