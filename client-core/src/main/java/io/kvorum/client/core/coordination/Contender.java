@@ -57,7 +57,7 @@ public record Contender(
     return new Contender(name, keyParent, value, permits, true);
   }
 
-  /// Whether a key in the queue's range takes part in the queue. A write can change the answer, so
+  /// Whether a key in the queue's range takes part in the queue. A write can change the result, so
   /// contenders watch for writes to the keys that they depend on.
   public boolean contendsWith(KeyValue stored) {
     if (!ignoresOtherKeys) {
