@@ -109,9 +109,10 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   }
 
   private static long costPerTick(long delayNanos) {
-    return delayNanos < MAX_DELAY_NANOS
+    double halvings = (double) (delayNanos - MAX_DELAY_NANOS) / DELAY_STEP_NANOS;
+    return halvings < 0
         ? Long.MAX_VALUE
-        : CAPACITY >> Math.min(MAX_HALVINGS, (delayNanos - MAX_DELAY_NANOS) / DELAY_STEP_NANOS);
+        : (long) (CAPACITY / StrictMath.pow(2, Math.min(MAX_HALVINGS, halvings)));
   }
 
   void tick() {

@@ -10,6 +10,7 @@ final class DispatchDelay {
   /// Bounds the time to recover. Writes have reached their floor by this delay.
   private static final long MAX_NANOS = 200_000_000;
 
+  private static final int RISE_DIVISOR = 4;
   private static final int DECAY_DIVISOR = 16;
 
   private record Peak(long delayNanos, long atNanos) {}
@@ -31,7 +32,9 @@ final class DispatchDelay {
     unflushedSinceNanos = OptionalLong.empty();
     long delayNanos = Math.min(previousNanos, nowNanos - dueNanos);
     previousNanos = nowNanos - dueNanos;
-    peak = new Peak(Math.clamp(delayNanos, remembered(nowNanos), MAX_NANOS), nowNanos);
+    long remembered = remembered(nowNanos);
+    long rise = Math.clamp(delayNanos, remembered, MAX_NANOS) - remembered;
+    peak = new Peak(remembered + rise / RISE_DIVISOR, nowNanos);
   }
 
   long nanos(long nowNanos) {
