@@ -4,8 +4,9 @@ import java.util.OptionalLong;
 
 /// How long the events of a [WatchLoop] take from their turn being due to being flushed.
 ///
-/// It rises at once, but falls slowly, so that the writes that it has held back do not return in
-/// one burst. Written by the event loop, and read by any thread.
+/// A pending flush counts in full. Past ones count through a moving peak, which rises over a few
+/// runs and falls slowly, so that the writes that it has held back do not return in one burst.
+/// Written by the event loop, and read by any thread.
 final class DispatchDelay {
   /// Bounds the time to recover. Writes have reached their floor by this delay.
   private static final long MAX_NANOS = 200_000_000;

@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 ///
 /// Thread-safe.
 final class LoadShedder {
-  private static final long OVERLOADED_WAIT_NANOS = Duration.ofMillis(200).toNanos();
+  private static final long OVERLOADED_WAIT_NANOS = Duration.ofMillis(100).toNanos();
   private static final long RECOVERY_NANOS = Duration.ofSeconds(10).toNanos();
 
   private volatile OptionalLong lastRejectionNanos = OptionalLong.empty();

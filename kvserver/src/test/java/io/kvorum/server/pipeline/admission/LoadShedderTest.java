@@ -18,10 +18,10 @@ class LoadShedderTest {
     assertThat(sheds(0, 0)).isFalse();
     assertThat(sheds(2_000, 1)).isFalse();
     assertThat(sheds(2_001, 2)).isTrue();
-    assertThat(sheds(200, 3)).isFalse();
-    assertThat(sheds(201, 11)).isTrue();
-    assertThat(sheds(201, 20)).isTrue();
-    assertThat(sheds(201, 31)).isFalse();
+    assertThat(sheds(100, 3)).isFalse();
+    assertThat(sheds(101, 11)).isTrue();
+    assertThat(sheds(101, 20)).isTrue();
+    assertThat(sheds(101, 31)).isFalse();
   }
 
   @Test
