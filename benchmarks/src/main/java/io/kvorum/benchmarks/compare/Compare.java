@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -64,6 +65,9 @@ public final class Compare implements Callable<Integer> {
       description = "run only cases whose names contain a match of this regular expression",
       defaultValue = "")
   private Pattern nameFilter = Pattern.compile("");
+
+  @Option(names = "--nodes", description = "in the suite nodes, try only this node count")
+  private @Nullable Integer nodes;
 
   @Option(names = "--results", description = "output directory (benchmarks/results)")
   private @Nullable Path results;
@@ -142,7 +146,7 @@ public final class Compare implements Callable<Integer> {
     return switch (suite) {
       case DAY -> Stage.ordinaryDay();
       case OVERLOAD -> Stage.overload();
-      case NODES -> Stage.nodeCount();
+      case NODES -> Stage.nodeCount(Optional.ofNullable(nodes));
       case LOADS -> Stage.referenceLoads();
       case SLOW_DISK -> Stage.slowDisk();
       case COLD -> Stage.coldStart();
@@ -160,6 +164,9 @@ public final class Compare implements Callable<Integer> {
 
   private String command() {
     String command = "benchmarks/compare %s --rounds %d".formatted(suite, rounds());
+    if (nodes != null) {
+      command += " --nodes " + nodes;
+    }
     return suite == Suite.COLD
         ? command
         : "%s --seconds %d --warm-up %d".formatted(command, seconds(), warmUpSeconds());

@@ -34,6 +34,13 @@ final class NodeCountCase implements BenchmarkCase {
   /// A full run needs CPU time for the housekeeping, so it starts this far below the bound.
   private static final int HEADROOM_STEPS = 1;
 
+  private final Optional<Integer> fixedCount;
+
+  /// @param fixedCount replaces the search with one full run
+  NodeCountCase(Optional<Integer> fixedCount) {
+    this.fixedCount = fixedCount;
+  }
+
   @Override
   public String name() {
     return "Kubernetes nodes";
@@ -47,14 +54,18 @@ final class NodeCountCase implements BenchmarkCase {
   @Override
   public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    int bound = search(cluster);
     Map<BenchmarkMetric, Double> metrics = new EnumMap<>(BenchmarkMetric.class);
-    metrics.put(BenchmarkMetric.SHORT_RUN_NODES, bound < 0 ? 0.0 : NODE_COUNTS.get(bound));
-    int step = Math.max(0, bound - HEADROOM_STEPS);
-    for (int run = 0; run < MAX_FULL_RUNS && step >= 0; run++, step--) {
+    List<Integer> counts = fixedCount.stream().toList();
+    if (counts.isEmpty()) {
+      int bound = search(cluster);
+      metrics.put(BenchmarkMetric.SHORT_RUN_NODES, bound < 0 ? 0.0 : NODE_COUNTS.get(bound));
+      int end = Math.max(0, bound - HEADROOM_STEPS) + 1;
+      counts = NODE_COUNTS.subList(Math.max(0, end - MAX_FULL_RUNS), end).reversed();
+    }
+    for (int count : counts) {
       cluster.member(0).wipe();
       cluster.start();
-      var result = runFull(cluster, Shape.large(NODE_COUNTS.get(step)), duration);
+      var result = runFull(cluster, Shape.large(count), duration);
       if (result.isPresent()) {
         metrics.putAll(result.get());
         break;

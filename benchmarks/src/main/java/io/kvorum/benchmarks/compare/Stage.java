@@ -70,8 +70,9 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
   }
 
   /// The largest Kubernetes cluster that one member sustains.
-  static List<Stage> nodeCount() {
-    return List.of(new Stage("nodes", _ -> {}, YIELD_TO_CLIENTS, List.of(new NodeCountCase())));
+  static List<Stage> nodeCount(Optional<Integer> nodes) {
+    return List.of(
+        new Stage("nodes", _ -> {}, YIELD_TO_CLIENTS, List.of(new NodeCountCase(nodes))));
   }
 
   /// The reference loads, each at a fixed rate and then at full speed.
@@ -118,8 +119,7 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
                 "--seccomp-bpf",
                 "--output=/dev/null",
                 // A thread stops at every system call until it has made a traced one, so this
-                // includes
-                // two that glibc and Go make when they start a thread.
+                // includes two that glibc and Go make when they start a thread.
                 "--trace=fsync,fdatasync,set_robust_list,sigaltstack",
                 "--inject=fsync,fdatasync:delay_exit=20ms"),
             List.of(
@@ -216,25 +216,26 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
                     16,
                     BenchmarkMetric.THROUGHPUT,
                     BenchmarkMetric.CPU))),
-        largeReads("2 KiB", ValueGenerator.random(2048)),
-        largeReads("pods", ValueGenerator.pods()));
+        podReads(BenchmarkKeys.of(2_000)),
+        podReads(BenchmarkKeys.of(200_000)));
   }
 
-  private static Stage largeReads(String label, ValueGenerator values) {
+  private static Stage podReads(BenchmarkKeys keys) {
+    String label = keys.count() + " pods";
     return new Stage(
         "reads of " + label,
-        endpoint -> new BulkWriter("fill", endpoint, values).fill(SMALL_KEYSPACE),
+        endpoint -> new BulkWriter("fill", endpoint, ValueGenerator.pods()).fill(keys),
         List.of(),
         List.of(
             new LoadCase(
                 "linearizable get 16×4 of " + label,
-                new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false),
+                new RangeWorkload(keys, AccessPattern.KEY, 1, false),
                 16,
                 4,
                 BenchmarkMetric.THROUGHPUT),
             new LoadCase(
                 "range of 500 4×2 of " + label,
-                new RangeWorkload(SMALL_KEYSPACE, AccessPattern.SPAN, 500, false),
+                new RangeWorkload(keys, AccessPattern.SPAN, 500, false),
                 4,
                 2,
                 BenchmarkMetric.THROUGHPUT)));

@@ -32,6 +32,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
 
 /// The API servers of a Kubernetes cluster, one for each member. Each balances its calls across all
 /// members, and watches every resource with previous values.
@@ -90,6 +91,7 @@ public final class ControlPlane implements AutoCloseable {
   private long pendingCalls;
   private long pendingEvents;
   private volatile boolean isClosed;
+  private volatile @Nullable WatchResponse cancellation;
 
   /// The size of a Kubernetes cluster.
   ///
@@ -200,7 +202,12 @@ public final class ControlPlane implements AutoCloseable {
   }
 
   /// Returns the statistics since the previous call.
+  ///
+  /// @throws IllegalStateException if a watcher was canceled, because its lag would go unrecorded
   public Stats takeStats() {
+    if (cancellation != null) {
+      throw new IllegalStateException("a watcher was canceled: " + cancellation);
+    }
     return loop.submit(
             () -> {
               Stats taken = stats;
@@ -462,6 +469,9 @@ public final class ControlPlane implements AutoCloseable {
 
     @Override
     public void onMessage(WatchResponse response) {
+      if (response.getCanceled()) {
+        cancellation = response;
+      }
       confine(() -> response.getEventsList().forEach(this::onEvent));
     }
 
