@@ -72,12 +72,6 @@ final class CatchUpScheduler {
     }
   }
 
-  /// Tracks a group whose pending events are blocked by backpressure.
-  void trackPending(WatcherGroup group) {
-    behindSince.putIfAbsent(group, syncedRevision.getAsLong());
-    pendingLimiter.track(group);
-  }
-
   /// Stops tracking a group that has been removed.
   void remove(WatcherGroup group) {
     group.dropPending();

@@ -12,7 +12,7 @@ final class EventMatcher {
   private final WatcherIndex index;
   private final Predicate<Watcher> filter;
   private final Map<Watcher, WatchEventBatch> batches = new LinkedHashMap<>();
-  private int eventCount;
+  private long matchCount;
 
   /// @param filter selects which matching watchers receive events
   EventMatcher(WatcherIndex index, Predicate<Watcher> filter) {
@@ -20,16 +20,26 @@ final class EventMatcher {
     this.filter = filter;
   }
 
-  void add(RevisionBlock block) {
+  /// Matches the block's events while there have been fewer than `maxMatches`. Returns whether that
+  /// was all of them. If not, the batches are incomplete, and must not be sent.
+  boolean tryAdd(RevisionBlock block, long maxMatches) {
     for (EncodedEvent event : block.events()) {
-      index.find(event.key(), watcher -> offer(watcher, event, block.revision()));
+      if (matchCount >= maxMatches) {
+        return false;
+      }
+      add(event, block.revision());
     }
+    return true;
+  }
+
+  void add(EncodedEvent event, long revision) {
+    index.find(event.key(), watcher -> offer(watcher, event, revision));
   }
 
   private void offer(Watcher watcher, EncodedEvent event, long revision) {
+    matchCount++;
     if (filter.test(watcher) && watcher.matches(event, revision)) {
       batches.computeIfAbsent(watcher, WatchEventBatch::new).add(event, revision);
-      eventCount++;
     }
   }
 
@@ -38,8 +48,8 @@ final class EventMatcher {
     return batches.values();
   }
 
-  /// Returns the total number of events in all batches.
-  int eventCount() {
-    return eventCount;
+  /// Returns how often an event has met a watcher of its key, even one that does not receive it.
+  long matchCount() {
+    return matchCount;
   }
 }

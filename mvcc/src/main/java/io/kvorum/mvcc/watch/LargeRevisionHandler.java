@@ -3,6 +3,7 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.mvcc.watch.SizingPass.Result;
 import io.kvorum.mvcc.watch.WatcherGroup.State;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -29,8 +30,8 @@ final class LargeRevisionHandler {
   private final CatchUpScheduler catchUpScheduler;
   private final List<WatcherGroup> sizingQueue = new ArrayList<>();
   private final Set<WatcherGroup> deliveryQueue = new LinkedHashSet<>();
+  private final List<Object> deliveryTenants = new ArrayList<>(); // one for each delivery
   private boolean sizingInProgress;
-  private int activeDeliveries;
   private long lastLargeRevision = NO_REVISION;
 
   /// @param catchUpScheduler advances the groups and calls [#startSizingPass()] at the end of each
@@ -56,7 +57,7 @@ final class LargeRevisionHandler {
   /// events.
   void advance(WatcherGroup group) {
     lastLargeRevision = group.position();
-    List<Watcher> pending = pendingWatchers(group);
+    List<Watcher> pending = group.watchersAtPosition();
     if (pending.isEmpty()) {
       group.skipTo(group.position() + 1);
       catchUpScheduler.schedule(group);
@@ -74,12 +75,6 @@ final class LargeRevisionHandler {
     catchUpScheduler.requestRun();
   }
 
-  private static List<Watcher> pendingWatchers(WatcherGroup group) {
-    List<Watcher> pending = new ArrayList<>(group.stream().watchersInGroup(group));
-    pending.removeIf(watcher -> watcher.minRevision() > group.position());
-    return pending;
-  }
-
   /// Starts a sizing pass for all groups waiting at the same revision, unless one is in progress.
   void startSizingPass() {
     sizingQueue.removeIf(group -> group.state() == State.REMOVED);
@@ -92,7 +87,7 @@ final class LargeRevisionHandler {
     for (WatcherGroup group : sizingQueue) {
       if (group.position() == pass.revision()) {
         groups.add(group);
-        pendingWatchers(group).forEach(pass::add);
+        group.watchersAtPosition().forEach(pass::add);
       }
     }
     sizingQueue.removeAll(groups);
@@ -131,11 +126,13 @@ final class LargeRevisionHandler {
   }
 
   private void deliver(WatcherGroup group, Result.Streamed sizingResult) {
-    if (activeDeliveries == limits.maxDeliveries()) {
+    Object tenant = group.stream().owner().tenant();
+    if (deliveryTenants.size() == limits.maxDeliveries()
+        || 2 * Collections.frequency(deliveryTenants, tenant) >= limits.maxDeliveries()) {
       deliveryQueue.add(group);
       return;
     }
-    activeDeliveries++;
+    deliveryTenants.add(tenant);
     group.state(State.READING);
     group.stream().reserve();
     history.open(
@@ -143,7 +140,7 @@ final class LargeRevisionHandler {
         limits.chunkBytes(),
         loop,
         result -> onOpened(group, sizingResult, result),
-        this::onDeliveryComplete);
+        () -> onDeliveryComplete(group));
   }
 
   private void onOpened(
@@ -159,11 +156,11 @@ final class LargeRevisionHandler {
         }
       }
       case AsyncHistoryReader.OpenResult.SizeOutdated() -> {
-        onDeliveryComplete();
+        onDeliveryComplete(group);
         watcher.omitPrevKvsAt(match.revision());
       }
       case AsyncHistoryReader.OpenResult.Compacted(long compactedRevision) -> {
-        onDeliveryComplete();
+        onDeliveryComplete(group);
         if (group.state() == State.READING) {
           catchUpScheduler.onCompacted(group, compactedRevision);
         }
@@ -173,8 +170,8 @@ final class LargeRevisionHandler {
     resume(group);
   }
 
-  private void onDeliveryComplete() {
-    activeDeliveries--;
+  private void onDeliveryComplete(WatcherGroup group) {
+    deliveryTenants.remove(group.stream().owner().tenant());
     List<WatcherGroup> waiters = List.copyOf(deliveryQueue);
     deliveryQueue.clear();
     waiters.forEach(catchUpScheduler::schedule);

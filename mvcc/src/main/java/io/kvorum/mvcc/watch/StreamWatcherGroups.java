@@ -124,15 +124,9 @@ final class StreamWatcherGroups {
   void deliverLive(WatchEventBatch batch, RevisionBlock block) {
     if (liveGroupSynced && stream.isWithinShare() && stream.tryAccept(batch)) {
       stream.deliver(batch, block.revision());
-      return;
+    } else {
+      markUnsynced(block.revision());
     }
-    liveGroupSynced = false;
-    liveGroup.defer(batch, block);
-    catchUpScheduler.trackPending(liveGroup);
-    if (stream.isReady()) {
-      catchUpScheduler.schedule(liveGroup);
-    }
-    stream.updateStats();
   }
 
   /// Takes a watcher out of the synced index until the live group has caught up.
@@ -141,13 +135,13 @@ final class StreamWatcherGroups {
     suspendedWatchers.add(watcher);
   }
 
-  /// Called when the event loop has fallen behind. The live group catches up separately from
-  /// `position`.
+  /// Makes the live group catch up separately from `position`, unless it is already doing so.
   void markUnsynced(long position) {
     if (liveGroupSynced) {
       liveGroupSynced = false;
       liveGroup.skipTo(position);
       catchUpScheduler.schedule(liveGroup);
+      stream.updateStats();
     }
   }
 

@@ -3,13 +3,16 @@ package io.kvorum.mvcc.watch;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Counts what each tenant has been sent in the current phase of a [WatchLoop] run.
+/// Counts the work done for each tenant in the current phase of a [WatchLoop] run.
 final class TenantShares {
   /// Sending a response costs about as much as sending this many more bytes.
   private static final long RESPONSE_COST_BYTES = 8 << 10;
 
+  /// The same for matching one event against one watcher of its key, whatever the outcome.
+  private static final long MATCH_COST_BYTES = 64;
+
   private final long shareBytes;
-  private final Map<Object, Long> sentBytes = new HashMap<>();
+  private final Map<Object, Long> costs = new HashMap<>();
   private long totalBytes;
 
   TenantShares(long shareBytes) {
@@ -17,12 +20,21 @@ final class TenantShares {
   }
 
   void charge(Object tenant, long eventBytes) {
-    sentBytes.merge(tenant, RESPONSE_COST_BYTES + eventBytes, Long::sum);
+    costs.merge(tenant, RESPONSE_COST_BYTES + eventBytes, Long::sum);
     totalBytes += eventBytes;
   }
 
+  void chargeMatches(Object tenant, long count) {
+    costs.merge(tenant, count * MATCH_COST_BYTES, Long::sum);
+  }
+
+  /// Returns the number of matches that use up a share.
+  long maxMatches() {
+    return Math.ceilDiv(shareBytes, MATCH_COST_BYTES);
+  }
+
   boolean isExhausted(Object tenant) {
-    return sentBytes.getOrDefault(tenant, 0L) >= shareBytes;
+    return costs.getOrDefault(tenant, 0L) >= shareBytes;
   }
 
   /// Returns the size of all events ever sent.
@@ -31,6 +43,6 @@ final class TenantShares {
   }
 
   void reset() {
-    sentBytes.clear();
+    costs.clear();
   }
 }

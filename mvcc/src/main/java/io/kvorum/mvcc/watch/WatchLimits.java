@@ -70,8 +70,8 @@ public record WatchLimits(
   ///
   /// @param bufferBytes the total size of the events that one sizing pass can buffer
   /// @param chunkBytes the per-watcher buffer size, above which events are streamed in chunks
-  /// @param maxDeliveries the maximum number of watchers streamed to concurrently; others are
-  ///   queued
+  /// @param maxDeliveries the maximum number of watchers streamed to concurrently, and twice the
+  ///   maximum for one tenant; others are queued
   public record LargeRevision(long bufferBytes, long chunkBytes, int maxDeliveries) {
     public LargeRevision {
       Invariant.check(

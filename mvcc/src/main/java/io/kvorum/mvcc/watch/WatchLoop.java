@@ -32,6 +32,7 @@ final class WatchLoop {
   private final OwnerThread owner = new OwnerThread("WatchLoop");
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private boolean draining;
+  private long sentBytes; // up to the end of the last run
   private long carriedOverNanos; // the age of the work that the last run left undone
 
   // May be accessed from any thread.
@@ -139,10 +140,10 @@ final class WatchLoop {
     long sinceNanos = scheduledNanos.getAndSet(NOT_SCHEDULED) - carriedOverNanos;
     execute(
         () -> {
-          long sentBytes = shares.totalBytes();
           long published = latest().currentRevision();
           notifySyncedWatchers();
           catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
+          shares.reset();
           neededRevision = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
           long nowNanos = nanoClock.getAsLong();
           carriedOverNanos =
@@ -150,6 +151,7 @@ final class WatchLoop {
                   ? nowNanos - sinceNanos
                   : catchUpScheduler.waitNanos(nowNanos);
           if (shares.totalBytes() > sentBytes) {
+            sentBytes = shares.totalBytes();
             delay.onSent(sinceNanos);
             // This runs after the tasks in which the transport flushes.
             executor.execute(() -> delay.onFlushed(sinceNanos, nanoClock.getAsLong()));
@@ -173,7 +175,6 @@ final class WatchLoop {
 
   /// Sends published revisions to the synced streams, up to the per-run budget.
   void notifySyncedWatchers() {
-    shares.reset();
     long currentRevision = latest().currentRevision();
     for (int delivered = 0; syncedWatchers.position() <= currentRevision; delivered++) {
       if (delivered == limits.runBudget().maxBlocks()) {
@@ -190,7 +191,7 @@ final class WatchLoop {
   }
 
   private void deliver(RevisionBlock block) {
-    for (WatchEventBatch batch : syncedWatchers.match(block)) {
+    for (WatchEventBatch batch : syncedWatchers.match(block, shares)) {
       batch.watcher().stream().groups().deliverLive(batch, block);
     }
   }
@@ -201,7 +202,6 @@ final class WatchLoop {
     syncedWatchers.skipTo(next);
     for (WatchStream stream : streams) {
       stream.groups().markUnsynced(position);
-      stream.updateStats();
     }
   }
 

@@ -309,6 +309,10 @@ public final class WatchStream {
     return owner;
   }
 
+  TenantShares shares() {
+    return loop.shares();
+  }
+
   boolean isWithinShare() {
     return !loop.shares().isExhausted(owner.tenant());
   }

@@ -2,7 +2,9 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.common.Invariant;
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /// A group of watchers on one stream that advance through history together.
 ///
@@ -16,9 +18,6 @@ import java.util.List;
 /// time, which rewinds `position` to `replayFrom` so that they are matched again. Each watcher
 /// tracks its own next revision, so no event is delivered twice.
 final class WatcherGroup {
-  /// Caps the events matched per step, since one revision can fan out to 10,000 watchers of a key.
-  private static final int MAX_MATCHED_EVENTS = 16_384;
-
   /// The scheduling state of an unsynced group in [CatchUpScheduler].
   enum State {
     IDLE,
@@ -109,34 +108,61 @@ final class WatcherGroup {
         "watcher group at %d received blocks while events are pending",
         position);
     replayFrom = position;
+    long maxMatches = stream.shares().maxMatches();
     EventMatcher matcher = new EventMatcher(index, watcher -> true);
-    for (RevisionBlock block : blocks) {
+    int count = 0;
+    boolean isComplete;
+    do {
+      RevisionBlock block = blocks.get(count);
       Invariant.check(
-          block.revision() == position,
+          block.revision() == position + count,
           "watcher group at %d received revision %d",
-          position,
+          position + count,
           block.revision());
-      matcher.add(block);
-      position++;
-      pendingBytes += block.bytes();
-      if (matcher.eventCount() >= MAX_MATCHED_EVENTS) {
-        break;
-      }
-    }
-    for (WatchEventBatch batch : matcher.batches()) {
-      enqueue(batch, Math.max(headerRevision, batch.lastRevision()));
+      isComplete = matcher.tryAdd(block, maxMatches);
+      // Stopping well before the limit makes it rare that a block is left incomplete.
+    } while (isComplete && ++count < blocks.size() && matcher.matchCount() <= maxMatches / 4);
+    stream.shares().chargeMatches(stream.owner().tenant(), matcher.matchCount());
+    if (isComplete) {
+      position += count;
+      blocks.subList(0, count).forEach(block -> pendingBytes += block.bytes());
+      matcher
+          .batches()
+          .forEach(batch -> enqueue(batch, Math.max(headerRevision, batch.lastRevision())));
+    } else if (count > 0) {
+      match(blocks.subList(0, count), headerRevision);
+    } else {
+      RevisionBlock block = blocks.getFirst();
+      matchSomeWatchers(block, Math.ceilDiv(maxMatches, block.events().size()));
     }
   }
 
-  /// Queues events from the revision that the event loop just matched, after the stream declined
-  /// them.
-  void defer(WatchEventBatch batch, RevisionBlock block) {
-    if (pending.isEmpty()) {
-      replayFrom = block.revision();
-      position = block.revision() + 1;
-      pendingBytes = block.bytes();
+  /// Matches a revision that has too many matches for one step against up to `limit` of the
+  /// watchers that still need it.
+  private void matchSomeWatchers(RevisionBlock block, long limit) {
+    Set<Watcher> unmatched =
+        new LinkedHashSet<>(watchersAtPosition().stream().limit(limit).toList());
+    if (unmatched.isEmpty()) {
+      position++;
+      return;
     }
-    enqueue(batch, block.revision());
+    WatcherIndex subset = new WatcherIndex();
+    unmatched.forEach(subset::add);
+    EventMatcher matcher = new EventMatcher(subset, watcher -> true);
+    block.events().forEach(event -> matcher.add(event, position));
+    pendingBytes = block.bytes();
+    for (WatchEventBatch batch : matcher.batches()) {
+      unmatched.remove(batch.watcher());
+      enqueue(batch, position);
+    }
+    unmatched.forEach(watcher -> watcher.advanceMinRevision(position + 1));
+  }
+
+  /// Returns the watchers that have yet to receive the revision at the group's position.
+  List<Watcher> watchersAtPosition() {
+    List<Watcher> watchers = stream.watchersInGroup(this);
+    watchers.removeIf(watcher -> watcher.minRevision() > position);
+    return watchers;
   }
 
   /// Queues one watcher's events at the current position. The group does not advance until all its

@@ -12,6 +12,8 @@ import io.kvorum.mvcc.watch.WatchMessage.StreamProgress;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests revisions that are too large to fit in memory (decision 9). Each event is about 200 bytes.
 class LargeRevisionWatchTest {
@@ -29,7 +31,12 @@ class LargeRevisionWatchTest {
   private final List<RecordingSink> sinks = new ArrayList<>();
 
   private WatchStream stream(int capacity) {
+    return stream(capacity, "");
+  }
+
+  private WatchStream stream(int capacity, String tenant) {
     RecordingSink sink = new RecordingSink(capacity);
+    sink.setTenant(tenant);
     sinks.add(sink);
     WatchStream stream = member.hub.open(sink, member.loop);
     sink.attach(stream);
@@ -70,9 +77,31 @@ class LargeRevisionWatchTest {
   }
 
   @Test
-  void manyAllKeysWatchers_largeRevision_concurrentOpensAreLimited() {
+  void tenantWithManyWatchers_sizingPass_defersOnlyItsOwn() {
+    SizingPass pass = new SizingPass(2, SMALL.largeRevision());
+    WatchStream greedy = stream(0, "greedy");
+    for (int id = 0; id < 2_000; id++) {
+      pass.add(new Watcher(greedy, id, watchAllKeys(), 2, 2, 0));
+    }
+    pass.add(new Watcher(stream(0, "modest"), 0, watchAllKeys(), 2, 2, 0));
+    putAll();
+
+    member.history.at(2).changes().forEach(change -> pass.add(EncodedEvent.of(change)));
+
+    List<Object> served = new ArrayList<>();
+    pass.forEach(
+        (watcher, result) -> {
+          assertThat(((SizingPass.Result.Streamed) result).eventCount()).isEqualTo(KEYS);
+          served.add(watcher.stream().owner().tenant());
+        });
+    assertThat(served).hasSize(17).startsWith("greedy").endsWith("modest");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "20, " + MAX_CONCURRENT_OPENS})
+  void manyAllKeysWatchers_largeRevision_concurrentOpensAreLimited(int tenants, int limit) {
     for (int i = 0; i < 20; i++) {
-      stream(RecordingSink.UNBOUNDED).create(watchAllKeys());
+      stream(RecordingSink.UNBOUNDED, "tenant" + i % tenants).create(watchAllKeys());
     }
     putAll();
 
@@ -81,7 +110,7 @@ class LargeRevisionWatchTest {
       maxOpen = Math.max(maxOpen, member.history.openCount());
     }
 
-    assertThat(maxOpen).isEqualTo(MAX_CONCURRENT_OPENS);
+    assertThat(maxOpen).isEqualTo(limit);
     assertThat(member.history.openCount()).isZero();
     assertThat(sinks)
         .allSatisfy(sink -> assertThat(events(sink).getFirst().events()).hasSize(KEYS));

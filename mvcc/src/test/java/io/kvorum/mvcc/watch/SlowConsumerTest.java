@@ -13,7 +13,10 @@ import io.kvorum.mvcc.watch.WatchMessage.StreamProgress;
 import io.kvorum.mvcc.watch.WatchStream.WatcherLag;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests slow consumers (spec/api.md §3.3 "slow consumer", spec/api.md §8 case 33).
 class SlowConsumerTest {
@@ -45,7 +48,7 @@ class SlowConsumerTest {
     member.settle();
     assertThat(count(events(sink))).isEqualTo(1);
     assertThat(member.hub.stats().slowWatchers()).isEqualTo(1);
-    assertThat(member.hub.stats().pendingEvents()).isEqualTo(1);
+    assertThat(member.hub.stats().pendingEvents()).isZero();
 
     sink.allow(RecordingSink.UNBOUNDED);
     stream.onReady();
@@ -135,7 +138,7 @@ class SlowConsumerTest {
 
   // Case 33.
   @Test
-  void slowStream_itsPositionIsCompacted_getsMatchedEventsAndIsThenCanceled() {
+  void slowStream_itsPositionIsCompacted_isCanceled() {
     WatchHubFixture member = new WatchHubFixture(SMALL_RING);
     RecordingSink sink = new RecordingSink(2);
     WatchStream stream = member.hub.open(sink, member.loop);
@@ -153,10 +156,7 @@ class SlowConsumerTest {
     stream.onReady();
     member.settle();
 
-    List<WatchMessage> messages = sink.take();
-    assertThat(messages).hasSize(2);
-    assertThat(((Events) messages.get(0)).revision()).isEqualTo(3);
-    assertThat(messages.get(1)).isEqualTo(new Compacted(0, 45));
+    assertThat(sink.take()).containsExactly(new Compacted(0, 45));
     assertThat(member.hub.stats().watchers()).isEqualTo(2);
     assertThat(member.hub.stats().slowWatchers()).isZero();
   }
@@ -290,7 +290,7 @@ class SlowConsumerTest {
     assertThat(count(events(reading))).isEqualTo(3_000 * 100);
     assertThat(stalled.take()).isEmpty();
     assertThat(member.hub.stats().slowWatchers()).isEqualTo(10_000);
-    assertThat(member.hub.stats().pendingEvents()).isEqualTo(100);
+    assertThat(member.hub.stats().pendingEvents()).isZero();
 
     stalled.allow(RecordingSink.UNBOUNDED);
     stalledStream.onReady();
@@ -309,19 +309,51 @@ class SlowConsumerTest {
       sinks.add(sink);
       streams.add(member.hub.open(sink, member.loop));
       streams.getLast().create(fromNow("a"));
+      streams.getLast().create(fromNow("a"));
       sink.take();
     }
     member.put("a");
     member.settle();
+    sinks.forEach(sink -> sink.allow(1));
+    streams.forEach(WatchStream::onReady);
+    member.settle();
 
     assertThat(member.hub.pendingBytes()).isLessThanOrEqualTo(SMALL_RING.maxPendingBytes());
-    assertThat(member.hub.stats().pendingEvents()).isLessThan(50);
+    assertThat(member.hub.stats().pendingEvents()).isBetween(1L, 49L);
     for (int i = 0; i < 50; i++) {
       sinks.get(i).allow(RecordingSink.UNBOUNDED);
       streams.get(i).onReady();
     }
     member.settle();
-    assertThat(sinks).allSatisfy(sink -> assertThat(count(events(sink))).isEqualTo(1));
+    assertThat(sinks).allSatisfy(sink -> assertThat(count(events(sink))).isEqualTo(2));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NO_PUT", "NO_DELETE"})
+  void tenantWithManyWatchers_manyKeysChange_isMatchedInSteps(CreateWatchRequest.Option filter) {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    CreateWatchRequest.Start now = new CreateWatchRequest.Start.Now();
+    RecordingSink greedy = new RecordingSink(RecordingSink.UNBOUNDED);
+    greedy.setTenant("greedy");
+    WatchStream stream = member.hub.open(greedy, member.loop);
+    for (int i = 0; i < 1_000; i++) {
+      stream.create(watch("k", "l", now, filter));
+    }
+    RecordingSink modest = new RecordingSink(RecordingSink.UNBOUNDED);
+    member.hub.open(modest, member.loop).create(watch("k", "l", now));
+
+    member.publish(
+        IntStream.range(0, 1_000).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new));
+    member.loop.runOne();
+
+    assertThat(count(events(modest))).isEqualTo(1_000);
+    assertThat(member.hub.stats().slowWatchers()).isEqualTo(1_000);
+    long sent = count(events(greedy));
+    assertThat(sent + member.hub.stats().pendingEvents()).isLessThan(100_000);
+    member.settle();
+    assertThat(sent + count(events(greedy)))
+        .isEqualTo(filter == CreateWatchRequest.Option.NO_PUT ? 0 : 1_000_000);
+    assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 
   @Test

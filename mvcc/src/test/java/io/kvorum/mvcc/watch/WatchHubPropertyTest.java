@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /// Compares the hub with the naive model (etcd API: Watch, "Events" and "Progress"; spec/mvcc.md
 /// §6).
 class WatchHubPropertyTest {
-  private static final int SEEDS = Integer.getInteger("kvorum.watch.seeds", 300);
+  private static final int SEEDS = Integer.getInteger("kvorum.watch.seeds", 1_000);
   private static final int STEPS = 400;
 
   @Test

@@ -24,19 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class WatchSimulation {
   private static final int LOOPS = 2;
   private static final int MAX_STREAMS = 6;
-  private static final WatchLimits SMALL =
-      new WatchLimits(
-          new WatchLimits.Ring(3_000, 16, 500),
-          new WatchLimits.Slice(5, 2_000),
-          new WatchLimits.LargeRevision(900, 500, 2),
-          2_000,
-          new WatchLimits.RunBudget(4, 3, 32 << 10));
 
   private final SplittableRandom random;
   private final SimulatedHistory history = new SimulatedHistory(2);
   private final TaskQueue workers = new TaskQueue();
   private final List<TaskQueue> loops = List.of(new TaskQueue(), new TaskQueue());
-  private final WatchHub hub = new WatchHub(history, -1, SMALL, workers, () -> 0);
+  private final WatchLimits limits;
+  private final WatchHub hub;
   private final List<Client> clients = new ArrayList<>();
   private final List<ChangeSet> unpublished = new ArrayList<>();
   private int compactedCancels;
@@ -45,6 +39,18 @@ final class WatchSimulation {
 
   WatchSimulation(long seed) {
     random = new SplittableRandom(seed);
+    limits =
+        new WatchLimits(
+            new WatchLimits.Ring(3_000, 16, pick(500, 1_500)),
+            new WatchLimits.Slice(5, 2_000),
+            new WatchLimits.LargeRevision(900, 500, pick(1, 2, 4)),
+            pick(1, 600, 2_000),
+            new WatchLimits.RunBudget(4, 3, pick(1, 256, 32 << 10, 1 << 20)));
+    hub = new WatchHub(history, -1, limits, workers, () -> 0);
+  }
+
+  private int pick(int... choices) {
+    return choices[random.nextInt(choices.length)];
   }
 
   int compactedCancels() {
@@ -66,8 +72,8 @@ final class WatchSimulation {
   void run(int steps) {
     for (int step = 0; step < steps; step++) {
       step();
-      assertThat(hub.ringBytes()).isLessThanOrEqualTo(SMALL.ring().maxBytes());
-      assertThat(hub.pendingBytes()).isLessThanOrEqualTo(LOOPS * SMALL.maxPendingBytes());
+      assertThat(hub.ringBytes()).isLessThanOrEqualTo(limits.ring().maxBytes());
+      assertThat(hub.pendingBytes()).isLessThanOrEqualTo(LOOPS * limits.maxPendingBytes());
     }
     settle();
   }
@@ -173,6 +179,7 @@ final class WatchSimulation {
     private boolean closed;
 
     Client(TaskQueue loop) {
+      sink.setTenant("tenant" + random.nextInt(2));
       sink.observe(this::receive);
       stream = hub.open(sink, loop);
       sink.attach(stream);

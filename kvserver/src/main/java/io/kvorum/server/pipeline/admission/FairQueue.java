@@ -8,8 +8,10 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A queue that serves the least-served tenant first, and within a tenant the least-served
@@ -58,9 +60,11 @@ public final class FairQueue<T> {
     return root.waiting == 0;
   }
 
-  /// Returns the next entry without removing it. The queue must not be empty.
-  public Entry peek() {
-    return root.leastServed().leastServed().entries.getFirst();
+  /// Returns the next entry of an eligible tenant, without removing it.
+  public Optional<Entry> peek(Predicate<Object> isEligible) {
+    return root.leastServed(isEligible)
+        .flatMap(tenant -> tenant.leastServed(connectionId -> true))
+        .map(connection -> connection.entries.getFirst());
   }
 
   /// Returns the last entry of the client with the longest backlog. The queue must not be empty.
@@ -70,7 +74,10 @@ public final class FairQueue<T> {
 
   /// Removes and returns the next entry. The caller must [#complete] it.
   public Entry take() {
-    Entry next = peek();
+    return take(peek(tenant -> true).orElseThrow());
+  }
+
+  Entry take(Entry next) {
     next.connection.entries.remove(next);
     next.connection.adjustCounts(-1, 1);
     return next;
@@ -140,18 +147,18 @@ public final class FairQueue<T> {
 
     /// Idle children are retained until the others catch up. Otherwise a client could shed its debt
     /// by sending one expensive request at a time.
-    Flow leastServed() {
-      Iterator<Flow> iterator = byService.iterator();
-      Flow child = iterator.next();
-      while (child.waiting == 0) {
+    Optional<Flow> leastServed(Predicate<Object> isEligible) {
+      for (Iterator<Flow> iterator = byService.iterator(); iterator.hasNext(); ) {
+        Flow child = iterator.next();
         if (child.isIdle()) {
           iterator.remove();
           children.remove(child.key);
+        } else if (child.waiting > 0 && isEligible.test(child.key)) {
+          virtualTime = Math.max(virtualTime, child.service);
+          return Optional.of(child);
         }
-        child = iterator.next();
       }
-      virtualTime = Math.max(virtualTime, child.service);
-      return child;
+      return Optional.empty();
     }
 
     Flow mostBacklogged() {

@@ -10,6 +10,7 @@ import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -59,6 +60,8 @@ public final class ReadBudget {
   @GuardedBy("lock")
   private long reservedHeapBytes;
 
+  private final Map<Object, Long> tenantBytes = new HashMap<>(); // guarded by `lock`
+
   @GuardedBy("lock")
   private final FairQueue<Reservation> queue = new FairQueue<>();
 
@@ -77,6 +80,7 @@ public final class ReadBudget {
   /// Budget limits.
   ///
   /// @param budgetBytes the total network buffer memory for large responses
+  /// @param tenantBytes a tenant that holds this much waits, even if there is room
   /// @param heapBytes the total heap for responses that must be fully materialized, such as sorted
   ///   ranges
   /// @param maxWaiting the maximum number of queued responses. On overflow, the client with the
@@ -88,6 +92,7 @@ public final class ReadBudget {
   ///   responses get on top of `sendTimeout`
   public record Limits(
       long budgetBytes,
+      long tenantBytes,
       long heapBytes,
       int maxWaiting,
       Duration maxWait,
@@ -110,7 +115,13 @@ public final class ReadBudget {
     public static Limits ofBytes(long budgetBytes) {
       long heapBytes = Runtime.getRuntime().maxMemory() / 4;
       return new Limits(
-          budgetBytes, heapBytes, MAX_WAITING, MAX_WAIT, SEND_TIMEOUT, MIN_BYTES_PER_SECOND);
+          budgetBytes,
+          budgetBytes,
+          heapBytes,
+          MAX_WAITING,
+          MAX_WAIT,
+          SEND_TIMEOUT,
+          MIN_BYTES_PER_SECOND);
     }
 
     /// Returns the limits for watches, which are never rejected: each call has at most one queue
@@ -118,7 +129,13 @@ public final class ReadBudget {
     public static Limits forWatches(long budgetBytes) {
       Duration noTimeout = Duration.ofNanos(Long.MAX_VALUE);
       return new Limits(
-          budgetBytes, 0, Integer.MAX_VALUE, noTimeout, WATCH_SEND_TIMEOUT, Long.MAX_VALUE);
+          budgetBytes,
+          Math.ceilDiv(budgetBytes, 2),
+          0,
+          Integer.MAX_VALUE,
+          noTimeout,
+          WATCH_SEND_TIMEOUT,
+          Long.MAX_VALUE);
     }
 
     long maxHoldNanos(long bytes) {
@@ -234,7 +251,7 @@ public final class ReadBudget {
             .filter(each -> now - each.startNanos >= SLOW_THRESHOLD_NANOS)
             .mapToLong(each -> each.bytes)
             .sum();
-    if (queue.isEmpty() || queue.peek().item().bytes <= limits.budgetBytes() - slowBytes) {
+    if (head().filter(entry -> entry.item().bytes > limits.budgetBytes() - slowBytes).isEmpty()) {
       return List.of();
     }
     Set<ClientId> holders =
@@ -314,8 +331,8 @@ public final class ReadBudget {
   @GuardedBy("lock")
   private List<Reservation> grantWaiting() {
     List<Reservation> granted = new ArrayList<>();
-    while (!queue.isEmpty() && fits(queue.peek().item())) {
-      FairQueue<Reservation>.Entry entry = queue.take();
+    for (var head = head(); head.isPresent() && fits(head.get().item()); head = head()) {
+      FairQueue<Reservation>.Entry entry = queue.take(head.get());
       Reservation next = entry.item();
       queue.complete(entry, next.size.bytes());
       waiting.remove(next);
@@ -323,6 +340,11 @@ public final class ReadBudget {
       granted.add(next);
     }
     return granted;
+  }
+
+  @GuardedBy("lock")
+  private Optional<FairQueue<Reservation>.Entry> head() {
+    return queue.peek(tenant -> tenantBytes.getOrDefault(tenant, 0L) < limits.tenantBytes());
   }
 
   @GuardedBy("lock")
@@ -342,6 +364,8 @@ public final class ReadBudget {
   @GuardedBy("lock")
   private void updateUsage(Reservation reservation, int sign) {
     reservedBytes += sign * reservation.bytes;
+    tenantBytes.merge(reservation.client.tenant(), sign * reservation.bytes, Long::sum);
+    tenantBytes.remove(reservation.client.tenant(), 0L);
     reservedHeapBytes += sign * reservation.size.heapBytes();
     reservation.connection.addReservedBytes(sign * reservation.bytes);
   }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadBudgetTest {
   private static final ReadBudget.Limits LIMITS =
-      new ReadBudget.Limits(100, 50, 2, Duration.ofSeconds(10), Duration.ofSeconds(30), 10);
+      new ReadBudget.Limits(100, 100, 50, 2, Duration.ofSeconds(10), Duration.ofSeconds(30), 10);
 
   private final ManualClock clock = new ManualClock();
   private final ReadBudget budget = new ReadBudget(LIMITS, clock);
@@ -37,6 +37,18 @@ class ReadBudgetTest {
 
     assertThat(notifications)
         .containsSubsequence("second granted", "other granted", "third granted");
+  }
+
+  @Test
+  void watchBudget_oneTenantHoldsHalf_onlyOthersAreGrantedMore() {
+    ReadBudget watches = new ReadBudget(ReadBudget.Limits.forWatches(100), clock);
+    Reservation first = watches.reserve(alice, new Size(50, 0), new Listener("first"));
+    watches.reserve(alice, new Size(50, 0), new Listener("second"));
+    watches.reserve(bob, new Size(50, 0), new Listener("other"));
+    assertThat(notifications).containsExactly("first granted", "other granted");
+
+    first.release();
+    assertThat(notifications).endsWith("second granted");
   }
 
   @Test
@@ -268,7 +280,8 @@ class ReadBudgetTest {
   void randomOperations_stayWithinBudgetAndLeakNothing() {
     ReadBudget wide =
         new ReadBudget(
-            new ReadBudget.Limits(1000, 0, 50, Duration.ofSeconds(10), Duration.ofSeconds(30), 10),
+            new ReadBudget.Limits(
+                1000, 500, 0, 50, Duration.ofSeconds(10), Duration.ofSeconds(30), 10),
             clock);
     SplittableRandom random = new SplittableRandom(11);
     List<Reservation> open = new ArrayList<>();
