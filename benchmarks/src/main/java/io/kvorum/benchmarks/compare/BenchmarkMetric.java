@@ -22,6 +22,7 @@ enum BenchmarkMetric {
   WRITE_MAX("writes: maximum, ms", false),
   WATCH_P50("watch lag: p50, ms", false),
   WATCH_P99("watch lag: p99, ms", false),
+  STALENESS_P99("watch staleness: p99, ms", false),
   P50_BEFORE("writes before the overload: p50, ms", false),
   P50_AFTER("writes 10 s after the overload: p50, ms", false),
   SLOW_WRITES("writes over 100 ms", false),

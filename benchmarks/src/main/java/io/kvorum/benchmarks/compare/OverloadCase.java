@@ -20,6 +20,9 @@ final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
   private static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
 
+  /// After a light load alone, a JVM goes on getting faster, and twice its rate is no overload.
+  private static final double WARM_UP_RATE = 3_200;
+
   private static final double FIRST_RATE = 800;
   private static final double RATE_STEP = 1.2;
   private static final Duration STEP_TIME = Duration.ofSeconds(6);
@@ -48,7 +51,9 @@ final class OverloadCase implements BenchmarkCase {
     ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), SHAPE);
     try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
       load.setRate(FIRST_RATE);
-      Thread.sleep(duration);
+      Thread.sleep(duration.dividedBy(3));
+      load.setRate(WARM_UP_RATE);
+      Thread.sleep(duration.multipliedBy(2).dividedBy(3));
       var _ = load.drain();
       sustainableRates.put(cluster, findSustainableRate(load));
     }
@@ -78,6 +83,8 @@ final class OverloadCase implements BenchmarkCase {
           100 * (during.successes() + during.failures()) / sustainableCount,
           BenchmarkMetric.WATCH_P99,
           Stats.millis(during.watchLag(), 99),
+          BenchmarkMetric.STALENESS_P99,
+          Stats.millis(during.staleness(), 99),
           BenchmarkMetric.P50_BEFORE,
           Stats.millis(before.writes(), 50),
           BenchmarkMetric.P50_AFTER,

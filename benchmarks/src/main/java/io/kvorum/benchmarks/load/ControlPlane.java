@@ -27,8 +27,11 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
@@ -54,6 +57,7 @@ public final class ControlPlane implements AutoCloseable {
   private static final long FAILURE_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long MAX_STALENESS_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long RETRY_MILLIS = 25;
   private static final int SCAN_KEYS = 10_000;
   private static final int EVENTS_PER_LEASE = 1_000;
@@ -81,6 +85,7 @@ public final class ControlPlane implements AutoCloseable {
   private final Resource pods;
   private final BenchmarkKeys events = keys("events", Integer.MAX_VALUE);
 
+  private final NavigableMap<Long, Long> firstSeenNanos = new TreeMap<>(); // by revision
   private Stats stats = new Stats();
   private double requestsPerSecond;
   private long nextDueNanos;
@@ -124,9 +129,13 @@ public final class ControlPlane implements AutoCloseable {
 
   /// The latencies of the requests and events that ended in some period, in nanoseconds. A failure
   /// counts as an hour.
-  public record Stats(Histogram writes, Histogram reads, Histogram watchLag) {
+  ///
+  /// @param watchLag from the time at which a write was due, so it includes the wait for admission
+  /// @param staleness from the first response or event, from any member, that showed that the store
+  ///   had reached the event's revision
+  public record Stats(Histogram writes, Histogram reads, Histogram watchLag, Histogram staleness) {
     public Stats() {
-      this(new Histogram(3), new Histogram(3), new Histogram(3));
+      this(new Histogram(3), new Histogram(3), new Histogram(3), new Histogram(3));
     }
 
     /// Returns a percentile in milliseconds, which is infinite if it falls on a failure.
@@ -139,6 +148,7 @@ public final class ControlPlane implements AutoCloseable {
       writes.add(other.writes);
       reads.add(other.reads);
       watchLag.add(other.watchLag);
+      staleness.add(other.staleness);
     }
 
     public long failures() {
@@ -302,7 +312,7 @@ public final class ControlPlane implements AutoCloseable {
         CasWriter.txn(key, value(EVENT_VALUES, dueNanos), 0, eventLease),
         response -> {
           if (response.getSucceeded()) {
-            onWritten(dueNanos);
+            onWritten(dueNanos, response.getHeader().getRevision());
           }
         },
         this::onWriteFailed);
@@ -314,7 +324,22 @@ public final class ControlPlane implements AutoCloseable {
         .concat(values.next(random));
   }
 
-  private void onWritten(long dueNanos) {
+  /// Notes that the store has reached `revision`, and returns for how long that has been known.
+  private long observe(long revision) {
+    long nowNanos = System.nanoTime();
+    Map.Entry<Long, Long> earlier = firstSeenNanos.ceilingEntry(revision);
+    if (earlier != null) {
+      return nowNanos - earlier.getValue();
+    }
+    firstSeenNanos.put(revision, nowNanos);
+    if (nowNanos - firstSeenNanos.firstEntry().getValue() > MAX_STALENESS_NANOS) {
+      firstSeenNanos.pollFirstEntry();
+    }
+    return 0;
+  }
+
+  private void onWritten(long dueNanos, long revision) {
+    var _ = observe(revision);
     stats.writes().recordValue(System.nanoTime() - dueNanos);
     pendingEvents += apiServers.size();
   }
@@ -430,7 +455,7 @@ public final class ControlPlane implements AutoCloseable {
           response -> {
             if (response.getSucceeded()) {
               modRevisions[number] = response.getHeader().getRevision();
-              onWritten(dueNanos);
+              onWritten(dueNanos, response.getHeader().getRevision());
             } else {
               modRevisions[number] =
                   response.getResponses(0).getResponseRange().getKvs(0).getModRevision();
@@ -480,6 +505,7 @@ public final class ControlPlane implements AutoCloseable {
       if (event.getType() == Event.EventType.PUT) {
         long dueNanos = event.getKv().getValue().asReadOnlyByteBuffer().getLong();
         stats.watchLag().recordValue(System.nanoTime() - dueNanos);
+        stats.staleness().recordValue(observe(revision));
         pendingEvents--;
       }
     }
