@@ -106,14 +106,12 @@ final class CatchUpScheduler {
     if (!sendPending(group)) {
       return;
     }
-    StreamWatcherGroups groups = group.stream().groups();
-    long end = groups.targetRevision(group);
+    long end = group.stream().groups().targetRevision(group);
     if (group.isEmpty() && group.position() < end) {
       group.skipTo(end);
     }
     if (group.position() >= end) {
-      behindSince.remove(group);
-      groups.onCaughtUp(group);
+      onCaughtUp(group);
     } else if (group.stream().isReady()) {
       advance(group, end);
     }
@@ -137,9 +135,19 @@ final class CatchUpScheduler {
       return;
     }
     group.match(blocks, history.currentRevision());
-    if (sendPending(group)) {
-      schedule(group);
+    if (!sendPending(group)) {
+      return;
     }
+    if (group.position() < end) {
+      schedule(group);
+    } else {
+      onCaughtUp(group); // by its next turn, it could be behind again
+    }
+  }
+
+  private void onCaughtUp(WatcherGroup group) {
+    behindSince.remove(group);
+    group.stream().groups().onCaughtUp(group);
   }
 
   /// Sends pending events. Returns whether all were sent.

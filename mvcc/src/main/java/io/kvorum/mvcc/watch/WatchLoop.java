@@ -141,9 +141,10 @@ final class WatchLoop {
     execute(
         () -> {
           long published = latest().currentRevision();
+          shares.reset();
           notifySyncedWatchers();
           catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
-          shares.reset();
+          shares.reset(); // for progress requests, which send events between runs
           neededRevision = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
           long nowNanos = nanoClock.getAsLong();
           carriedOverNanos =

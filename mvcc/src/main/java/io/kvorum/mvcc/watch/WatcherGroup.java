@@ -2,6 +2,7 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.common.Invariant;
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -132,16 +133,20 @@ final class WatcherGroup {
     } else if (count > 0) {
       match(blocks.subList(0, count), headerRevision);
     } else {
-      RevisionBlock block = blocks.getFirst();
-      matchSomeWatchers(block, Math.ceilDiv(maxMatches, block.events().size()));
+      matchSomeWatchers(blocks.getFirst(), maxMatches);
     }
   }
 
-  /// Matches a revision that has too many matches for one step against up to `limit` of the
-  /// watchers that still need it.
-  private void matchSomeWatchers(RevisionBlock block, long limit) {
-    Set<Watcher> unmatched =
-        new LinkedHashSet<>(watchersAtPosition().stream().limit(limit).toList());
+  /// Matches a revision that has too many matches for one step against some of the watchers that
+  /// still need it.
+  private void matchSomeWatchers(RevisionBlock block, long maxMatches) {
+    Set<Watcher> unmatched = new LinkedHashSet<>();
+    Iterator<Watcher> remaining = watchersAtPosition().iterator();
+    for (long matches = 0; matches < maxMatches && remaining.hasNext(); ) {
+      Watcher watcher = remaining.next();
+      unmatched.add(watcher);
+      matches += watcher.range().isSingleKey() ? 1 : block.events().size();
+    }
     if (unmatched.isEmpty()) {
       position++;
       return;

@@ -25,8 +25,7 @@ final class WatcherList {
   }
 
   Link add(Watcher watcher) {
-    Link link = new Link(this, watcher, sentinel);
-    return link;
+    return new Link(this, watcher, sentinel);
   }
 
   /// Passes each watcher to `action`, which must not modify the list.

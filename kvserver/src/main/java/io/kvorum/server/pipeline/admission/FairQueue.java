@@ -1,5 +1,6 @@
 package io.kvorum.server.pipeline.admission;
 
+import io.kvorum.common.Invariant;
 import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
 import java.util.Collections;
 import java.util.Comparator;
@@ -90,14 +91,11 @@ public final class FairQueue<T> {
     resetIfIdle();
   }
 
-  /// Removes an entry without serving it. Returns false if it was no longer queued.
-  public boolean remove(Entry entry) {
-    if (!entry.connection.entries.remove(entry)) {
-      return false;
-    }
+  /// Removes a queued entry without serving it.
+  public void remove(Entry entry) {
+    Invariant.check(entry.connection.entries.remove(entry), "the entry is not queued");
     entry.connection.adjustCounts(-1, 0);
     resetIfIdle();
-    return true;
   }
 
   private void resetIfIdle() {

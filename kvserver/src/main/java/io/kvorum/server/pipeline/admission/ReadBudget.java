@@ -237,6 +237,9 @@ public final class ReadBudget {
         }
       }
       selectVictim(now).ifPresent(toPreempt::add);
+      if (!waiting.isEmpty() && head().isEmpty()) { // each tenant waits only for itself
+        toPreempt.removeIf(each -> !waitingTenants.contains(each.client.tenant()));
+      }
     }
     notifyCallbacks(granted, timedOut);
     toPreempt.forEach(reservation -> reservation.callback.onPreempted());
@@ -258,7 +261,7 @@ public final class ReadBudget {
         activeReservations.stream().map(each -> each.client).collect(toCollection(HashSet::new));
     List<Reservation> granted = new ArrayList<>();
     for (Reservation next : List.copyOf(waiting.keySet())) {
-      if (fits(next) && holders.add(next.client)) {
+      if (fits(next) && isBelowLimit(next.client.tenant()) && holders.add(next.client)) {
         dequeue(next);
         grant(next);
         granted.add(next);
@@ -272,9 +275,6 @@ public final class ReadBudget {
   /// by tenant, except within the starved client's tenant, where they are grouped by connection.
   @GuardedBy("lock")
   private Optional<Reservation> selectVictim(long now) {
-    if (waiting.isEmpty()) {
-      return Optional.empty();
-    }
     Set<ClientId> holders = activeReservations.stream().map(each -> each.client).collect(toSet());
     Optional<Tenant> starvedTenant =
         waiting.keySet().stream()
@@ -319,10 +319,7 @@ public final class ReadBudget {
 
   private void dequeue(Reservation reservation) {
     synchronized (lock) {
-      FairQueue<Reservation>.Entry entry = waiting.remove(reservation);
-      if (entry != null) {
-        queue.remove(entry);
-      }
+      Optional.ofNullable(waiting.remove(reservation)).ifPresent(queue::remove);
     }
   }
 
@@ -344,7 +341,11 @@ public final class ReadBudget {
 
   @GuardedBy("lock")
   private Optional<FairQueue<Reservation>.Entry> head() {
-    return queue.peek(tenant -> tenantBytes.getOrDefault(tenant, 0L) < limits.tenantBytes());
+    return queue.peek(this::isBelowLimit);
+  }
+
+  private boolean isBelowLimit(Object tenant) {
+    return tenantBytes.getOrDefault(tenant, 0L) < limits.tenantBytes();
   }
 
   @GuardedBy("lock")

@@ -47,6 +47,10 @@ class ReadBudgetTest {
     watches.reserve(bob, new Size(50, 0), new Listener("other"));
     assertThat(notifications).containsExactly("first granted", "other granted");
 
+    clock.advance(Duration.ofSeconds(5));
+    watches.tick();
+    assertThat(notifications).contains("first overdue").doesNotContain("other overdue");
+
     first.release();
     assertThat(notifications).endsWith("second granted");
   }
