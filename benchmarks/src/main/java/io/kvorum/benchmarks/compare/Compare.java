@@ -79,7 +79,7 @@ public final class Compare implements Callable<Integer> {
   /// A set of cases, with its defaults. Each run measures one suite.
   private enum Suite {
     DAY(3, 3, 20, 180),
-    OVERLOAD(3, 3, 20, 60),
+    OVERLOAD(3, 3, 20, 120),
     NODES(1, 1, 900, 0),
     LOADS(1, 5, 10, 10),
     SLOW_DISK(1, 5, 5, 20),

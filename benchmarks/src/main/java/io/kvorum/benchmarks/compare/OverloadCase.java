@@ -20,9 +20,11 @@ final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
   private static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
 
-  /// After a light load alone, a JVM goes on getting faster, and twice its rate is no overload.
-  private static final double WARM_UP_RATE = 3_200;
+  /// After a light load alone, a JVM goes on getting faster, and twice its rate is no overload. The
+  /// pauses between bursts leave CPU time to its compiler.
+  private static final double WARM_UP_RATE = 4_000;
 
+  private static final int WARM_UP_BURSTS = 8;
   private static final double FIRST_RATE = 800;
   private static final double RATE_STEP = 1.2;
   private static final Duration STEP_TIME = Duration.ofSeconds(6);
@@ -50,10 +52,12 @@ final class OverloadCase implements BenchmarkCase {
   public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
     ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), SHAPE);
     try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
-      load.setRate(FIRST_RATE);
-      Thread.sleep(duration.dividedBy(3));
-      load.setRate(WARM_UP_RATE);
-      Thread.sleep(duration.multipliedBy(2).dividedBy(3));
+      for (int i = 0; i < WARM_UP_BURSTS; i++) {
+        for (double rate : List.of(WARM_UP_RATE, FIRST_RATE)) {
+          load.setRate(rate);
+          Thread.sleep(duration.dividedBy(2 * WARM_UP_BURSTS));
+        }
+      }
       var _ = load.drain();
       sustainableRates.put(cluster, findSustainableRate(load));
     }
