@@ -162,7 +162,8 @@ final class CallMetrics implements CallRecorder {
                     Meters.defaultBuckets(),
                     tags))
             : CallMetrics::ignore;
-    boolean isKvRequest = type.equals("unary") && service.equals("etcdserverpb.KV");
+    boolean isUnary = type.equals("unary");
+    boolean isKvRequest = isUnary && service.equals("etcdserverpb.KV");
     return new MethodRecorder() {
       @Override
       public void recordStarted() {
@@ -189,7 +190,7 @@ final class CallMetrics implements CallRecorder {
         if (isKvRequest) {
           health.recordRequest(nanos);
         }
-        if (type.equals("unary") && nanos > slowRequestNanos) {
+        if (isUnary && nanos > slowRequestNanos && !code.equals("ResourceExhausted")) {
           LOG.atWarn()
               .addKeyValue("time spent", Duration.ofNanos(nanos))
               .addKeyValue("response type", "/" + service + "/" + method)

@@ -108,7 +108,9 @@ final class ReadScheduler {
     public void channelReadComplete(ChannelHandlerContext context) {
       if (processingNanos > QUANTUM_NANOS || readBytes >= maxReadBytes) {
         long targetBytes = readBytes * QUANTUM_NANOS / Math.max(processingNanos, QUANTUM_NANOS / 2);
-        maxReadBytes = Math.clamp(targetBytes, MIN_READ_BYTES, MAX_READ_BYTES);
+        // One slow read may only mean that the thread was preempted.
+        int minBytes = Math.max(MIN_READ_BYTES, maxReadBytes / 2);
+        maxReadBytes = Math.clamp(targetBytes, minBytes, MAX_READ_BYTES);
       }
       readBytes = 0;
       if (!isSuspended) {
