@@ -158,8 +158,8 @@
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <enforcer-plugin.version>3.5.0</enforcer-plugin.version>
 
-    <!-- Tests finish before C2 pays off, so disabling it saves CPU time. -->
-    <test.jvm.args>-XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+    <!-- Tests finish before C2 and G1 pay off, so doing without them saves CPU time. -->
+    <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- JaCoCo puts its agent here. -->
     <argLine/>
     <!-- The JUnit tags that are left out. The profiles gate and full shorten the list. -->

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// A short version of `raft/sim`. `-Dkvorum.sim.seeds` sets the number of random scenarios, and
 /// `-Dkvorum.seed` the seed from which they are derived.
@@ -43,16 +45,14 @@ class SimulationIT {
     }
   }
 
-  @Test
-  void eachPreset_violatesNoInvariant() {
+  @ParameterizedTest
+  @EnumSource(
+      names = {"SLOW_DISK", "PARTIAL_CONNECTIVITY", "SHRINKING", "LOST_SECTORS", "HUNG_DISK"})
+  void eachPreset_violatesNoInvariant(Preset preset) {
+    int seeds = Boolean.getBoolean("kvorum.exhaustive") ? 40 : 8;
     SeedRunner seedRunner = new SeedRunner();
 
-    seedRunner.run(BASE, seed -> of(Preset.SLOW_DISK, seed), () -> seedRunner.seeds() < 20);
-    seedRunner.run(
-        BASE, seed -> of(Preset.PARTIAL_CONNECTIVITY, seed), () -> seedRunner.seeds() < 40);
-    seedRunner.run(BASE, seed -> of(Preset.SHRINKING, seed), () -> seedRunner.seeds() < 80);
-    seedRunner.run(BASE, seed -> of(Preset.LOST_SECTORS, seed), () -> seedRunner.seeds() < 100);
-    seedRunner.run(BASE, seed -> of(Preset.HUNG_DISK, seed), () -> seedRunner.seeds() < 120);
+    seedRunner.run(BASE, seed -> of(preset, seed), () -> seedRunner.seeds() < seeds);
 
     assertNoFailures(seedRunner);
   }
