@@ -42,8 +42,7 @@ final class CallMetrics implements CallRecorder {
     "Unauthenticated"
   };
 
-  /// Bounds label cardinality, since the version is client-supplied. Further versions share one
-  /// label.
+  /// Further versions share one label, because clients could otherwise create any number.
   private static final int MAX_CLIENT_VERSIONS = 32;
 
   private record ClientKey(String type, String version) {}

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.ManualClock;
 import io.kvorum.server.pipeline.admission.ClientBudget;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +57,33 @@ class ReadSchedulerTest {
     channel.runPendingTasks();
 
     assertThat(channel.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void oneSlowRead_afterFastOnes_onlyHalvesTheReadSize() {
+    readTime = Duration.ofNanos(100_000);
+    var handle =
+        (RecvByteBufAllocator.ExtendedHandle)
+            channel.config().getRecvByteBufAllocator().newHandle();
+    for (int i = 0; i < 10; i++) {
+      var _ = fillBuffer(handle);
+    }
+
+    readTime = Duration.ofMillis(50);
+
+    assertThat(fillBuffer(handle)).isEqualTo(128 << 10);
+    assertThat(fillBuffer(handle)).isEqualTo(64 << 10);
+  }
+
+  /// Delivers as much as the scheduler allows, and returns its size.
+  private int fillBuffer(RecvByteBufAllocator.ExtendedHandle handle) {
+    ByteBuf buffer = handle.allocate(UnpooledByteBufAllocator.DEFAULT);
+    int size = buffer.capacity();
+    handle.attemptedBytesRead(size);
+    handle.lastBytesRead(size);
+    channel.pipeline().fireChannelRead(buffer.writerIndex(size)).fireChannelReadComplete();
+    buffer.release();
+    return size;
   }
 
   /// HTTP/1 requests the next read while handling the current one.
