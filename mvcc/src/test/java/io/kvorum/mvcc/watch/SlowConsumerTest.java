@@ -357,6 +357,30 @@ class SlowConsumerTest {
   }
 
   @Test
+  void manyTenantsWithinTheirShares_manyKeysChange_areMatchedInSteps() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    List<RecordingSink> sinks = new ArrayList<>();
+    for (int tenant = 0; tenant < 22; tenant++) {
+      sinks.add(new RecordingSink(RecordingSink.UNBOUNDED));
+      sinks.getLast().setTenant("tenant" + tenant);
+      WatchStream stream = member.hub.open(sinks.getLast(), member.loop);
+      for (int i = 0; i < 50; i++) {
+        stream.create(watch("k", "l", new CreateWatchRequest.Start.Now()));
+      }
+    }
+
+    member.publish(
+        IntStream.range(0, 1_000).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new));
+    member.loop.runOne();
+
+    long sent = sinks.stream().mapToLong(sink -> count(events(sink))).sum();
+    assertThat(sent + member.hub.stats().pendingEvents()).isLessThan(1 << 20);
+    member.settle();
+    sent += sinks.stream().mapToLong(sink -> count(events(sink))).sum();
+    assertThat(sent).isEqualTo(22 * 50 * 1_000);
+  }
+
+  @Test
   void tenantWithManyStreams_keyChanges_anotherTenantDoesNotWaitForThem() {
     WatchHubFixture member = WatchHubFixture.withDefaults();
     List<String> recipients = new ArrayList<>();
