@@ -70,6 +70,8 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private final FairLimiter livenessLimiter;
   private final FairLimiter smallWriteLimiter;
   private final FairLimiter bulkWriteLimiter;
+  private final LongSupplier delayNanos;
+  private long smallWriteCapacity = CAPACITY; // confined to the timer
 
   /// @param smallRangeCheck tests whether the ranges contain only a few keys
   /// @param delayNanos how long committed changes have been waiting to be applied and dispatched
@@ -80,6 +82,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
       Duration requestTimeout,
       LongSupplier nanoClock) {
     this.delegate = delegate;
+    this.delayNanos = delayNanos;
     this.smallRangeCheck = smallRangeCheck;
     LongSupplier rate = () -> costPerTick(delayNanos.getAsLong());
     this.livenessLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
@@ -115,9 +118,12 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         : (long) (CAPACITY / StrictMath.pow(2, Math.min(MAX_HALVINGS, halvings)));
   }
 
+  /// Like a congestion window, the capacity halves during a delay, and takes seconds to grow back.
   void tick() {
-    smallWriteLimiter.tick();
-    bulkWriteLimiter.tick();
+    double factor = delayNanos.getAsLong() < MAX_DELAY_NANOS ? 1.03 : 0.5;
+    smallWriteCapacity = Math.clamp((long) (factor * smallWriteCapacity), CAPACITY / 8, CAPACITY);
+    smallWriteLimiter.tick(smallWriteCapacity);
+    bulkWriteLimiter.tick(CAPACITY);
   }
 
   private static boolean isLivenessCritical(LogCommand.Builder command) {
@@ -133,25 +139,22 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
       return IGNORE_VALUE_COST;
     }
     DeleteRangeRequest delete = command.getDeleteRange();
-    return delete.getRangeEnd().isEmpty()
-        ? 0
-        : costIfLarge(
-            List.of(query(delete.getKey(), delete.getRangeEnd(), Projection.METADATA)),
-            LARGE_DELETE_COST);
+    List<RangeQuery> ranges = new ArrayList<>();
+    addIfRange(ranges, delete.getKey(), delete.getRangeEnd(), Projection.METADATA);
+    return costIfLarge(ranges, LARGE_DELETE_COST);
   }
 
   private long applyCost(TxnRequest root) {
-    long operations = 0;
-    long ignoreValuePuts = 0;
-    long valueCompares = 0;
+    long cost = 0;
     List<RangeQuery> compareRanges = new ArrayList<>();
     List<RangeQuery> deleteRanges = new ArrayList<>();
     Deque<TxnRequest> nestedTxns = new ArrayDeque<>(0);
     for (TxnRequest txn = root; txn != null; txn = nestedTxns.poll()) {
-      operations += txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
+      int operations = txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount();
+      cost += operations * OPERATION_COST;
       for (Compare compare : txn.getCompareList()) {
         if (compare.getTarget() == Compare.CompareTarget.VALUE) {
-          valueCompares++;
+          cost += VALUE_COMPARE_COST;
         }
         addIfRange(
             compareRanges,
@@ -164,7 +167,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
           DeleteRangeRequest delete = operation.getRequestDeleteRange();
           addIfRange(deleteRanges, delete.getKey(), delete.getRangeEnd(), Projection.METADATA);
           if (operation.getRequestPut().getIgnoreValue()) {
-            ignoreValuePuts++;
+            cost += IGNORE_VALUE_COST;
           }
           if (operation.hasRequestTxn()) {
             nestedTxns.add(operation.getRequestTxn());
@@ -172,9 +175,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         }
       }
     }
-    return operations * OPERATION_COST
-        + ignoreValuePuts * IGNORE_VALUE_COST
-        + valueCompares * VALUE_COMPARE_COST
+    return cost
         + costIfLarge(compareRanges, LARGE_COMPARE_COST)
         + costIfLarge(deleteRanges, deleteRanges.size() * LARGE_DELETE_COST);
   }
@@ -182,12 +183,8 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private static void addIfRange(
       List<RangeQuery> ranges, ByteString key, ByteString rangeEnd, Projection projection) {
     if (!rangeEnd.isEmpty()) {
-      ranges.add(query(key, rangeEnd, projection));
+      ranges.add(RangeQuery.all(KeyRange.of(key, rangeEnd)).withProjection(projection));
     }
-  }
-
-  private static RangeQuery query(ByteString key, ByteString rangeEnd, Projection projection) {
-    return RangeQuery.all(KeyRange.of(key, rangeEnd)).withProjection(projection);
   }
 
   private long costIfLarge(List<RangeQuery> ranges, long cost) {

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class WriteAdmissionControllerTest {
@@ -65,6 +66,20 @@ class WriteAdmissionControllerTest {
     delay = Duration.ZERO;
     admission.tick();
     assertThat(log).hasSize(100);
+  }
+
+  @Test
+  void watchersHaveCaughtUp_putsSubmitted_numberInFlightGrowsBackGradually() {
+    delay = Duration.ofMillis(50);
+    IntStream.range(0, 10).forEach(_ -> admission.tick());
+    delay = Duration.ZERO;
+
+    submit(PUT, 5_000);
+    assertThat(log).hasSize(64);
+    IntStream.range(0, 10).forEach(_ -> admission.tick());
+    assertThat(log).hasSizeBetween(65, 100);
+    IntStream.range(0, 100).forEach(_ -> admission.tick());
+    assertThat(log).hasSize(512);
   }
 
   @Test

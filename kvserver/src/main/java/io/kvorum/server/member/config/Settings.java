@@ -391,7 +391,7 @@ public final class Settings {
           "warning-unary-request-duration",
           DURATION.nonNegative(),
           "300ms",
-          "Threshold above which a call is logged as `request stats`, unless it was shed.");
+          "Slower calls are logged as `request stats`, unless the status is `ResourceExhausted`.");
   public static final Setting<Duration> WARNING_APPLY_DURATION =
       OBSERVABILITY.add(
           "warning-apply-duration",

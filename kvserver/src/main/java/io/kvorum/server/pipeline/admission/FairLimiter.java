@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe. Operations are started without the lock held.
 public final class FairLimiter {
 
-  private final long capacity;
   private final long maxWaitNanos;
   private final LongSupplier nanoClock;
   private final LongSupplier costPerTick;
@@ -25,6 +24,9 @@ public final class FairLimiter {
 
   @GuardedBy("lock")
   private final FairQueue<Waiter> queue = new FairQueue<>();
+
+  @GuardedBy("lock")
+  private long capacity;
 
   @GuardedBy("lock")
   private long inFlight;
@@ -88,9 +90,10 @@ public final class FairLimiter {
     costSinceTick += cost;
   }
 
-  /// Admits the next operations of a throttled limiter.
-  public void tick() {
+  /// Admits the next operations of a throttled limiter, within a new capacity.
+  public void tick(long newCapacity) {
     synchronized (lock) {
+      capacity = newCapacity;
       costSinceTick = 0;
     }
     release(0);
