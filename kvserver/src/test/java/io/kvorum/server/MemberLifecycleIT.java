@@ -50,11 +50,6 @@ class MemberLifecycleIT {
     assertThat(member.exitCodes()).isEmpty();
   }
 
-  private AutoCloseable start() throws StartupException, IOException {
-    return start(
-        new MemberResources(_ -> member.exitCodes().add(1), () -> member.exitCodes().add(0)));
-  }
-
   private AutoCloseable start(MemberResources resources) throws StartupException, IOException {
     var listeners = new MemberResources(_ -> {}, () -> {});
     var server = new KvorumServer(member.builder(List.of(member)), listeners);
