@@ -180,14 +180,16 @@ test("undoing the deletion of a namespace brings it back as it was before that b
   cluster,
 }) => {
   const key = "/registry/namespaces/shop";
-  const active = `{"metadata":{"name":"shop"}}`;
+  const type = `"apiVersion":"v1","kind":"Namespace"`;
+  const active = `{${type},"metadata":{"name":"shop"}}`;
+  const terminating = `{${type},"metadata":{"name":"shop","deletionTimestamp":"2026-01-01T00:00:00Z"}}`;
   await putAll(cluster, {
     [key]: active,
     "/registry/pods/shop/a": "a",
     "/registry/secrets/shop/old": "",
   });
   await cluster.deletePrefix("/registry/secrets/shop/old");
-  await cluster.put(key, `{"metadata":{"name":"shop","deletionTimestamp":"2026-01-01T00:00:00Z"}}`);
+  await cluster.put(key, terminating);
   await cluster.put("/registry/pods/web/b", "b");
   await cluster.deletePrefix("/registry/pods/shop/");
   await cluster.deletePrefix(key);
