@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///           tag  length  string, bytes, or the fields of a nested message
 /// ```
 ///
-/// Not thread-safe.
+/// Repeated numbers must therefore be declared `[packed = false]`. Not thread-safe.
 final class ResponseTranscoder {
   /// The soft limit on the JSON produced per call to [#convert].
   private static final int MAX_OUTPUT_BYTES = 64 << 10;

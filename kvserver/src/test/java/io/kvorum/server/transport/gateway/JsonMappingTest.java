@@ -10,11 +10,14 @@ import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import io.kvorum.proto.admin.AdminProto;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.lock.LockRequest;
+import io.kvorum.proto.membership.MembershipProto;
 import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.proto.standby.StandbyProto;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -36,7 +39,10 @@ class JsonMappingTest {
       List.of(
           RangeRequest.getDescriptor().getFile(),
           LockRequest.getDescriptor().getFile(),
-          CampaignRequest.getDescriptor().getFile());
+          CampaignRequest.getDescriptor().getFile(),
+          AdminProto.getDescriptor(),
+          MembershipProto.getDescriptor(),
+          StandbyProto.getDescriptor());
 
   /// Enough variants of a message to cover every oneof case.
   private static final int VARIANTS = 7;
