@@ -1,6 +1,7 @@
 package io.kvorum.spring;
 
 import static io.kvorum.spring.Instances.eventually;
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -105,18 +106,20 @@ class EmbeddedClusterIT {
   @Tag("full")
   void ephemeralDisks_rolloutWaitsForReadiness_keepsTheQuorum() throws IOException {
     Map<String, Launch> running = bootstrapWithAuth();
-    client(running.get("a")).put("key", "value");
+    client(requireNonNull(running.get("a"))).put("key", "value");
 
     for (String name : THREE) {
-      running.get(name).context().close();
+      requireNonNull(running.get(name)).context().close();
       FileSystemUtils.deleteRecursively(directory.resolve(name));
       running.put(name, launch(name));
-      eventually(running.get(name)::isReady);
-      assertThat(running.get(name).context().getBean(InstanceMember.class).isRunning()).isTrue();
+      eventually(requireNonNull(running.get(name))::isReady);
+      assertThat(
+              requireNonNull(running.get(name)).context().getBean(InstanceMember.class).isRunning())
+          .isTrue();
       new Operator(port(name), "secret").assertVoters(3);
     }
 
-    assertThat(client(running.get("a")).get("key")).isPresent();
+    assertThat(client(requireNonNull(running.get("a"))).get("key")).isPresent();
   }
 
   @Test
@@ -141,7 +144,7 @@ class EmbeddedClusterIT {
   @Tag("full")
   void threeMembers_grownToFiveAndShrunk_keepTheirData() {
     Map<String, Launch> running = bootstrapWithAuth();
-    client(running.get("a")).put("key", "value");
+    client(requireNonNull(running.get("a"))).put("key", "value");
     Operator operator = new Operator(port("a"), "secret");
     Map<String, String> added = new TreeMap<>();
 
@@ -149,20 +152,20 @@ class EmbeddedClusterIT {
     for (String name : List.of("d", "e")) {
       running.put(name, launch(name));
       added.put(name, operator.addLearner(port(name) + 1));
-      assertThat(running.get(name).isReady()).isFalse();
-      operator.promote(added.get(name));
-      running.get(name).awaitReady();
+      assertThat(requireNonNull(running.get(name)).isReady()).isFalse();
+      operator.promote(requireNonNull(added.get(name)));
+      requireNonNull(running.get(name)).awaitReady();
     }
     operator.assertVoters(5);
-    assertThat(client(running.get("e")).get("key")).isPresent();
+    assertThat(client(requireNonNull(running.get("e"))).get("key")).isPresent();
 
     for (String name : List.of("e", "d")) {
-      running.remove(name).context().close();
-      operator.remove(added.get(name));
+      requireNonNull(running.remove(name)).context().close();
+      operator.remove(requireNonNull(added.get(name)));
     }
     rollOut(running, THREE);
     operator.assertVoters(3);
-    assertThat(client(running.get("a")).get("key")).isPresent();
+    assertThat(client(requireNonNull(running.get("a"))).get("key")).isPresent();
   }
 
   @Test

@@ -36,6 +36,8 @@ public final class OpenLoopWorkload {
   private final List<Long> lagMillis = new ArrayList<>();
   private int successes;
 
+  /// What a phase of the load has achieved.
+  ///
   /// @param eventsPerSecond the number that the ordinary watchers have received
   public record Result(long putsPerSecond, int eventsPerSecond, long lagP99Millis) {}
 
