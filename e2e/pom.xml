@@ -154,6 +154,18 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- The operator of MigrationIT uses its client. -->
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kvorum-admin</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- For the list of the JSON gateway's paths. -->
     <dependency>
       <groupId>io.kvorum</groupId>
@@ -222,6 +234,7 @@
             <id>analyze-dependencies</id>
             <configuration>
               <ignoredUnusedDeclaredDependencies combine.children="append">
+                <ignored>io.kvorum:kvorum-admin</ignored>
                 <ignored>io.kvorum:kvorum-cli</ignored>
                 <ignored>com.google.errorprone:error_prone_annotations</ignored>
               </ignoredUnusedDeclaredDependencies>
