@@ -24,7 +24,8 @@ class NemesisIT {
   private static final int RUNS = Integer.getInteger("kvorum.nemesis.runs", 1);
   private static final int SECONDS = Integer.getInteger("kvorum.nemesis.seconds", 20);
 
-  /// Long enough for every kind of fault to occur, with any seed.
+  /// A test of this length goes on until every kind of fault has occurred. How many faults fit into
+  /// a run depends on how fast the members recover.
   private static final int SECONDS_FOR_ALL_FAULTS = 180;
 
   /// Added to the first run, which begins with two damages.
@@ -39,7 +40,6 @@ class NemesisIT {
   void clustersUnderFaults_violateNoGuarantees() throws Exception {
     List<Report> reports = run(ServerKind.KVORUM, RUNS, SECONDS, damages());
 
-    assertNoViolations(reports);
     assertThat(reports.getFirst().healing().recoveries()).isNotEmpty();
   }
 
@@ -49,7 +49,7 @@ class NemesisIT {
   void etcdUnderFaults_passesAllChecks() throws Exception {
     OptionalProgram.ETCD.require();
 
-    assertNoViolations(run(ServerKind.ETCD, 1, Math.min(SECONDS, 20), List.of()));
+    run(ServerKind.ETCD, 1, Math.min(SECONDS, 20), List.of());
   }
 
   /// Chooses a damage that calls for a repair, and one that calls for a replacement.
@@ -62,12 +62,13 @@ class NemesisIT {
         replacements.get(random.nextInt(replacements.size())));
   }
 
-  /// Alternates between three-member and five-member runs.
+  /// Alternates between three-member and five-member runs, and checks each.
   private List<Report> run(ServerKind kind, int runs, int seconds, List<FaultKind> damages)
       throws Exception {
     List<Report> reports = new ArrayList<>();
     Deque<FaultKind> upcoming = new ArrayDeque<>(damages);
-    for (int i = 0; i < runs; i++) {
+    boolean needsAllFaults = runs * seconds >= SECONDS_FOR_ALL_FAULTS;
+    for (int i = 0; i < runs || (needsAllFaults && !hasAllFaults(reports)); i++) {
       long seed = Seeds.current() + i;
       int members = i % 2 == 0 ? 3 : 5;
       Duration duration =
@@ -79,31 +80,29 @@ class NemesisIT {
               directory,
               upcoming);
       System.out.print(report.summary());
+      assertNoViolations(report);
       reports.add(report);
     }
     return reports;
   }
 
-  private static void assertNoViolations(List<Report> reports) {
+  private static boolean hasAllFaults(List<Report> reports) {
     Set<FaultKind> seen = EnumSet.noneOf(FaultKind.class);
-    for (Report report : reports) {
-      String name = "seed 0x%x".formatted(report.settings().seed());
-      assertThat(report.violations()).as(name).isEmpty();
-      assertThat(report.acknowledgedWrites()).as(name).isGreaterThan(100);
-      assertThat(report.faults()).as(name).isNotEmpty();
-      assertThat(report.calls().keySet())
-          .as(name)
-          .contains("range done", "serializable range done", "cas done", "delete done")
-          .contains("grant done", "keep-alive done", "compact done", "watch events");
-      if (report.settings().kind() == ServerKind.KVORUM) {
-        assertThat(report.calls()).as(name).containsKey("defragment done");
-      }
-      seen.addAll(report.faults().keySet());
-    }
-    Report first = reports.getFirst();
-    if (reports.size() * reports.getLast().settings().duration().toSeconds()
-        >= SECONDS_FOR_ALL_FAULTS) {
-      assertThat(seen).containsAll(first.supportedFaults());
+    reports.forEach(report -> seen.addAll(report.faults().keySet()));
+    return seen.containsAll(reports.getFirst().supportedFaults());
+  }
+
+  private static void assertNoViolations(Report report) {
+    String name = "seed 0x%x".formatted(report.settings().seed());
+    assertThat(report.violations()).as(name).isEmpty();
+    assertThat(report.acknowledgedWrites()).as(name).isGreaterThan(100);
+    assertThat(report.faults()).as(name).isNotEmpty();
+    assertThat(report.calls().keySet())
+        .as(name)
+        .contains("range done", "serializable range done", "cas done", "delete done")
+        .contains("grant done", "keep-alive done", "compact done", "watch events");
+    if (report.settings().kind() == ServerKind.KVORUM) {
+      assertThat(report.calls()).as(name).containsKey("defragment done");
     }
   }
 }
