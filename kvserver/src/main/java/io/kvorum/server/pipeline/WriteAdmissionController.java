@@ -70,7 +70,6 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private final FairLimiter livenessLimiter;
   private final FairLimiter smallWriteLimiter;
   private final FairLimiter bulkWriteLimiter;
-  private final LongSupplier delayNanos;
   private long smallWriteCapacity = CAPACITY; // confined to the timer
 
   /// @param smallRangeCheck tests whether the ranges contain only a few keys
@@ -82,7 +81,6 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
       Duration requestTimeout,
       LongSupplier nanoClock) {
     this.delegate = delegate;
-    this.delayNanos = delayNanos;
     this.smallRangeCheck = smallRangeCheck;
     LongSupplier rate = () -> costPerTick(delayNanos.getAsLong());
     this.livenessLimiter = new FairLimiter(CAPACITY, requestTimeout, nanoClock);
@@ -118,9 +116,9 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         : (long) (CAPACITY / StrictMath.pow(2, Math.min(MAX_HALVINGS, halvings)));
   }
 
-  /// Like a congestion window, the capacity halves during a delay, and takes seconds to grow back.
-  void tick() {
-    double factor = delayNanos.getAsLong() < MAX_DELAY_NANOS ? 1.03 : 0.5;
+  /// Like a congestion window, the capacity halves while the applier lags, and grows back slowly.
+  void tick(long applyDelayNanos) {
+    double factor = applyDelayNanos < MAX_DELAY_NANOS ? 1.03 : 0.5;
     smallWriteCapacity = Math.clamp((long) (factor * smallWriteCapacity), CAPACITY / 8, CAPACITY);
     smallWriteLimiter.tick(smallWriteCapacity);
     bulkWriteLimiter.tick(CAPACITY);

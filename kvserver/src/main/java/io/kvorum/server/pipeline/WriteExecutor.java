@@ -94,14 +94,15 @@ public final class WriteExecutor {
       Consumer<Runnable> timer,
       Duration requestTimeout,
       LongSupplier nanoClock) {
+    LongSupplier applyDelayNanos = () -> proposals.backlog().ageNanos(nanoClock.getAsLong());
     var admission =
         new WriteAdmissionController(
             new QuotaEnforcer(proposals::submit, quota, self, access::valueSize, reads),
             access::canReadInline,
-            () -> proposals.backlog().ageNanos(nanoClock.getAsLong()) + watchDelayNanos.getAsLong(),
+            () -> applyDelayNanos.getAsLong() + watchDelayNanos.getAsLong(),
             requestTimeout,
             nanoClock);
-    timer.accept(admission::tick);
+    timer.accept(() -> admission.tick(applyDelayNanos.getAsLong()));
     return new WriteAuthorizer(
         admission,
         new WriteAdmissionController(

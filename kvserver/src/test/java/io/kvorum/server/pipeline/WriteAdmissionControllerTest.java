@@ -61,24 +61,22 @@ class WriteAdmissionControllerTest {
 
     submit(PUT, 100);
     assertThat(log).hasSize(8);
-    admission.tick();
+    admission.tick(0);
     assertThat(log).hasSize(16);
     delay = Duration.ZERO;
-    admission.tick();
+    admission.tick(0);
     assertThat(log).hasSize(100);
   }
 
   @Test
-  void watchersHaveCaughtUp_putsSubmitted_numberInFlightGrowsBackGradually() {
-    delay = Duration.ofMillis(50);
-    IntStream.range(0, 10).forEach(_ -> admission.tick());
-    delay = Duration.ZERO;
+  void applierHasCaughtUp_putsSubmitted_numberInFlightGrowsBackGradually() {
+    IntStream.range(0, 10).forEach(_ -> admission.tick(Duration.ofMillis(50).toNanos()));
 
     submit(PUT, 5_000);
     assertThat(log).hasSize(64);
-    IntStream.range(0, 10).forEach(_ -> admission.tick());
+    IntStream.range(0, 10).forEach(_ -> admission.tick(0));
     assertThat(log).hasSizeBetween(65, 100);
-    IntStream.range(0, 100).forEach(_ -> admission.tick());
+    IntStream.range(0, 100).forEach(_ -> admission.tick(0));
     assertThat(log).hasSize(512);
   }
 
