@@ -18,9 +18,6 @@ class SimulationIT {
   private static final long BASE = Long.getLong("kvorum.seed", 1);
   private static final long STEPS = 20_000;
 
-  /// Enough events to hit every coverage point, for all seeds tried so far.
-  private static final long FULL_COVERAGE_EVENTS = 20_000_000;
-
   /// Seeds that have exposed bugs, with the self-healing faults off.
   private static final List<Long> REGRESSIONS =
       List.of(
@@ -34,15 +31,28 @@ class SimulationIT {
           0xeb99a7122d56beddL); // a commit in a message of an earlier term was ignored
 
   @Test
-  void randomScenarios_violateNoInvariantAndHitEveryCoveragePoint() {
+  void randomScenarios_violateNoInvariant() {
     SeedRunner seedRunner = new SeedRunner();
 
     seedRunner.run(BASE, seed -> Scenario.swarm(seed, STEPS), () -> seedRunner.seeds() < SEEDS);
 
     assertNoFailures(seedRunner);
-    if (seedRunner.events() >= FULL_COVERAGE_EVENTS) {
-      assertThat(seedRunner.coverage().uncovered()).isEmpty();
-    }
+  }
+
+  /// The seeds are fixed, because a thousand random ones can miss the rarest points. The swarm
+  /// alone hardly ever repairs a member whose log conflicts with the snapshot.
+  @Test
+  @Tag("full")
+  void fixedScenarios_hitEveryCoveragePoint() {
+    SeedRunner seedRunner = new SeedRunner();
+
+    seedRunner.run(
+        1,
+        seed -> of(seed % 2 == 0 ? Preset.SWARM : Preset.SELF_HEALING, seed),
+        () -> seedRunner.seeds() < 2_000 && !seedRunner.coverage().uncovered().isEmpty());
+
+    assertNoFailures(seedRunner);
+    assertThat(seedRunner.coverage().uncovered()).isEmpty();
   }
 
   @ParameterizedTest
