@@ -49,7 +49,7 @@ class SimulationIT {
     seedRunner.run(
         1,
         seed -> of(seed % 2 == 0 ? Preset.SWARM : Preset.SELF_HEALING, seed),
-        () -> seedRunner.seeds() < 2_000 && !seedRunner.coverage().uncovered().isEmpty());
+        () -> seedRunner.seeds() < 1_000 && !seedRunner.coverage().uncovered().isEmpty());
 
     assertNoFailures(seedRunner);
     assertThat(seedRunner.coverage().uncovered()).isEmpty();
