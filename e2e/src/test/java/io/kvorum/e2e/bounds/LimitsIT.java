@@ -29,9 +29,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("full")
 @Timeout(value = 40, unit = TimeUnit.MINUTES)
 class LimitsIT {
-  /// The launcher's options for a member with 512 MiB of memory.
+  /// The launcher's options for a member with 512 MiB of memory. They include C2, which other tests
+  /// leave out: the backups here add up to gigabytes, and only C2 has an intrinsic for SHA-256.
   private static final List<String> JVM_OPTIONS =
       List.of(
+          "-XX:TieredStopAtLevel=4",
           "-Xms32m",
           "-Xmx" + LimitsClient.HEAP_MIB + "m",
           "-XX:NewSize=18m",
@@ -42,21 +44,22 @@ class LimitsIT {
 
   @TempDir private Path directory;
 
-  /// The default key limit, and one that lets a key fill a request.
+  /// A key limit that lets a key fill a request, and the default one.
   @ParameterizedTest
-  @ValueSource(ints = {32 << 10, 1_400_000})
+  @ValueSource(ints = {1_400_000, 32 << 10})
   void smallestHeap_everyMethodAtItsLimits_noMemberExits(int maxKeyBytes) throws Exception {
     try (Cluster cluster = start(directory, maxKeyBytes)) {
       LimitsClient client = new LimitsClient(cluster, maxKeyBytes);
       KvLimits kv = new KvLimits(client);
       AdminLimits admin = new AdminLimits(client);
+      ClusterLimits members = new ClusterLimits(client, cluster);
 
       // The state that members keep on the heap stays at its limit for the rest of the test.
       new AuthLimits(client).run();
       new LeaseLimits(client).run();
       kv.run();
       admin.run();
-      new ClusterLimits(client, cluster).run();
+      members.run();
       kv.compact();
       admin.purge();
       assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
@@ -64,6 +67,7 @@ class LimitsIT {
       cluster.start();
 
       kv.verify();
+      members.addAndRemoveMember();
       assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
       assertThat(client.calledMethods()).containsAll(allMethods());
     }
