@@ -72,6 +72,7 @@ final class ClusterLimits {
         Status.Code.FAILED_PRECONDITION,
         () -> standby().promote(PromoteRequest.getDefaultInstance()));
     client.channels().forEach(ClusterLimits::maintain);
+    addAndRemoveMember();
     MoveLeaderRequest move =
         MoveLeaderRequest.newBuilder().setTargetID(cluster.followers().getFirst().id()).build();
     MaintenanceGrpc.newBlockingStub(client.channel(cluster.leader())).moveLeader(move);
@@ -165,9 +166,8 @@ final class ClusterLimits {
         DowngradeRequest.newBuilder().setAction(DowngradeRequest.DowngradeAction.CANCEL).build());
   }
 
-  /// The new member has to receive everything that the others have stored. After a compaction and a
-  /// restart, that is still more than its heap; before, history and manifest add gigabytes.
-  void addAndRemoveMember() throws IOException {
+  /// The new member has to receive everything that the others have stored.
+  private void addAndRemoveMember() throws IOException {
     ClusterMember learner = cluster.addLearner("n4");
     learner.start();
     learner.awaitHealthy();

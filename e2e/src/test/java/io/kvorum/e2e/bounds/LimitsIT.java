@@ -52,14 +52,13 @@ class LimitsIT {
       LimitsClient client = new LimitsClient(cluster, maxKeyBytes);
       KvLimits kv = new KvLimits(client);
       AdminLimits admin = new AdminLimits(client);
-      ClusterLimits members = new ClusterLimits(client, cluster);
 
       // The state that members keep on the heap stays at its limit for the rest of the test.
       new AuthLimits(client).run();
       new LeaseLimits(client).run();
       kv.run();
       admin.run();
-      members.run();
+      new ClusterLimits(client, cluster).run();
       kv.compact();
       admin.purge();
       assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
@@ -67,7 +66,6 @@ class LimitsIT {
       cluster.start();
 
       kv.verify();
-      members.addAndRemoveMember();
       assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
       assertThat(client.calledMethods()).containsAll(allMethods());
     }
