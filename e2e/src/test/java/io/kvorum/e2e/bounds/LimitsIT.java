@@ -48,7 +48,8 @@ class LimitsIT {
   @ParameterizedTest
   @ValueSource(ints = {1_400_000, 32 << 10})
   void smallestHeap_everyMethodAtItsLimits_noMemberExits(int maxKeyBytes) throws Exception {
-    try (Cluster cluster = start(directory, maxKeyBytes)) {
+    try (Cluster cluster = build(maxKeyBytes)) {
+      start(cluster, cluster.members().getFirst());
       LimitsClient client = new LimitsClient(cluster, maxKeyBytes);
       KvLimits kv = new KvLimits(client);
       AdminLimits admin = new AdminLimits(client);
@@ -62,8 +63,9 @@ class LimitsIT {
       kv.compact();
       admin.purge();
       assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
+      ClusterMember leader = cluster.leader();
       cluster.members().forEach(ClusterMember::kill);
-      cluster.start();
+      start(cluster, leader);
 
       kv.verify();
       assertThat(cluster.members()).allMatch(ClusterMember::isRunning);
@@ -73,13 +75,21 @@ class LimitsIT {
 
   /// The long election timeout lengthens the request timeout to 85 seconds. A command that deletes
   /// a heap's worth of the longest keys waits for many small memtables to be flushed.
-  static Cluster start(Path directory, int maxKeyBytes) throws IOException {
+  private Cluster build(int maxKeyBytes) throws IOException {
     List<String> command = new ArrayList<>(ServerKind.KVORUM.command());
     command.addAll(command.indexOf("-cp"), JVM_OPTIONS);
     return Cluster.builder(directory)
         .command(command)
         .flags("--max-key-bytes=" + maxKeyBytes, "--election-timeout=40000", "--bcrypt-cost=4")
-        .start();
+        .flags("--pre-vote=false")
+        .build();
+  }
+
+  /// A split vote would cost the long election timeout. Only a member with pre-vote campaigns early
+  /// (decision 6), so there is a single candidate.
+  private static void start(Cluster cluster, ClusterMember candidate) throws IOException {
+    candidate.start("--pre-vote=true");
+    cluster.start();
   }
 
   private static List<String> allMethods() {
