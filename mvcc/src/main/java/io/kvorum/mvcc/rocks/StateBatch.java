@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -295,12 +296,19 @@ public final class StateBatch implements StateView, AutoCloseable {
     return !isRemoved(tombstones.value(row)) && !unspillableKeys.contains(tombstones.key(row));
   }
 
+  /// Reads only between the first delete and the last, because a cursor steps over every stored
+  /// tombstone on its way to the next row.
   private void coalesceDeletes(ColumnFamily columnFamily) {
     PendingRows rows = pending(columnFamily);
-    if (rows.isEmpty()) {
+    IntSummaryStatistics deletes =
+        IntStream.range(0, rows.size())
+            .filter(row -> isRemoved(rows.value(row)))
+            .summaryStatistics();
+    if (deletes.getCount() < minRangeDeleteKeys) {
       return;
     }
-    try (DbCursor stored = db.engine().scan(columnFamily, rows.key(0), null)) {
+    byte[] end = KeyLayout.successor(rows.key(deletes.getMax()));
+    try (DbCursor stored = db.engine().scan(columnFamily, rows.key(deletes.getMin()), end)) {
       rangeTombstones(columnFamily).coalesce(rows, stored, minRangeDeleteKeys);
     }
   }
