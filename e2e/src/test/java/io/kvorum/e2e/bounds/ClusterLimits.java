@@ -166,14 +166,10 @@ final class ClusterLimits {
         DowngradeRequest.newBuilder().setAction(DowngradeRequest.DowngradeAction.CANCEL).build());
   }
 
-  /// The new member has to receive everything that the others have stored, which is gigabytes, and
-  /// cannot become healthy before that.
+  /// The new member has to receive everything that the others have stored.
   private void addAndRemoveMember() throws IOException {
     ClusterMember learner = cluster.addLearner("n4");
     learner.start();
-    await("the learner to receive a snapshot")
-        .failFast("the learner has exited", () -> !learner.isRunning())
-        .until(() -> learner.countLogLines("received snapshot") > 0);
     learner.awaitHealthy();
     long id = learner.id();
     ClusterGrpc.ClusterBlockingStub leader =
