@@ -49,6 +49,7 @@ final class RocksDbConfig implements AutoCloseable {
   private static final int LEVEL_FANOUT = 4;
 
   private static final int BACKGROUND_JOBS = 2;
+  static final long MANIFEST_ROLLOVER_BYTES = 4L << 20;
   private static final int MAX_INFO_LOGS = 2;
   private static final long MAX_INFO_LOG_BYTES = 1 << 20;
   private static final long DELETE_BYTES_PER_SECOND = 128L << 20;
@@ -73,7 +74,7 @@ final class RocksDbConfig implements AutoCloseable {
     this.memory = memory;
     this.memtableBytes = Math.min(MAX_MEMTABLE_BYTES, memory.memtableBytes());
     this.bloomFilter = register(new BloomFilter(BLOOM_BITS_PER_KEY, false));
-    this.options = register(new DBOptions());
+    this.options = register(boundedManifestOptions());
     options
         .setCreateIfMissing(true)
         .setCreateMissingColumnFamilies(true)
@@ -107,6 +108,15 @@ final class RocksDbConfig implements AutoCloseable {
   private <T extends AbstractNativeReference> T register(T reference) {
     resources.push(reference);
     return reference;
+  }
+
+  /// Rewrites the manifest once it has doubled. It logs the first and last key of every file ever
+  /// written, up to 1 GiB by default, and each checkpoint and snapshot contains a copy.
+  private static DBOptions boundedManifestOptions() {
+    Properties properties = new Properties();
+    properties.setProperty("max_manifest_space_amp_pct", "100");
+    return DBOptions.getDBOptionsFromProps(properties)
+        .setMaxManifestFileSize(MANIFEST_ROLLOVER_BYTES);
   }
 
   /// Rate-limits file deletion, which would otherwise delay Raft log fsyncs (decision 4). Trash

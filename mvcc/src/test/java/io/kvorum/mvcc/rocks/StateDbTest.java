@@ -66,6 +66,28 @@ class StateDbTest {
   }
 
   @Test
+  void manyFilesWithLongKeysReplaced_checkpoint_hasABoundedManifest() throws IOException {
+    byte[] key = new byte[256 << 10];
+    Path checkpoint = temporary.resolve("checkpoint");
+    try (StateDb db = open("db");
+        StorageEngine.Batch batch = db.engine().newBatch()) {
+      batch.put(ColumnFamily.LATEST, key, new byte[] {1});
+      for (int i = 0; i < 16; i++) {
+        db.write(batch);
+        db.engine().compactAll();
+      }
+
+      db.checkpoint(checkpoint);
+    }
+
+    Path manifest = checkpoint.resolve(Files.readString(checkpoint.resolve("CURRENT")).strip());
+    assertThat(Files.size(manifest)).isLessThan(2 * RocksDbConfig.MANIFEST_ROLLOVER_BYTES);
+    try (StateDb copy = open("checkpoint")) {
+      assertThat(copy.engine().get(ColumnFamily.LATEST, key)).containsExactly(1);
+    }
+  }
+
+  @Test
   void newerStateFormat_opened_isRejectedAndUntouched() throws RocksDBException {
     byte[] newer = StateRecord.EMPTY.encode();
     newer[0] = StateRecord.FORMAT_VERSION + 1;
