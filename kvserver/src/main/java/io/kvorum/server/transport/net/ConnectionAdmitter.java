@@ -82,7 +82,7 @@ final class ConnectionAdmitter {
     ConnectionAccount account = budget.open(activity, () -> loop.execute(abort));
     channel.attr(ACCOUNT).set(account);
     channel.config().setAllocator(new AccountingAllocator(channel, account));
-    channel.pipeline().addFirst(new LingeringCloseHandler());
+    channel.pipeline().addFirst(new LingeringCloseHandler(), new WriteYieldHandler());
     schedulers
         .computeIfAbsent(loop, key -> new ReadScheduler(loop, System::nanoTime))
         .register(channel, account);
