@@ -1,11 +1,18 @@
 package io.kvorum.common;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Creates all of the server's threads (decision 23). They are daemon threads, named after their
@@ -72,6 +79,24 @@ public final class Threads {
     }
     if (wasInterrupted) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /// Runs `action` on a new thread for each item, and waits for all of them. Throws
+  /// [IllegalStateException] if one fails. If the caller is interrupted, so are the threads.
+  public static <T> void forEachInParallel(String role, List<T> items, Consumer<T> action)
+      throws InterruptedException {
+    List<Callable<Object>> tasks =
+        items.stream().map(item -> Executors.callable(() -> action.accept(item))).toList();
+    ExecutorService executor = Executors.newThreadPerTaskExecutor(factory(role));
+    try {
+      for (Future<Object> task : executor.invokeAll(tasks)) {
+        task.get();
+      }
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a " + role + " task failed unexpectedly", e);
+    } finally {
+      executor.shutdownNow();
     }
   }
 

@@ -25,17 +25,11 @@ import io.kvorum.server.transport.peer.PeerEndpoint;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -174,21 +168,10 @@ final class Adoption {
 
   private void askAll(Collection<String> urls, SortedMap<String, Peer> peers)
       throws InterruptedException {
-    List<Callable<Object>> requests =
-        urls.stream()
-            .limit(MAX_URLS)
-            .map(url -> Executors.callable(() -> ask(url).ifPresent(peer -> peers.put(url, peer))))
-            .toList();
-    ExecutorService executor = Executors.newThreadPerTaskExecutor(Threads.factory("peer-request"));
-    try {
-      for (Future<Object> request : executor.invokeAll(requests)) {
-        request.get();
-      }
-    } catch (ExecutionException e) {
-      throw new IllegalStateException("a request to a peer failed unexpectedly", e);
-    } finally {
-      executor.shutdownNow();
-    }
+    Threads.forEachInParallel(
+        "peer-request",
+        urls.stream().limit(MAX_URLS).toList(),
+        url -> ask(url).ifPresent(peer -> peers.put(url, peer)));
   }
 
   private Optional<Peer> ask(String url) {

@@ -1,15 +1,9 @@
 package io.kvorum.server.pipeline;
 
-import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.kvorum.replica.read.LinearizableReads;
-import io.kvorum.replica.read.LinearizableReads.Requirement;
-import io.kvorum.replica.read.ReadFailure;
-import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.transport.net.EventLoops;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,15 +19,12 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
 
   private final RpcTable rpcs;
   private final AccessControl access;
-  private final LinearizableReads.Barrier barrier;
-  private final EventLoops loops;
+  private final ReadIndexBarrier barrier;
 
-  CallStarter(
-      RpcTable rpcs, AccessControl access, LinearizableReads.Barrier barrier, EventLoops loops) {
+  CallStarter(RpcTable rpcs, AccessControl access, ReadIndexBarrier barrier) {
     this.rpcs = rpcs;
     this.access = access;
     this.barrier = barrier;
-    this.loops = loops;
   }
 
   @Override
@@ -45,29 +36,13 @@ final class CallStarter implements CallValidationInterceptor.HandlerStarter {
       return clientCredentials.start(call, headers, handler);
     }
     DelayedListener<ReqT> delayedListener = new DelayedListener<>();
-    Context context = Context.current();
-    CallAccount account = CallAccount.current();
-    account.retain(); // the headers stay in memory even if the call is canceled
-    barrier.whenReady(
-        loops.current(),
-        Requirement.APPLIED,
-        new LinearizableReads.Callback() {
-          @Override
-          public void onReadReady() {
-            account.release();
-            if (!call.isCancelled()) {
-              context.run(
-                  () ->
-                      delayedListener.setDelegate(clientCredentials.start(call, headers, handler)));
-            }
+    barrier.whenCaughtUp(
+        () -> {
+          if (!call.isCancelled()) {
+            delayedListener.setDelegate(clientCredentials.start(call, headers, handler));
           }
-
-          @Override
-          public void onFailure(ReadFailure failure) {
-            account.release();
-            call.close(GrpcErrors.toStatus(failure), new Metadata());
-          }
-        });
+        },
+        status -> call.close(status, new Metadata()));
     return delayedListener;
   }
 

@@ -59,7 +59,8 @@ public final class ClientServices {
             rpcs,
             context.servingState(),
             leaderStreams,
-            new CallStarter(rpcs, access, readIndex, loops));
+            new CallStarter(
+                rpcs, access, new ReadIndexBarrier(readIndex, context.servingState(), loops)));
     this.recorder = recorder;
     this.nanoClock = context.nanoClock();
   }

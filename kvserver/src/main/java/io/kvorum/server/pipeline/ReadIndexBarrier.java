@@ -40,6 +40,11 @@ public final class ReadIndexBarrier {
       errorHandler.accept(GrpcErrors.NOT_SUPPORTED_FOR_LEARNER);
       return;
     }
+    whenCaughtUp(read, errorHandler);
+  }
+
+  /// Like [#runLinearizable(Runnable, Consumer)], but also runs on a learner.
+  void whenCaughtUp(Runnable read, Consumer<Status> errorHandler) {
     Context callContext = Context.current();
     CallAccount account = CallAccount.current();
     account.retain(); // the request stays in memory even if the call is canceled

@@ -10,12 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 
 /// Collects the reports of a member's peers from their peer ports.
 ///
@@ -52,25 +47,10 @@ record ReportCollector(TlsConfig tls, String path, Duration timeout) {
 
   private void askAll(Collection<String> urls, NavigableMap<String, PeerReport> reports)
       throws InterruptedException {
-    List<Callable<Object>> requests =
-        urls.stream()
-            .distinct()
-            .limit(MAX_URLS)
-            .map(
-                url ->
-                    Executors.callable(
-                        () -> ask(url).ifPresent(report -> reports.put(url, report))))
-            .toList();
-    ExecutorService executor = Executors.newThreadPerTaskExecutor(Threads.factory("peer-request"));
-    try {
-      for (Future<Object> request : executor.invokeAll(requests)) {
-        request.get();
-      }
-    } catch (ExecutionException e) {
-      throw new IllegalStateException("a request to a peer failed unexpectedly", e);
-    } finally {
-      executor.shutdownNow();
-    }
+    Threads.forEachInParallel(
+        "peer-request",
+        urls.stream().distinct().limit(MAX_URLS).toList(),
+        url -> ask(url).ifPresent(report -> reports.put(url, report)));
   }
 
   private Optional<PeerReport> ask(String url) {
