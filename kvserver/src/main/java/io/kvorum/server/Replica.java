@@ -218,6 +218,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
                 storage,
                 config.get(SNAPSHOT_CATCHUP_ENTRIES),
                 peers.snapshots(),
+                peers.connections(),
                 raft,
                 metrics.snapshots(),
                 nanoClock));

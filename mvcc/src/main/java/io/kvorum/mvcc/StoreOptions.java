@@ -25,7 +25,7 @@ public record StoreOptions(
     int targetBlockKeys,
     boolean hasUndoWindow) {
   private static final long DEFAULT_NATIVE_BUDGET_BYTES = 256L << 20;
-  private static final long DEFAULT_FLUSH_BYTES = 24L << 20;
+  public static final long DEFAULT_FLUSH_BYTES = 24L << 20;
   private static final long DEFAULT_RECORD_CACHE_BYTES = 4L << 20;
   private static final long DEFAULT_SPILL_THRESHOLD_BYTES = 1L << 20;
 

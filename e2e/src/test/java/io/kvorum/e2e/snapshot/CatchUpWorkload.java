@@ -71,7 +71,7 @@ final class CatchUpWorkload {
       revision = put(others.getFirst(), "k" + i % 50, values.apply(new SplittableRandom(i)));
     }
     // A member truncates its log only up to the state it has flushed; defragmenting forces a flush.
-    // The leader waits two flushes for a follower that is paused but still connected.
+    // With a small store, the leader waits two flushes for a paused but connected follower.
     for (int flush = 0; flush < 3; flush++) {
       revision = put(others.getFirst(), "flush", ByteString.EMPTY);
       for (ClusterMember member : others) {

@@ -25,8 +25,6 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -257,11 +255,6 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     Map<MemberId, Long> matchIndexes = new TreeMap<>();
     progress.forEach((member, follower) -> matchIndexes.put(member, follower.matchIndex()));
     return matchIndexes;
-  }
-
-  /// Returns the progress of each follower as of the last tick; empty unless this member leads.
-  public Collection<PeerProgress> followers() {
-    return List.copyOf(progress.values());
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.kvorum.raft.snapshot.SnapshotMessage;
 import io.kvorum.raft.snapshot.SnapshotReceiver;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
+import io.kvorum.replica.peer.PeerConnectionTracker;
 import java.util.function.LongSupplier;
 
 /// Sends snapshots to lagging members and receives snapshots from peers.
@@ -23,7 +24,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
   private final RaftNode raft;
   private final MvccStore store;
   private final long catchUpEntries;
-  private final LogRetention retention = new LogRetention();
+  private final LogRetention retention;
   private final OutgoingSnapshotRegistry outgoing;
   private final SnapshotSender sender;
   private final SnapshotReceiver receiver;
@@ -34,6 +35,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
       MemberStorage storage,
       long catchUpEntries,
       SnapshotConnector connector,
+      PeerConnectionTracker connections,
       RaftNode raft,
       SnapshotTransferListener transferListener,
       LongSupplier nanoClock) {
@@ -41,6 +43,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
     this.raft = raft;
     this.store = storage.store();
     this.catchUpEntries = catchUpEntries;
+    this.retention = new LogRetention(connections);
     SnapshotLimits limits = SnapshotLimits.defaults();
     this.outgoing =
         new OutgoingSnapshotRegistry(
@@ -76,7 +79,9 @@ public final class SnapshotCoordinator implements AutoCloseable {
   /// retained if an outgoing snapshot has pinned them or slow followers may need them.
   public void onStateDurable(long index) {
     long discardIndex =
-        Math.min(retention.onFlush(index, raft.followers()), outgoing.pinnedIndex());
+        Math.min(
+            retention.onFlush(index, store.sizeBytes(), raft.matchIndexes()),
+            outgoing.pinnedIndex());
     if (catchUpEntries > DEFAULT_ENTRIES) {
       discardIndex = Math.min(discardIndex, Math.max(0, store.appliedIndex() - catchUpEntries));
     }
