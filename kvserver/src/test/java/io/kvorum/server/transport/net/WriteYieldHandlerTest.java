@@ -11,9 +11,10 @@ import org.junit.jupiter.api.Test;
 
 class WriteYieldHandlerTest {
   private final List<String> events = new ArrayList<>();
+  private long nowNanos;
   private final EmbeddedChannel channel =
       new EmbeddedChannel(
-          new WriteYieldHandler(),
+          new WriteYieldHandler(() -> nowNanos),
           new ChannelInboundHandlerAdapter() {
             @Override
             public void channelWritabilityChanged(ChannelHandlerContext context) {
@@ -22,23 +23,38 @@ class WriteYieldHandlerTest {
           });
 
   @Test
-  void queuedTask_bufferDrainsRepeatedly_runsBeforeASingleRefill() {
-    for (int round = 0; round < 2; round++) {
-      channel.eventLoop().execute(() -> events.add("task"));
-      channel.pipeline().fireChannelWritabilityChanged().fireChannelWritabilityChanged();
-      channel.runPendingTasks();
-    }
+  void withinTheQuantum_bufferDrains_refillsImmediately() {
+    channel.pipeline().fireChannelWritabilityChanged().fireChannelWritabilityChanged();
 
-    assertThat(events).containsExactly("task", "refill", "task", "refill");
+    assertThat(events).containsExactly("refill", "refill");
   }
 
   @Test
-  void writer_bufferFills_isPausedImmediately() {
-    channel.eventLoop().execute(() -> events.add("task"));
+  void quantumUsedUp_bufferDrainsRepeatedly_refillsOnceAfterQueuedTasks() {
+    for (int round = 0; round < 2; round++) {
+      events.clear();
+      useUpQuantum();
+
+      channel.pipeline().fireChannelWritabilityChanged().fireChannelWritabilityChanged();
+      channel.runPendingTasks();
+
+      assertThat(events).containsExactly("refill", "task", "refill");
+    }
+  }
+
+  @Test
+  void quantumUsedUp_bufferFills_pausesImmediately() {
+    useUpQuantum();
 
     var unused = channel.pipeline().write(channel.alloc().heapBuffer().writeZero(1 << 20));
 
-    assertThat(events).startsWith("pause");
+    assertThat(events).startsWith("refill", "pause");
     channel.finishAndReleaseAll();
+  }
+
+  private void useUpQuantum() {
+    channel.eventLoop().execute(() -> events.add("task"));
+    channel.pipeline().fireChannelWritabilityChanged();
+    nowNanos += WriteYieldHandler.QUANTUM_NANOS;
   }
 }
