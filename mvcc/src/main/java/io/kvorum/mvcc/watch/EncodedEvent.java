@@ -60,6 +60,15 @@ public record EncodedEvent(ByteString key, Change.Kind kind, ByteString body, By
     return ELEMENT_TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(size) + size;
   }
 
+  /// Returns the sum of [#elementSize] for the events.
+  public static long totalSize(Iterable<EncodedEvent> events, boolean withPrevKv) {
+    long bytes = 0;
+    for (EncodedEvent event : events) {
+      bytes += event.elementSize(withPrevKv);
+    }
+    return bytes;
+  }
+
   /// Returns the approximate heap size.
   long heapBytes() {
     return OVERHEAD_BYTES + key.size() + size(true);

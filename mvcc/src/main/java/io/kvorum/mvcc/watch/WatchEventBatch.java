@@ -35,12 +35,7 @@ final class WatchEventBatch {
 
   /// Returns the serialized size of the events in a response.
   long eventBytes() {
-    boolean withPrevKv = watcher.recipient().withPrevKv();
-    long bytes = 0;
-    for (EncodedEvent event : events) {
-      bytes += event.elementSize(withPrevKv);
-    }
-    return bytes;
+    return EncodedEvent.totalSize(events, watcher.recipient().withPrevKv());
   }
 
   long lastRevision() {

@@ -44,7 +44,7 @@ final class WatchFrame extends InputStream
   private @Nullable InputStream bytes;
 
   WatchFrame(ByteString head, List<EncodedEvent> events, boolean withPrevKv) {
-    this(head, events, withPrevKv, head.size() + encodedSize(events, withPrevKv), 0);
+    this(head, events, withPrevKv, head.size() + EncodedEvent.totalSize(events, withPrevKv), 0);
   }
 
   private WatchFrame(
@@ -95,18 +95,9 @@ final class WatchFrame extends InputStream
     return sizeBytes;
   }
 
-  /// Returns the encoded size of the events.
-  private static long encodedSize(List<EncodedEvent> events, boolean withPrevKv) {
-    long bytes = 0;
-    for (EncodedEvent event : events) {
-      bytes += event.elementSize(withPrevKv);
-    }
-    return bytes;
-  }
-
   /// Returns the events in wire format.
   byte[] eventBytes() {
-    byte[] bytes = new byte[Math.toIntExact(encodedSize(events, withPrevKv))];
+    byte[] bytes = new byte[Math.toIntExact(EncodedEvent.totalSize(events, withPrevKv))];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
       writeEvents(out);
