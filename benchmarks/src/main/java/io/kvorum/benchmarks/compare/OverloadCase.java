@@ -25,7 +25,8 @@ final class OverloadCase implements BenchmarkCase {
   private static final double WARM_UP_RATE = 4_000;
 
   private static final int WARM_UP_BURSTS = 8;
-  private static final double FIRST_RATE = 800;
+  private static final double PAUSE_RATE = 800;
+  private static final double FIRST_RATE = 400;
   private static final double RATE_STEP = 1.2;
   private static final Duration STEP_TIME = Duration.ofSeconds(6);
   private static final double MAX_P99_MILLIS = 500;
@@ -53,7 +54,7 @@ final class OverloadCase implements BenchmarkCase {
     ControlPlane.grow(cluster.leader().endpoint(), Shape.small(0), SHAPE);
     try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
       for (int i = 0; i < WARM_UP_BURSTS; i++) {
-        for (double rate : List.of(WARM_UP_RATE, FIRST_RATE)) {
+        for (double rate : List.of(WARM_UP_RATE, PAUSE_RATE)) {
           load.setRate(rate);
           Thread.sleep(duration.dividedBy(2 * WARM_UP_BURSTS));
         }
