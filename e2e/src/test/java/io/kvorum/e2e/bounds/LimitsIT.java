@@ -42,6 +42,12 @@ class LimitsIT {
           "-XX:+UseCompactObjectHeaders",
           "-XX:+ExitOnOutOfMemoryError");
 
+  /// The launcher makes glibc map every block of 1 MiB or more anew, and so every copy of a long
+  /// key. The page faults double the time to open a database, whose manifest here has 400 MB of
+  /// such keys. These settings reuse the blocks, and have no effect on the heap.
+  private static final List<String> REUSE_NATIVE_MEMORY =
+      List.of("env", "MALLOC_MMAP_THRESHOLD_=33554432", "MALLOC_TRIM_THRESHOLD_=134217728");
+
   @TempDir private Path directory;
 
   /// A key limit that lets a key fill a request, and the default one.
@@ -78,6 +84,7 @@ class LimitsIT {
   private Cluster build(int maxKeyBytes) throws IOException {
     List<String> command = new ArrayList<>(ServerKind.KVORUM.command());
     command.addAll(command.indexOf("-cp"), JVM_OPTIONS);
+    command.addAll(0, REUSE_NATIVE_MEMORY);
     return Cluster.builder(directory)
         .command(command)
         .flags("--max-key-bytes=" + maxKeyBytes, "--election-timeout=40000", "--bcrypt-cost=4")
