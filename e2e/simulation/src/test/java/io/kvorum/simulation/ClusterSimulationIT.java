@@ -42,7 +42,7 @@ class ClusterSimulationIT {
   @Test
   @Tag("full")
   void overloadSeeds_run_keepWatchersCurrent() throws Exception {
-    assertThat(lastTrace("--overload", "--seeds", "6")).isNotEmpty();
+    assertThat(lastTrace("--overload", "--seeds", "8")).isNotEmpty();
   }
 
   private String lastTrace(String... arguments) throws IOException, InterruptedException {

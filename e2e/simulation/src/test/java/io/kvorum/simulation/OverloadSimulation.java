@@ -28,6 +28,12 @@ final class OverloadSimulation {
   private static final int TENANTS = 32;
   private static final int NANOS_PER_BYTE = 125;
   private static final int TURN_BYTES = 128 << 10;
+  private static final List<Behavior> GREEDY =
+      List.of(
+          Behavior.NEVER_READS,
+          Behavior.REPLAYS_HISTORY,
+          Behavior.MANY_STREAMS,
+          Behavior.MANY_CONNECTIONS);
 
   /// The puts per second whose values alone keep all event loops busy.
   private static final int SUSTAINED_RATE =
@@ -51,9 +57,7 @@ final class OverloadSimulation {
     Timeline timeline = new Timeline(out);
     Scheduler scheduler = Scheduler.activate(seed, timeline);
     OverloadSimulation simulation = new OverloadSimulation();
-    Behavior greed =
-        List.of(Behavior.NEVER_READS, Behavior.REPLAYS_HISTORY, Behavior.MANY_STREAMS)
-            .get((int) (seed % 3));
+    Behavior greed = GREEDY.get((int) (seed % GREEDY.size()));
     Thread main =
         simulation
             .cluster

@@ -46,7 +46,8 @@ public final class OpenLoopWorkload {
     ORDINARY,
     NEVER_READS,
     REPLAYS_HISTORY,
-    MANY_STREAMS
+    MANY_STREAMS,
+    MANY_CONNECTIONS
   }
 
   public OpenLoopWorkload(SimulatedHost member) {
@@ -62,6 +63,9 @@ public final class OpenLoopWorkload {
   public void watch(Behavior behavior) {
     Client client = newClient();
     for (int streams = behavior == Behavior.ORDINARY ? 1 : 200; streams > 0; streams--) {
+      if (behavior == Behavior.MANY_CONNECTIONS && streams % 4 == 0) {
+        client = newClient();
+      }
       var call =
           client.start(
               member,
