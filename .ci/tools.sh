@@ -37,7 +37,7 @@ install_gate_tools() {
 
 install_full_tools() {
   install_gate_tools
-  install_packages dockerd:docker.io docker-compose:docker-compose mmdebstrap:mmdebstrap promtool:prometheus
+  install_packages dockerd:docker.io docker-compose:docker-compose mmdebstrap:mmdebstrap promtool:prometheus mkfs.ext4:e2fsprogs
   local program
   for program in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2 \
     github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3; do

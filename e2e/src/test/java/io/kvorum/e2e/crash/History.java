@@ -95,7 +95,7 @@ final class History {
     return state;
   }
 
-  private static long revision(KVGrpc.KVBlockingStub kv) {
+  static long revision(KVGrpc.KVBlockingStub kv) {
     return kv.range(RangeRequest.newBuilder().setKey(ALL).setCountOnly(true).build())
         .getHeader()
         .getRevision();

@@ -1,0 +1,60 @@
+package io.kvorum.e2e;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.opentest4j.TestAbortedException;
+
+/// An ext4 file system on a loop device, whose power can be cut.
+///
+/// Unlike a [PowerFailure], a cut also loses unsynced renames and new files. It does not tear a
+/// write, or lose one that has reached the device.
+public final class Ext4Disk implements AutoCloseable {
+  private static final OptionalProgram MKFS =
+      OptionalProgram.onPath("mkfs.ext4", "install e2fsprogs");
+  private static final OptionalProgram PYTHON =
+      OptionalProgram.onPath("python3", "install python3");
+
+  /// `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`.
+  private static final String SHUTDOWN =
+      """
+      import fcntl, os, struct, sys
+      fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, struct.pack("I", 2))
+      """;
+
+  private final String image;
+  private final String root;
+
+  /// Mounts a new file system on the directory `root`. Its sparse image is created beside it.
+  ///
+  /// @throws TestAbortedException if this process cannot use loop devices
+  public Ext4Disk(Path root) throws IOException {
+    if (!Files.isWritable(Path.of("/dev/loop-control"))) {
+      throw new TestAbortedException("requires loop devices: run as root");
+    }
+    this.root = root.toString();
+    this.image = root + ".img";
+    Processes.run(MKFS.require().toString(), "-q", image, "4G");
+    mount();
+  }
+
+  private void mount() throws IOException {
+    Processes.run("mount", "-o", "loop", image, root);
+  }
+
+  /// Stops the file system without flushing its data or its journal.
+  public void cutPower() throws IOException {
+    Processes.run(PYTHON.require().toString(), "-c", SHUTDOWN, root);
+  }
+
+  /// Mounts the file system again, which replays its journal. No process may be using it.
+  public void restorePower() throws IOException {
+    close();
+    mount();
+  }
+
+  @Override
+  public void close() throws IOException {
+    Processes.run("umount", root);
+  }
+}
