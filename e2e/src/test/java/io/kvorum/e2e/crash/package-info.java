@@ -3,6 +3,8 @@
 ///
 /// Half of the kills are followed by a simulated power failure, which discards everything the
 /// process had written to its log and RocksDB files but not synced. Start with [CrashIT].
+///
+/// [PowerCutIT] makes the same comparison for three members on real file systems.
 @NullMarked
 package io.kvorum.e2e.crash;
 
