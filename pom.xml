@@ -89,39 +89,39 @@
     <client.java.release>17</client.java.release>
 
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
+    <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <d3-hierarchy.version>3.1.2</d3-hierarchy.version>
     <docker-java.version>3.7.1</docker-java.version>
-    <error-prone.version>2.50.0</error-prone.version>
-    <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
     <google-java-format.version>1.37.0</google-java-format.version>
-    <grpc.version>1.83.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <htm.version>3.1.1</htm.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
-    <aws-sdk.version>2.61.5</aws-sdk.version>
+    <aws-sdk.version>2.61.7</aws-sdk.version>
     <jagged.version>1.0.0</jagged.version>
-    <zstd-jni.version>1.6.0-1</zstd-jni.version>
-    <jetcd.version>0.8.6</jetcd.version>
-    <jimfs.version>1.3.1</jimfs.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
+    <jetcd.version>0.8.7</jetcd.version>
+    <jimfs.version>1.3.2</jimfs.version>
     <jjwt.version>0.13.0</jjwt.version>
     <jsdiff.version>5.1.0</jsdiff.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <opentest4j.version>1.3.0</opentest4j.version>
     <picocli.version>4.7.7</picocli.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <re2j.version>1.9</re2j.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <!-- The starter compiles against the oldest supported Spring Boot, plus the health API of version 4. -->
@@ -130,33 +130,32 @@
     <spring.version>6.2.19</spring.version>
     <spring-integration.version>6.5.10</spring-integration.version>
     <jakarta-annotation.version>3.0.0</jakarta-annotation.version>
-    <spring-security.version>7.2.0</spring-security.version>
+    <spring-security.version>7.2.1</spring-security.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>
 
+    <!-- The newest plugins that run on Maven 3.8. -->
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
-    <exec-plugin.version>3.5.1</exec-plugin.version>
-    <!-- Later versions require Maven 3.9. -->
+    <exec-plugin.version>3.6.4</exec-plugin.version>
     <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <surefire.version>3.6.1</surefire.version>
-    <toolchains-plugin.version>3.2.0</toolchains-plugin.version>
+    <toolchains-plugin.version>3.3.0</toolchains-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <jacoco.version>0.8.16</jacoco.version>
     <japicmp-plugin.version>0.27.0</japicmp-plugin.version>
-    <jar-plugin.version>3.4.2</jar-plugin.version>
-    <resources-plugin.version>3.3.1</resources-plugin.version>
-    <clean-plugin.version>3.4.1</clean-plugin.version>
-    <install-plugin.version>3.1.4</install-plugin.version>
+    <jar-plugin.version>3.5.1</jar-plugin.version>
+    <resources-plugin.version>3.5.0</resources-plugin.version>
+    <clean-plugin.version>3.5.0</clean-plugin.version>
+    <install-plugin.version>3.2.0</install-plugin.version>
     <invoker-plugin.version>3.10.1</invoker-plugin.version>
-    <deploy-plugin.version>3.1.4</deploy-plugin.version>
-    <!-- Recent versions require Maven 3.9. -->
-    <flatten-plugin.version>1.7.3</flatten-plugin.version>
+    <deploy-plugin.version>3.2.0</deploy-plugin.version>
+    <flatten-plugin.version>1.8.0</flatten-plugin.version>
     <moditect-plugin.version>1.3.0.Final</moditect-plugin.version>
     <source-plugin.version>3.4.0</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
-    <enforcer-plugin.version>3.5.0</enforcer-plugin.version>
+    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
 
     <!-- Tests finish before C2 and G1 pay off, so doing without them saves CPU time. -->
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
