@@ -5,6 +5,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,6 +29,16 @@ public final class PrivateFiles {
     Files.createDirectories(directory, attributes(directory, DIRECTORY_PERMISSIONS));
   }
 
+  /// Like [#createDirectories], and makes each new directory durable.
+  public static void createDirectoriesDurably(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent != null && !FileOperations.isDirectory(directory)) {
+      createDirectoriesDurably(parent);
+      createDirectories(directory);
+      FileOperations.syncDirectory(parent);
+    }
+  }
+
   /// Sets the mode of an existing directory to 700.
   public static void restrict(Path directory) throws IOException {
     if (supportsPermissions(directory)) {
@@ -45,6 +56,15 @@ public final class PrivateFiles {
     Files.deleteIfExists(file);
     Files.createFile(file, attributes(file, FILE_PERMISSIONS));
     Files.writeString(file, content);
+  }
+
+  /// Like [#writeString], and makes the file durable. A crash meanwhile can leave it incomplete.
+  public static void writeDurably(Path file, String content) throws IOException {
+    writeString(file, content);
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+    FileOperations.syncParent(file);
   }
 
   private static FileAttribute<?>[] attributes(Path path, Set<PosixFilePermission> permissions) {

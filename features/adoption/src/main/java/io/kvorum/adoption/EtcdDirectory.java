@@ -127,8 +127,8 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     createGuard(wal);
     createGuard(member().resolve("wal")); // etcd's default without --wal-dir
     Files.deleteIfExists(revertRecord());
-    createDirectory(staging());
-    createDirectory(wal.resolve(ETCD_ORIGINALS));
+    PrivateFiles.createDirectoriesDurably(staging());
+    PrivateFiles.createDirectoriesDurably(wal.resolve(ETCD_ORIGINALS));
     for (String preallocated : List.of("0.tmp", "1.tmp")) {
       Files.deleteIfExists(wal.resolve(preallocated));
     }
@@ -233,7 +233,7 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
   }
 
   private static void createGuard(Path logDirectory) throws IOException {
-    createDirectory(logDirectory);
+    PrivateFiles.createDirectoriesDurably(logDirectory);
     Path guard = logDirectory.resolve(ETCD_GUARD_FILE);
     PrivateFiles.open(guard, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
     FileOperations.syncDirectory(logDirectory);
@@ -246,13 +246,6 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
   void removeGuard() throws IOException {
     Files.deleteIfExists(wal.resolve(ETCD_GUARD_FILE));
     FileOperations.syncDirectory(wal);
-  }
-
-  static void createDirectory(Path directory) throws IOException {
-    if (!FileOperations.isDirectory(directory)) {
-      PrivateFiles.createDirectories(directory);
-      FileOperations.syncParent(directory);
-    }
   }
 
   /// Durably renames a file or directory, but never replaces one.

@@ -4,6 +4,7 @@ import io.kvorum.adoption.proto.EtcdRoles;
 import io.kvorum.adoption.proto.WalState;
 import io.kvorum.backup.EtcdDatabase;
 import io.kvorum.common.FileOperations;
+import io.kvorum.common.PrivateFiles;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proto.peer.RevertRecord;
@@ -37,7 +38,7 @@ final class EtcdExporter {
 
     Path snap = files.snap();
     files.clearSnap();
-    EtcdDirectory.createDirectory(snap);
+    PrivateFiles.createDirectoriesDurably(snap);
     backup.copyWithoutVersion(snap.resolve("db.part"));
     FileOperations.rename(snap.resolve("db.part"), snap.resolve("db"));
     new V2Snapshot(snap, last).write(membership, roles.build());

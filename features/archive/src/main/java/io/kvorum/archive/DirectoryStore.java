@@ -82,7 +82,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
   public void put(String name, Path file) throws IOException {
     Path target = root.resolve(name).toAbsolutePath();
     Path directory = requireNonNull(target.getParent());
-    createDirectory(directory);
+    PrivateFiles.createDirectoriesDurably(directory);
     Path part = newPartFile(root);
     try {
       try {
@@ -116,15 +116,6 @@ public record DirectoryStore(Path root) implements ObjectStore {
       }
     } catch (NoSuchFileException ignored) {
       // A part file was renamed during the scan. The next call deletes any that remain.
-    }
-  }
-
-  private static void createDirectory(Path directory) throws IOException {
-    if (!FileOperations.isDirectory(directory)) {
-      Path parent = requireNonNull(directory.getParent());
-      createDirectory(parent);
-      PrivateFiles.createDirectories(directory);
-      FileOperations.syncDirectory(parent);
     }
   }
 

@@ -49,12 +49,10 @@ public final class DirectoryFiles implements LogFiles {
   /// Like [#openDirectory(Path)]. With [SyncMode#NEVER], neither the directory nor its files are
   /// ever synced.
   public static DirectoryFiles openDirectory(Path directory, SyncMode syncMode) throws IOException {
-    if (!Files.isDirectory(directory)) {
+    if (syncMode == SyncMode.ALWAYS) {
+      PrivateFiles.createDirectoriesDurably(directory);
+    } else if (!Files.isDirectory(directory)) {
       PrivateFiles.createDirectories(directory);
-      Path parent = directory.toAbsolutePath().getParent();
-      if (parent != null) {
-        new DirectoryFiles(parent, syncMode).forceDirectory();
-      }
     }
     return new DirectoryFiles(directory, syncMode);
   }

@@ -137,9 +137,9 @@ public final class DataDirectory implements AutoCloseable {
     return pin(memberDirectory.resolveSibling(""), wal);
   }
 
-  /// Deletes a directory's contents, except those that it [ignores][#isIgnored]. The directory
-  /// itself could be a mount point or a symbolic link. In name order, segments go before the files
-  /// that show them to be disposable.
+  /// Durably deletes a directory's contents, except those that it [ignores][#isIgnored]. The
+  /// directory itself could be a mount point or a symbolic link. In name order, segments go before
+  /// the files that show them to be disposable.
   static void clear(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       try (Stream<Path> entries = Files.list(directory)) {
@@ -147,6 +147,7 @@ public final class DataDirectory implements AutoCloseable {
           FileOperations.deleteTree(entry);
         }
       }
+      FileOperations.syncDirectory(directory);
     }
   }
 

@@ -45,7 +45,7 @@ record DataDirectoryOpener(Path dataDirectory, Path memberDirectory, Path wal, S
 
   private void prepare() throws IOException, DataDirectoryException {
     if (!FileOperations.exists(dataDirectory)) {
-      PrivateFiles.createDirectories(dataDirectory);
+      var unused = DirectoryFiles.openDirectory(dataDirectory, syncMode);
     }
     if (!Files.isDirectory(dataDirectory)) {
       throw new DataDirectoryException("data directory " + dataDirectory + " is not a directory");
@@ -72,8 +72,7 @@ record DataDirectoryOpener(Path dataDirectory, Path memberDirectory, Path wal, S
                       .log("found invalid file under data directory"));
     }
     if (!FileOperations.exists(memberDirectory)) {
-      PrivateFiles.createDirectories(memberDirectory);
-      DirectoryFiles.openDirectory(dataDirectory, syncMode).forceDirectory();
+      var unused = DirectoryFiles.openDirectory(memberDirectory, syncMode);
     }
   }
 

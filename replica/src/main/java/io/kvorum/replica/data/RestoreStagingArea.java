@@ -59,13 +59,13 @@ public final class RestoreStagingArea implements AutoCloseable {
     if (logDirectory.isPresent() && !isAvailable(logDirectory.get(), staging)) {
       throw new DataDirectoryException("wal-dir \"" + logDirectory.get() + "\" exists");
     }
-    PrivateFiles.createDirectories(staging);
+    PrivateFiles.createDirectoriesDurably(staging);
     RestoreStagingArea stagingArea =
         new RestoreStagingArea(
             dataDirectory, logDirectory, LockFiles.lock(staging.resolve("LOCK")), isNew);
     try {
       stagingArea.deleteFiles();
-      PrivateFiles.writeString(staging.resolve(MARKER), UUID.randomUUID().toString());
+      PrivateFiles.writeDurably(staging.resolve(MARKER), UUID.randomUUID().toString());
       return stagingArea;
     } catch (Throwable failure) {
       stagingArea.close();
@@ -106,11 +106,14 @@ public final class RestoreStagingArea implements AutoCloseable {
   private static boolean isAvailable(Path logDirectory, Path staging) throws IOException {
     Path marker = staging.resolve(MARKER);
     Path logMarker = logDirectory.resolve(NAME);
+    if (FileOperations.exists(marker) && FileOperations.exists(logMarker)) {
+      String mark = Files.readString(logMarker);
+      return mark.isEmpty() // the restore was interrupted while it wrote the marker
+          ? containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD_FILE, NAME))
+          : mark.equals(Files.readString(marker));
+    }
     return !FileOperations.exists(logDirectory)
-        || containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD_FILE))
-        || (FileOperations.exists(marker)
-            && FileOperations.exists(logMarker)
-            && Files.readString(marker).equals(Files.readString(logMarker)));
+        || containsOnly(logDirectory, List.of(DataDirectory.ETCD_GUARD_FILE));
   }
 
   /// Returns the staged data directory for the restore to populate.
@@ -122,7 +125,8 @@ public final class RestoreStagingArea implements AutoCloseable {
   /// is written to it.
   public void markLogDirectory() throws IOException {
     if (logDirectory.isPresent()) {
-      Files.copy(dataDirectory.resolve(NAME).resolve(MARKER), logDirectory.get().resolve(NAME));
+      String mark = Files.readString(dataDirectory.resolve(NAME).resolve(MARKER));
+      PrivateFiles.writeDurably(logDirectory.get().resolve(NAME), mark);
     }
   }
 

@@ -162,6 +162,22 @@ class DataDirectoryTest {
   }
 
   @Test
+  void restore_markersAreEmpty_acceptsOnlyADirectoryWithoutALog() throws Exception {
+    Path data = parent.resolve("restored");
+    Path wal = Files.createDirectory(parent.resolve("wal"));
+    Files.createFile(Files.createDirectories(data.resolve("restoring")).resolve("mark"));
+    Files.createFile(wal.resolve("restoring"));
+    Path segment = Files.createFile(wal.resolve("segment"));
+
+    assertThatThrownBy(() -> RestoreStagingArea.open(data, Optional.of(wal)))
+        .hasMessageEndingWith("exists");
+
+    Files.delete(segment);
+    RestoreStagingArea.open(data, Optional.of(wal)).close();
+    assertThat(wal).isEmptyDirectory();
+  }
+
+  @Test
   void identityCannotBeExamined_read_fails() throws Exception {
     Path loop = Files.createSymbolicLink(parent.resolve("loop"), parent.resolve("loop"));
 

@@ -1,12 +1,14 @@
 package io.kvorum.server.transport.tls;
 
 import io.kvorum.client.core.tls.Der;
+import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -61,20 +63,19 @@ final class SelfSignedCertificate {
   static void generate(TlsConfig.KeyPair files, TlsConfig.SelfSigned options) throws IOException {
     Instant notBefore = Instant.now();
     Instant notAfter = expiry(notBefore, options);
-    PrivateFiles.createDirectories(
+    PrivateFiles.createDirectoriesDurably(
         Objects.requireNonNull(files.certificate().toAbsolutePath().getParent()));
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       // BoringSSL clients do not accept P-521 signatures.
       generator.initialize(new ECGenParameterSpec("secp256r1"));
       KeyPair keyPair = generator.generateKeyPair();
-      PrivateFiles.writeString(files.key(), pem("PRIVATE KEY", keyPair.getPrivate().getEncoded()));
-      PrivateFiles.writeString(
-          files.certificate(),
-          pem(
-              "CERTIFICATE",
-              buildCertificate(
-                  keyPair, Der.sequence(Der.time(notBefore), Der.time(notAfter)), options)));
+      PrivateFiles.writeDurably(files.key(), pem("PRIVATE KEY", keyPair.getPrivate().getEncoded()));
+      byte[] validity = Der.sequence(Der.time(notBefore), Der.time(notAfter));
+      Path part = files.certificate().resolveSibling("cert.part");
+      PrivateFiles.writeDurably(
+          part, pem("CERTIFICATE", buildCertificate(keyPair, validity, options)));
+      FileOperations.renameDurably(part, files.certificate());
     } catch (GeneralSecurityException e) {
       throw new IOException("failed to generate a self-signed certificate", e);
     }
