@@ -38,8 +38,19 @@ public final class Ext4Disk implements AutoCloseable {
     mount();
   }
 
+  /// By default, ext4 would make up for a missing fsync before some renames.
   private void mount() throws IOException {
-    Processes.run("mount", "-o", "loop", image, root);
+    Processes.run("mount", "-o", "loop,noauto_da_alloc", image, root);
+  }
+
+  /// Makes everything durable.
+  public void sync() throws IOException {
+    Processes.run("sync", "--file-system", root);
+  }
+
+  /// Makes all names durable, but not the unsynced contents, as ext4 does every five seconds.
+  public void commitJournal() throws IOException {
+    Processes.run("sync", Files.createTempFile(Path.of(root), "commit", "").toString());
   }
 
   /// Stops the file system without flushing its data or its journal.

@@ -30,10 +30,21 @@ public enum ServerKind {
     };
   }
 
-  /// Returns the command that restores a Kvorum backup, without arguments.
-  public static List<String> restoreCommand() throws IOException {
+  /// Returns the command that starts Kvorum as the launcher does on a machine with eight cores.
+  public static List<String> productionKvorum() {
+    return List.of(
+        "env",
+        "KVORUM_HOME=" + libDirectory().getParent(),
+        "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
+        "KVORUM_JAVA_OPTS=-XX:+UseG1GC -XX:ActiveProcessorCount=8",
+        System.getProperty("kvorum.root", ".") + "/deploy/distribution/kvorum",
+        "server");
+  }
+
+  /// Returns the command that runs `kvorum snapshot`. The caller may add further arguments.
+  public static List<String> snapshotCommand(String... arguments) throws IOException {
     List<String> command = otherCommand("snapshot", "io.kvorum.cli.snapshot.SnapshotCommand");
-    command.add("restore");
+    command.addAll(List.of(arguments));
     return command;
   }
 

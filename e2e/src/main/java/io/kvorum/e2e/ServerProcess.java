@@ -288,7 +288,16 @@ public final class ServerProcess implements AutoCloseable {
 
   /// The number of open file descriptors. Requires Linux and a live process.
   public long openFiles() throws IOException {
-    try (Stream<Path> files = Files.list(procfs("fd"))) {
+    return countEntries("fd");
+  }
+
+  /// The number of threads. Requires Linux and a live process.
+  public long threads() throws IOException {
+    return countEntries("task");
+  }
+
+  private long countEntries(String directory) throws IOException {
+    try (Stream<Path> files = Files.list(procfs(directory))) {
       return files.count();
     }
   }

@@ -89,8 +89,7 @@ final class KubeadmCluster implements AutoCloseable {
 
     /// Runs a subcommand of `kvorum snapshot` on the data directory.
     String snapshot(String... arguments) throws IOException {
-      List<String> command = ServerKind.restoreCommand();
-      command.removeLast();
+      List<String> command = ServerKind.snapshotCommand();
       command.addAll(List.of(arguments));
       command.add("--data-dir=" + data());
       return Processes.run(command);

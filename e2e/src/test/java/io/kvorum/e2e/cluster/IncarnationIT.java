@@ -332,8 +332,7 @@ class IncarnationIT {
 
   private Path backUp(ClusterMember stopped) throws Exception {
     Path file = directory.resolve("backup.db");
-    List<String> command = ServerKind.restoreCommand();
-    command.set(command.size() - 1, "save");
+    List<String> command = ServerKind.snapshotCommand("save");
     command.addAll(List.of(file.toString(), "--data-dir=" + stopped.dataDirectory()));
     Processes.run(command);
     return file;
@@ -341,7 +340,7 @@ class IncarnationIT {
 
   private void restore(ClusterMember member, Path backup) throws Exception {
     member.wipe();
-    List<String> command = ServerKind.restoreCommand();
+    List<String> command = ServerKind.snapshotCommand("restore");
     command.addAll(
         List.of(
             backup.toString(),

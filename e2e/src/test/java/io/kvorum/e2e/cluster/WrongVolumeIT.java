@@ -121,8 +121,7 @@ class WrongVolumeIT {
       member.start("--force-bootstrap", "--archive-base-interval=1s");
       await("a rotation").until(() -> member.countLogLines("saved backup") >= 3);
 
-      List<String> status = ServerKind.restoreCommand();
-      status.set(status.indexOf("restore"), "status");
+      List<String> status = ServerKind.snapshotCommand("status");
       status.addAll(List.of(real.toString(), "--incarnation"));
       assertThat(incarnation).hasFileName(Processes.run(status).strip());
     }

@@ -77,7 +77,7 @@ class EtcdRollbackIT {
       Processes.run(
           List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
       member.kill();
-      List<String> restore = ServerKind.restoreCommand();
+      List<String> restore = ServerKind.snapshotCommand("restore");
       restore.addAll(List.of(backup, "--data-dir=" + restored.resolve("default.etcd")));
       Processes.run(restore);
 

@@ -1,6 +1,9 @@
 package io.kvorum.e2e.history;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -8,15 +11,27 @@ import java.util.TreeMap;
 /// changes took effect.
 public final class CommittedHistory {
   private final NavigableMap<Long, List<Change>> revisions = new TreeMap<>();
+  private final Map<String, List<Long>> revisionsByKey = new HashMap<>();
 
   /// Adds a revision with its changes.
   public CommittedHistory add(long revision, List<Change> changes) {
     revisions.put(revision, List.copyOf(changes));
+    for (Change change : changes) {
+      revisionsByKey.computeIfAbsent(change.key(), _ -> new ArrayList<>()).add(revision);
+    }
     return this;
   }
 
   NavigableMap<Long, List<Change>> revisions() {
     return revisions;
+  }
+
+  /// Returns the revisions that changed any of the keys.
+  List<Long> revisionsOf(List<String> keys) {
+    return keys.stream()
+        .flatMap(key -> revisionsByKey.getOrDefault(key, List.of()).stream())
+        .distinct()
+        .toList();
   }
 
   List<Change> changesAt(long revision) {

@@ -59,15 +59,15 @@ public final class LeaseRecord {
     Set<Long> revisions = new TreeSet<>();
     Set<String> written = new TreeSet<>();
     Set<String> deleted = new TreeSet<>();
-    for (var revision : committed.revisions().entrySet()) {
-      for (Change change : revision.getValue()) {
+    for (long revision : committed.revisionsOf(keys)) {
+      for (Change change : committed.changesAt(revision)) {
         if (!keys.contains(change.key())) {
           continue;
         }
         if (change.value().isPresent()) {
           written.add(change.key());
         } else {
-          revisions.add(revision.getKey());
+          revisions.add(revision);
           deleted.add(change.key());
         }
       }

@@ -9,8 +9,10 @@ import io.kvorum.e2e.cluster.SyncFaults;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /// Injects process and disk faults. [NetworkFaults] injects network faults, and [DamageInjector]
@@ -29,6 +31,7 @@ final class ClusterFaultInjector {
   private final MembershipAdmin membershipAdmin;
   private final NetworkFaults network;
   private final SplittableRandom random;
+  private final Set<ClusterMember> spared = new HashSet<>();
   private Optional<ClusterMember> replaced = Optional.empty();
   private PowerFailure.DataLoss dataLoss = new PowerFailure.DataLoss(0, 0);
 
@@ -47,12 +50,12 @@ final class ClusterFaultInjector {
   /// Injects a fault of this kind into randomly chosen members.
   Fault inject(FaultKind kind) throws IOException, InterruptedException {
     return switch (kind) {
-      case KILL_ONE -> kill(kind, List.of(pickVictim()));
+      case KILL_ONE -> kill(kind, List.of(pickProcessToEnd()));
       case KILL_MAJORITY -> kill(kind, pickMembers(cluster.members().size() / 2 + 1));
       case KILL_ALL -> kill(kind, cluster.members());
       case POWER_LOSS -> injectPowerLoss(random.nextInt(1, cluster.members().size() + 1));
-      case TERMINATE -> terminate(pickVictim());
-      case REPLACE -> replace(pickVictim());
+      case TERMINATE -> terminate(pickProcessToEnd());
+      case REPLACE -> replace(pickProcessToEnd());
       case PAUSE -> pause(pickVictim());
       case ISOLATE -> networkFault(kind, network.isolate(cluster.members().indexOf(pickVictim())));
       case SPLIT -> networkFault(kind, network.split());
@@ -72,6 +75,16 @@ final class ClusterFaultInjector {
   /// Returns the total data lost to power failures.
   PowerFailure.DataLoss dataLoss() {
     return dataLoss;
+  }
+
+  /// Exempts a member from the faults that end a single process.
+  void spare(ClusterMember member) {
+    spared.add(member);
+  }
+
+  private ClusterMember pickProcessToEnd() {
+    ClusterMember victim = pickVictim();
+    return spared.contains(victim) ? pickProcessToEnd() : victim;
   }
 
   private ClusterMember pickVictim() {

@@ -22,6 +22,7 @@ import io.kvorum.proto.mvcc.KeyValue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -32,7 +33,6 @@ final class KvWorker {
   private static final String PREFIX = "k/";
   private static final String PREFIX_END = "k0";
   private static final int KEYS = 8;
-  private static final int MAX_PAUSE_MILLIS = 12;
   private static final int MAX_REVISIONS_BACK = 100;
 
   private final String name;
@@ -56,10 +56,10 @@ final class KvWorker {
   }
 
   /// Makes calls until `isStopped` returns true.
-  void run(BooleanSupplier isStopped) throws InterruptedException {
+  void run(int maxPauseMillis, BooleanSupplier isStopped) throws InterruptedException {
     while (!isStopped.getAsBoolean()) {
       callOnce();
-      TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(maxPauseMillis));
     }
   }
 
@@ -117,17 +117,29 @@ final class KvWorker {
     if (random.nextInt(3) > 0) {
       read(Request.Range.singleKey(key));
     }
-    String value = value();
+    var _ = compareAndPut(key, value());
+  }
+
+  /// Writes a key if it is unchanged since this worker last saw it, and returns whether it has.
+  boolean compareAndPut(String key, String value) {
     long expected = lastSeen.getOrDefault(key, 0L);
     Guard guard = Guard.modRevision(RequestRange.key(key), CompareResult.EQUAL, expected);
-    recorder
-        .call(
-            name,
-            new Request.CompareAndPut(key, expected, value),
-            () -> client.kv().txn(Txn.when(guard).then(putOf(key, value))),
-            KvWorker::txnOutcome)
-        .filter(TxnResponse::getSucceeded)
-        .ifPresent(response -> lastSeen.put(key, response.getHeader().getRevision()));
+    Optional<TxnResponse> written =
+        recorder
+            .call(
+                name,
+                new Request.CompareAndPut(key, expected, value),
+                () -> client.kv().txn(Txn.when(guard).then(putOf(key, value))),
+                KvWorker::txnOutcome)
+            .filter(TxnResponse::getSucceeded);
+    written.ifPresent(response -> lastSeen.put(key, response.getHeader().getRevision()));
+    return written.isPresent();
+  }
+
+  /// Reads a key, and notices if it has been deleted.
+  void refresh(String key) {
+    lastSeen.remove(key);
+    read(Request.Range.singleKey(key));
   }
 
   private void putAll() {
@@ -153,7 +165,7 @@ final class KvWorker {
     return response.getSucceeded() ? Completed.write(revision) : Completed.unchanged(revision);
   }
 
-  private void delete(String key) {
+  void delete(String key) {
     var _ =
         recorder.call(
             name,
@@ -167,7 +179,7 @@ final class KvWorker {
     return response.getDeleted() > 0 ? Completed.write(revision) : Completed.unchanged(revision);
   }
 
-  private void read(Request.Range range) {
+  void read(Request.Range range) {
     read(recorder, name, client, range)
         .getKvsList()
         .forEach(kv -> lastSeen.put(ChangeArchive.text(kv.getKey()), kv.getModRevision()));

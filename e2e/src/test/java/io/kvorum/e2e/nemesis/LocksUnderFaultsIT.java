@@ -113,7 +113,7 @@ class LocksUnderFaultsIT {
               new FaultQueue(KINDS, new ArrayDeque<>(), random.split()),
               this::totalAcquisitions,
               random.split());
-      nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS));
+      nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS), Duration.ZERO);
       assertThat(nemesis.violations()).isEmpty();
       return nemesis.counts();
     }

@@ -70,7 +70,9 @@ final class Nemesis {
   /// Injects faults until `endNanos` and returns once all are healed. All members have been
   /// restarted by then, but may not be healthy yet. Stops early if the cluster does not recover
   /// from a damage.
-  void run(long endNanos) throws IOException, InterruptedException {
+  ///
+  /// @param interval is added to the pause between faults
+  void run(long endNanos, Duration interval) throws IOException, InterruptedException {
     pause(MIN_QUIET_MILLIS, MAX_QUIET_MILLIS);
     try {
       while (System.nanoTime() < endNanos) {
@@ -80,6 +82,7 @@ final class Nemesis {
         } else {
           disturb(kind);
         }
+        TimeUnit.NANOSECONDS.sleep(Math.min(interval.toNanos(), endNanos - System.nanoTime()));
         pause(MIN_QUIET_MILLIS, MAX_QUIET_MILLIS);
       }
       startAll(List.of(), Optional.empty());

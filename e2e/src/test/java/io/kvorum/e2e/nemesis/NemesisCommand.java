@@ -14,6 +14,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +24,6 @@ import java.util.concurrent.TimeUnit;
 final class NemesisCommand {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_USAGE = 2;
-  private static final String TLS = "tls";
   private static final List<String> OPTIONS =
       List.of(
           "seed",
@@ -32,6 +32,7 @@ final class NemesisCommand {
           "seconds",
           "members",
           "server",
+          "profile",
           "ledger",
           "commit",
           "faults",
@@ -61,9 +62,7 @@ final class NemesisCommand {
     while (rest.hasNext()) {
       String arg = rest.next();
       String name = arg.startsWith("--") ? arg.substring(2) : "";
-      if (name.equals(TLS)) {
-        options.put(TLS, "");
-      } else if (OPTIONS.contains(name) && rest.hasNext()) {
+      if (OPTIONS.contains(name) && rest.hasNext()) {
         options.put(name, rest.next());
       } else {
         throw new IllegalArgumentException("cannot read " + arg);
@@ -82,6 +81,7 @@ final class NemesisCommand {
     int members = Integer.parseInt(option("members", "3"));
     Duration duration = Duration.ofSeconds(Long.parseLong(option("seconds", "60")));
     ServerKind kind = ServerKind.valueOf(option("server", ServerKind.KVORUM.name()));
+    Profile profile = Profile.valueOf(option("profile", "minimal").toUpperCase(Locale.ROOT));
     Optional<Path> ledger = Optional.ofNullable(options.get("ledger")).map(Path::of);
     Path parent =
         Files.createDirectories(Path.of(option("directory", System.getProperty("java.io.tmpdir"))))
@@ -91,8 +91,7 @@ final class NemesisCommand {
     boolean isClean = true;
     for (int i = 0; isClean && i < runs && (!isTimed || System.nanoTime() < endNanos); i++) {
       NemesisRun.Settings settings =
-          new NemesisRun.Settings(
-              kind, members, seed + i, duration, options.containsKey(TLS), faults);
+          new NemesisRun.Settings(kind, members, seed + i, duration, profile, faults);
       Report report = NemesisRun.run(settings, parent, upcoming);
       System.out.print(report.summary());
       if (ledger.isPresent()) {

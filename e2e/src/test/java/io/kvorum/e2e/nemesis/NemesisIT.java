@@ -43,6 +43,24 @@ class NemesisIT {
     assertThat(reports.getFirst().healing().recoveries()).isNotEmpty();
   }
 
+  @Test
+  @Tag("full")
+  void productionClusterUnderFaults_violatesNoGuarantees() throws Exception {
+    var settings =
+        new NemesisRun.Settings(
+            ServerKind.KVORUM,
+            3,
+            Seeds.current(),
+            Duration.ofSeconds(SECONDS_FOR_ALL_FAULTS),
+            Profile.PRODUCTION,
+            TRANSIENT_FAULTS);
+
+    Report report = NemesisRun.run(settings, directory, new ArrayDeque<>(damages()));
+
+    System.out.print(report.summary());
+    assertNoViolations(report);
+  }
+
   /// The checks must not report violations for a correct server.
   @Test
   @Tag("full")
@@ -76,7 +94,8 @@ class NemesisIT {
               i == 0 && !damages.isEmpty() ? seconds + SECONDS_FOR_DAMAGES : seconds);
       Report report =
           NemesisRun.run(
-              new NemesisRun.Settings(kind, members, seed, duration, false, TRANSIENT_FAULTS),
+              new NemesisRun.Settings(
+                  kind, members, seed, duration, Profile.MINIMAL, TRANSIENT_FAULTS),
               directory,
               upcoming);
       System.out.print(report.summary());

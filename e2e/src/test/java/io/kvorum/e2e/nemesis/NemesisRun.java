@@ -1,8 +1,11 @@
 package io.kvorum.e2e.nemesis;
 
+import io.kvorum.client.core.RpcClient;
+import io.kvorum.e2e.ArchiveKey;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.OptionalProgram;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.e2e.Tmpfs;
@@ -29,7 +32,9 @@ import java.util.SplittableRandom;
 ///
 /// The seed determines the workload and the faults, but not process and thread timing.
 final class NemesisRun {
+  private static final String USER = "root";
   private static final int DISK_MIB = 600;
+  private static final Duration SOAK_FAULT_INTERVAL = Duration.ofMinutes(3);
 
   /// Several times what the workload needs, yet quick to fill.
   private static final int QUOTA_BYTES = 32 << 20;
@@ -41,17 +46,19 @@ final class NemesisRun {
 
   /// The settings of a run.
   ///
-  /// @param usesTls whether members and clients use mutual TLS
   /// @param faults the kinds to inject, as far as the server and the machine support them
   record Settings(
       ServerKind kind,
       int members,
       long seed,
       Duration duration,
-      boolean usesTls,
+      Profile profile,
       Set<FaultKind> faults) {
     Settings {
       faults = Set.copyOf(faults);
+      if (kind == ServerKind.ETCD && profile != Profile.MINIMAL) {
+        throw new IllegalArgumentException("etcd supports only the minimal profile");
+      }
     }
   }
 
@@ -90,6 +97,7 @@ final class NemesisRun {
   /// system libc.
   private Set<FaultKind> supportedFaults() {
     Set<FaultKind> kinds = EnumSet.copyOf(settings.faults());
+    kinds.retainAll(settings.profile().faults());
     if (settings.kind() == ServerKind.ETCD) {
       kinds.removeIf(FaultKind::isDamage);
     }
@@ -138,28 +146,44 @@ final class NemesisRun {
   }
 
   private Report run() throws IOException, InterruptedException {
-    Optional<TestCertificateAuthority> authority =
-        settings.usesTls()
-            ? Optional.of(new TestCertificateAuthority("nemesis"))
-            : Optional.empty();
-    ClusterBuilder builder =
-        Cluster.builder(directory)
-            .server(settings.kind())
-            .size(settings.members())
-            .proxied()
-            .flags(flags());
-    if (hasDisks) {
-      builder.diskMebibytes(DISK_MIB);
+    ClusterBuilder builder = Cluster.builder(directory).size(settings.members()).proxied();
+    if (settings.profile() != Profile.SOAK) {
+      builder.flags(flags());
+      compiler().ifPresent(builder::processFaults);
+      if (hasDisks) {
+        builder.diskMebibytes(DISK_MIB);
+      }
     }
-    compiler().ifPresent(builder::processFaults);
-    authority.ifPresent(builder::tls);
-    Optional<CertificateFiles> user =
-        authority.isPresent()
-            ? Optional.of(authority.get().issueTo(directory.resolve("user"), "user"))
-            : Optional.empty();
+    if (settings.profile() != Profile.MINIMAL) {
+      return runAsInProduction(builder);
+    }
+    try (Cluster cluster = builder.server(settings.kind()).start()) {
+      return run(cluster, new ClusterConnector(cluster.endpoints(), Optional.empty()));
+    }
+  }
+
+  private Report runAsInProduction(ClusterBuilder builder)
+      throws IOException, InterruptedException {
+    TestCertificateAuthority authority = new TestCertificateAuthority("nemesis");
+    CertificateFiles user = authority.issueTo(directory.resolve("user"), USER);
+    builder
+        .command(ServerKind.productionKvorum())
+        .tls(authority)
+        .flags("--archive=" + archive(), ArchiveKey.RECIPIENTS_FLAG)
+        .flags(settings.profile().retentionFlags());
     try (Cluster cluster = builder.start()) {
-      return run(cluster, new ClusterConnector(cluster.endpoints(), user));
+      ClusterConnector connector = new ClusterConnector(cluster.endpoints(), Optional.of(user));
+      try (RpcClient client = connector.client(cluster.endpoints(), Duration.ofMinutes(1))) {
+        var _ = client.auth().addUserWithoutPassword(USER).join();
+        var _ = client.auth().grantRole(USER, "root").join();
+        var _ = client.auth().enable().join();
+      }
+      return run(cluster, connector);
     }
+  }
+
+  private Path archive() {
+    return directory.resolve("archive");
   }
 
   private Report run(Cluster cluster, ClusterConnector clusterConnector)
@@ -168,7 +192,8 @@ final class NemesisRun {
         MembershipAdmin membershipAdmin = new MembershipAdmin(clusterConnector);
         ClusterProbe probe = new ClusterProbe(cluster, clusterConnector);
         NemesisWorkload nemesisWorkload =
-            new NemesisWorkload(settings.kind(), clusterConnector, random.split())) {
+            new NemesisWorkload(
+                settings.kind(), settings.profile(), clusterConnector, random.split())) {
       Set<FaultKind> kinds = supportedFaults();
       ClusterFaultInjector faults =
           new ClusterFaultInjector(cluster, leaderMonitor, membershipAdmin, random.split());
@@ -182,20 +207,18 @@ final class NemesisRun {
           new Nemesis(
               cluster, faults, damages, queue, nemesisWorkload.recorder()::writes, random.split());
       long startNanos = System.nanoTime();
-      try {
-        nemesis.run(startNanos + settings.duration().toNanos());
-      } finally {
-        Files.write(directory.resolve("faults.log"), nemesis.timeline());
-      }
+      List<String> violations = injectFaults(cluster, nemesis, faults);
       nemesisWorkload.stop();
       long endNanos = System.nanoTime();
       ConvergenceCheck convergenceCheck =
           new ConvergenceCheck(cluster, clusterConnector, nemesisWorkload);
       convergenceCheck.await();
       nemesisWorkload.closeWatches();
-      List<String> violations = new ArrayList<>(nemesis.violations());
       violations.addAll(findViolations(nemesisWorkload, convergenceCheck.revision()));
       violations.addAll(convergenceCheck.violations());
+      if (settings.profile() != Profile.MINIMAL) {
+        violations.addAll(verifyArchives(cluster, convergenceCheck.revision()));
+      }
       return new Report(
           settings,
           directory,
@@ -213,6 +236,46 @@ final class NemesisRun {
               startNanos, endNanos, nemesisWorkload.recorder().writeTimesNanos()),
           violations);
     }
+  }
+
+  /// Injects faults for the duration of the run, and returns the violations that showed meanwhile.
+  private List<String> injectFaults(Cluster cluster, Nemesis nemesis, ClusterFaultInjector faults)
+      throws IOException, InterruptedException {
+    long endNanos = System.nanoTime() + settings.duration().toNanos();
+    List<String> violations = new ArrayList<>();
+    try {
+      if (settings.profile() == Profile.SOAK) {
+        faults.spare(cluster.member(0));
+        try (var monitor =
+            new ResourceMonitor(cluster, archive(), directory.resolveSibling("soak.csv"))) {
+          nemesis.run(endNanos, SOAK_FAULT_INTERVAL);
+          violations.addAll(monitor.violations());
+        }
+      } else {
+        nemesis.run(endNanos, Duration.ZERO);
+      }
+    } finally {
+      Files.write(directory.resolve("faults.log"), nemesis.timeline());
+    }
+    violations.addAll(nemesis.violations());
+    return violations;
+  }
+
+  /// Stops the cluster, and restores its last revision from each member's copy of the archive.
+  private List<String> verifyArchives(Cluster cluster, long revision) throws InterruptedException {
+    cluster.stop();
+    List<String> violations = new ArrayList<>();
+    for (ClusterMember member : cluster.members()) {
+      String copy = archive().resolve(member.name()).toString();
+      try {
+        Processes.run(
+            ServerKind.snapshotCommand(
+                "verify", copy, ArchiveKey.IDENTITY_FLAG, "--to-revision=" + revision));
+      } catch (IOException e) {
+        violations.add("cannot restore from the archive: " + e.getMessage());
+      }
+    }
+    return violations;
   }
 
   /// Returns the number of snapshots the members have installed.
@@ -234,6 +297,9 @@ final class NemesisRun {
             nemesisWorkload.recorder().operations(), committed, leases));
     violations.addAll(changeArchive.record().violations(committed, lastRevision));
     violations.addAll(nemesisWorkload.watchers().violations(committed, lastRevision));
+    for (KubernetesLoad apiServer : nemesisWorkload.apiServers()) {
+      violations.addAll(apiServer.violations(committed, lastRevision));
+    }
     for (LeaseRecord lease : leases) {
       violations.addAll(lease.atomicityViolations(committed));
       // In etcd, a paused or partitioned leader can keep renewing and revoking leases for a while

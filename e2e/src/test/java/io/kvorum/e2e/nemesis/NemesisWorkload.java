@@ -22,6 +22,9 @@ import java.util.concurrent.locks.ReentrantLock;
 final class NemesisWorkload implements AutoCloseable {
   private static final int UNPINNED_WORKERS = 3;
   private static final int HOLDERS = 2;
+  static final int MAX_PAUSE_MILLIS = 12;
+  private static final int SOAK_PAUSE_MILLIS = 500;
+  private static final int KUBERNETES_COMPACTION_SECONDS = 300;
   private static final int RETAINED_REVISIONS = 150;
   private static final int MAX_COMPACTION_INTERVAL_MILLIS = 4_000;
   private static final int MAX_DEFRAGMENTATION_INTERVAL_MILLIS = 1_000;
@@ -38,6 +41,7 @@ final class NemesisWorkload implements AutoCloseable {
 
   private final List<RpcClient> clients = new ArrayList<>();
   private final List<LeaseHolder> holders = new ArrayList<>();
+  private final List<KubernetesLoad> apiServers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
   private final Recorder recorder = new Recorder();
@@ -47,7 +51,12 @@ final class NemesisWorkload implements AutoCloseable {
   private volatile boolean isStopped;
 
   /// Starts all clients.
-  NemesisWorkload(ServerKind kind, ClusterConnector clusterConnector, SplittableRandom random) {
+  NemesisWorkload(
+      ServerKind kind,
+      Profile profile,
+      ClusterConnector clusterConnector,
+      SplittableRandom random) {
+    int pauseMillis = profile == Profile.SOAK ? SOAK_PAUSE_MILLIS : MAX_PAUSE_MILLIS;
     List<String> endpoints = clusterConnector.endpoints();
     List<RpcClient> unpinned = new ArrayList<>();
     for (int i = 0; i < UNPINNED_WORKERS; i++) {
@@ -59,14 +68,14 @@ final class NemesisWorkload implements AutoCloseable {
     watchers = new WatchWorkload(kind, unpinned, changeArchive, recorder, random.split());
     for (int i = 0; i < unpinned.size(); i++) {
       KvWorker kvWorker = new KvWorker("a" + i, unpinned.get(i), recorder, random.split());
-      start(() -> kvWorker.run(this::isStopped));
+      start(() -> kvWorker.run(pauseMillis, this::isStopped));
     }
     List<RpcClient> members = new ArrayList<>();
     for (int i = 0; i < endpoints.size(); i++) {
       RpcClient pinned = client(clusterConnector, List.of(endpoints.get(i)), PINNED_TIMEOUT);
       members.add(pinned);
       KvWorker kvWorker = new KvWorker("o" + i, pinned, recorder, random.split());
-      start(() -> kvWorker.run(this::isStopped));
+      start(() -> kvWorker.run(pauseMillis, this::isStopped));
     }
     for (int i = 0; i < HOLDERS; i++) {
       RpcClient client = unpinned.get(i % unpinned.size());
@@ -76,12 +85,26 @@ final class NemesisWorkload implements AutoCloseable {
       start(() -> holder.run(this::isStopped));
     }
     start(() -> watchers.run(this::isStopped));
+    if (profile == Profile.SOAK) {
+      startKubernetes(unpinned, random);
+      return;
+    }
     SplittableRandom compactions = random.split();
     start(() -> compact(unpinned.getLast(), compactions));
     if (kind == ServerKind.KVORUM) { // etcd stops serving while it defragments
       SplittableRandom defragmentations = random.split();
       start(() -> defragment(members, defragmentations));
     }
+  }
+
+  private void startKubernetes(List<RpcClient> unpinned, SplittableRandom random) {
+    for (RpcClient client : unpinned) {
+      KubernetesLoad apiServer =
+          new KubernetesLoad("s" + apiServers.size(), client, recorder, random.split());
+      apiServers.add(apiServer);
+      start(() -> apiServer.run(this::isStopped));
+    }
+    start(() -> compactLikeKubernetes(unpinned.getLast()));
   }
 
   private RpcClient client(
@@ -127,6 +150,17 @@ final class NemesisWorkload implements AutoCloseable {
     }
   }
 
+  /// At the end of each interval, compacts up to the revision at its start.
+  private void compactLikeKubernetes(RpcClient client) throws InterruptedException {
+    while (!isStopped) {
+      long revision = Math.max(1, changeArchive.seenRevision());
+      for (int i = 0; i < KUBERNETES_COMPACTION_SECONDS && !isStopped; i++) {
+        TimeUnit.SECONDS.sleep(1);
+      }
+      var _ = recorder.callUnrecorded("compact", () -> client.kv().compact(revision));
+    }
+  }
+
   /// Makes members relocate their large values, so that faults interrupt that too.
   private void defragment(List<RpcClient> members, SplittableRandom random)
       throws InterruptedException {
@@ -166,10 +200,15 @@ final class NemesisWorkload implements AutoCloseable {
     return watchers;
   }
 
+  List<KubernetesLoad> apiServers() {
+    return apiServers;
+  }
+
   /// Returns all leases of the run, with their key deletion times filled in from the archive.
   List<LeaseRecord> leases() {
-    List<LeaseRecord> leases =
-        holders.stream().flatMap(holder -> holder.leases().stream()).toList();
+    List<LeaseRecord> leases = new ArrayList<>();
+    holders.forEach(holder -> leases.addAll(holder.leases()));
+    apiServers.forEach(apiServer -> leases.addAll(apiServer.leases()));
     for (LeaseRecord lease : leases) {
       lease.keys().forEach(key -> changeArchive.deletedNanos(key).ifPresent(lease::recordAbsent));
     }
@@ -179,6 +218,7 @@ final class NemesisWorkload implements AutoCloseable {
   /// Closes all watches. Nothing is recorded afterward.
   void closeWatches() {
     watchers.close();
+    apiServers.forEach(KubernetesLoad::close);
     changeArchive.close();
   }
 

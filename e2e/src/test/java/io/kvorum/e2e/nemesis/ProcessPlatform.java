@@ -337,8 +337,7 @@ final class ProcessPlatform implements Platform, AutoCloseable {
       if (program == Program.ETCD) {
         return launch(List.of(OptionalProgram.ETCDUTL.require().toString(), "snapshot"), arguments);
       }
-      List<String> restore = call(ServerKind::restoreCommand);
-      return launch(restore.subList(0, restore.size() - 1), arguments);
+      return launch(call(ServerKind::snapshotCommand), arguments);
     }
   }
 }

@@ -99,7 +99,7 @@ record Report(
         """
         .formatted(
             settings.kind(),
-            tlsLabel(),
+            profileLabel(),
             settings.members(),
             settings.seed(),
             settings.duration().toSeconds(),
@@ -137,8 +137,8 @@ record Report(
             reports.stream().map(Report::healing).reduce(Healing::plus).orElseThrow().summary());
   }
 
-  private String tlsLabel() {
-    return settings.usesTls() ? " with TLS" : "";
+  private String profileLabel() {
+    return settings.profile() == Profile.MINIMAL ? "" : " " + settings.profile();
   }
 
   private static String formatCounts(Map<?, ? extends Number> numbers) {
@@ -165,7 +165,7 @@ record Report(
             date,
             commit,
             settings.kind(),
-            tlsLabel(),
+            profileLabel(),
             settings.members(),
             settings.seed(),
             settings.duration().toSeconds(),

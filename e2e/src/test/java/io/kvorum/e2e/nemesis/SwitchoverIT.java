@@ -198,7 +198,7 @@ class SwitchoverIT {
     FutureTask<Boolean> task =
         new FutureTask<>(
             () -> {
-              worker.run(isStopped::get);
+              worker.run(NemesisWorkload.MAX_PAUSE_MILLIS, isStopped::get);
               return true;
             });
     Thread.ofVirtual().start(task);

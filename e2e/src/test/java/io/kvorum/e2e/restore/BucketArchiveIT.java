@@ -113,8 +113,7 @@ class BucketArchiveIT {
   }
 
   private Result snapshot(Object... arguments) throws Exception {
-    List<String> program = ServerKind.restoreCommand();
-    program.remove("restore");
+    List<String> program = ServerKind.snapshotCommand();
     return run(program, arguments);
   }
 

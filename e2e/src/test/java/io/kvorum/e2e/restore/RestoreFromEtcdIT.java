@@ -113,7 +113,7 @@ class RestoreFromEtcdIT {
     SplittableRandom random = new SplittableRandom(seed + 2);
     Path data = directory.resolve("killed");
     Path output = Files.createDirectory(directory.resolve("killed-output"));
-    List<String> command = ServerKind.restoreCommand();
+    List<String> command = ServerKind.snapshotCommand("restore");
     command.addAll(List.of(file.toString(), "--data-dir=" + data));
     for (int i = 0; i < KILLS; i++) {
       Process restore = new ProcessBuilder(command).inheritIO().start();
@@ -156,7 +156,7 @@ class RestoreFromEtcdIT {
     Cluster cluster = Cluster.builder(directory).size(MEMBERS).stableLeader().build();
     opened.add(cluster);
     for (ClusterMember member : cluster.members()) {
-      List<String> command = ServerKind.restoreCommand();
+      List<String> command = ServerKind.snapshotCommand("restore");
       command.add(file.toString());
       command.addAll(
           List.of(

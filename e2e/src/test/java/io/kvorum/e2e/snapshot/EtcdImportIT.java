@@ -114,7 +114,7 @@ class EtcdImportIT {
   void sameBackup_restoredByEitherTool_hasTheSameFingerprint() throws Exception {
     restore("--bump-revision=1000", "--mark-compacted");
     Path other = directory.resolve("other");
-    List<String> restore = ServerKind.restoreCommand();
+    List<String> restore = ServerKind.snapshotCommand("restore");
     restore.addAll(
         List.of(
             backup(),

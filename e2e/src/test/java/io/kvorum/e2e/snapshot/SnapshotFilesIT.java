@@ -55,7 +55,7 @@ class SnapshotFilesIT {
       assertThat(run("etcdutl", "snapshot", "status", file, "-w", "json"))
           .contains("\"revision\":" + source.currentRevision() + ",", "\"version\":\"3.7.0\"");
       run("etcdutl", "snapshot", "restore", file, "--data-dir", etcdDir.resolve("default.etcd"));
-      List<String> restore = ServerKind.restoreCommand();
+      List<String> restore = ServerKind.snapshotCommand("restore");
       restore.addAll(List.of(file.toString(), "--data-dir=" + kvorumDir.resolve("default.etcd")));
       String _ = run(restore);
 
@@ -95,7 +95,7 @@ class SnapshotFilesIT {
       }
     }
 
-    List<String> restore = ServerKind.restoreCommand();
+    List<String> restore = ServerKind.snapshotCommand("restore");
     restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
     assertThat(run(restore)).contains("at revision 2", "watchers", "--bump-revision");
   }
