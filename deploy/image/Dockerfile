@@ -7,6 +7,7 @@ ARG BASE=debian:13-slim
 FROM ${BASE}
 
 COPY . /usr/lib/kvorum
+RUN /usr/lib/kvorum/bin/kvorum train
 # A volume inherits the owner of its mount point. The second directory is for one that holds the --bootstrap-marker.
 RUN ln -s ../lib/kvorum/bin/kvorum /usr/bin/kvorum && install -d -o 2379 -g 2379 -m 700 /var/lib/kvorum /var/lib/kvorum-bootstrap
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The training run that populates the JVM's startup cache when the launcher is built. It
+/// The training run that populates the JVM's startup cache when Kvorum is installed. It
 /// bootstraps a cluster in the given directory and serves [TrainingLoad], then restores a backup,
 /// starts a learner, and sends it a snapshot. The JVM records the loaded classes and the hot
 /// methods.
