@@ -52,6 +52,11 @@ install_full_tools() {
   { command -v weed && command -v age; } >/dev/null || install_from_conda archive-tools seaweedfs=4.18 age
 }
 
+install_release_tools() {
+  { command -v helm && command -v protoc; } >/dev/null || install_from_conda release-tools kubernetes-helm libprotobuf
+  export PATH="$PATH:$PWD/target/release-tools/bin"
+}
+
 # Prints the home of JDK $1. Installs it if the system has none.
 jdk_home() (
   . .mvn/launcher.sh
