@@ -1,156 +1,334 @@
 package io.kvorum.e2e.crash;
 
 import static io.kvorum.e2e.Polling.await;
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grpc.Channel;
-import io.grpc.StatusRuntimeException;
-import io.kvorum.e2e.Ext4Disk;
+import io.kvorum.e2e.ArchiveKey;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
+import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.kvorum.proto.etcd.HashKVRequest;
+import io.kvorum.proto.etcd.DefragmentRequest;
+import io.kvorum.proto.etcd.SnapshotRequest;
+import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/// Cuts the power of one, two, or all three members during writes, flushes, and compactions. Each
-/// must start again without a repair, and have every acknowledged write.
+/// Cuts the power of one, two, or all three members during each kind of work that changes their
+/// files. They must start again by themselves, and have every acknowledged write.
 ///
-/// `-Dkvorum.cuts` sets the number of cuts.
+/// A round has ten cuts and a control. `-Dkvorum.cuts` sets the total.
 @Tag("full")
+@ParameterizedClass(name = "round {0}")
+@MethodSource("rounds")
 class PowerCutIT {
-  private static final int CUTS = Integer.getInteger("kvorum.cuts", 12);
-  private static final int WRITERS = 6;
+  private static final int CUTS_PER_ROUND = 10;
 
-  private final SplittableRandom random = new SplittableRandom(Seeds.current());
-  private final WriteJournal journal = new WriteJournal();
-  private final Map<ClusterMember, Ext4Disk> disks = new HashMap<>();
-  @TempDir private Path directory;
+  private final int victimCount;
+  private final SplittableRandom random;
+  private final Ext4Cluster machines;
+  private final Cluster cluster;
+  private final Path directory;
 
-  @AfterEach
-  void unmount() throws IOException {
-    for (Ext4Disk disk : disks.values()) {
-      disk.close();
-    }
+  static IntStream rounds() {
+    return IntStream.range(0, Integer.getInteger("kvorum.cuts", 30) / CUTS_PER_ROUND);
   }
 
+  PowerCutIT(int round, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+      throws IOException {
+    this.directory = directory;
+    victimCount = 1 + round % 3;
+    random = new SplittableRandom(Seeds.current() + round);
+    machines = new Ext4Cluster(directory, /* hasLogDisks= */ round % 2 == 1, random);
+    cluster = machines.cluster;
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    System.out.println("acknowledged writes: " + machines.journal.count());
+    machines.close();
+  }
+
+  /// Every other cut interrupts flushes and compactions. The rest leave a longer log to replay.
   @Test
-  void clusterUnderLoad_powerCuts_losesNoAcknowledgedWrite() throws Exception {
-    try (Cluster cluster = start()) {
-      for (int cut = 0; cut < CUTS; cut++) {
-        List<ClusterMember> members = new ArrayList<>(cluster.members());
-        Collections.shuffle(members, random);
+  void writing_powerCuts_loseNothing() throws Exception {
+    for (ClusterMember member : cluster.members()) { // the certificate has to survive too
+      String urls = member.clientUrl() + ",https://127.0.0.1:" + member.tlsPort();
+      member.addFlags("--auto-tls", "--listen-client-urls=" + urls);
+    }
+    cluster.start();
+    for (int cut = 0; cut < 4; cut++) {
+      machines.underLoad(/* compacts= */ cut % 2 == 1, () -> cut(anyMember()));
 
-        cutUnderLoad(cluster, members.subList(0, 1 + cut % 3), cut);
-
-        verify(cluster);
-      }
-      System.out.printf("%d power cuts, %d writes%n", CUTS, journal.count());
+      report("writes", true);
+      machines.startAndVerify();
     }
   }
 
   /// The control: the same cut must do harm if the log is not synced.
   @Test
   void logIsNotSynced_powerCut_losesWrites() throws Exception {
-    try (Cluster cluster = start()) {
-      cluster.stop();
-      cluster.members().forEach(member -> member.addFlags("--unsafe-no-fsync"));
-      cluster.start();
-      Processes.run("sync"); // so that only the writes below can be lost
+    cluster.members().forEach(member -> member.addFlags("--unsafe-no-fsync"));
+    cluster.start();
+    machines.sync(); // so that only the writes below can be lost
 
-      cutUnderLoad(cluster, cluster.members(), 0);
+    machines.underLoad(/* compacts= */ false, () -> machines.cyclePower(cluster.members()));
 
-      assertThatThrownBy(() -> verify(cluster)).hasMessageContaining(": acknowledged ");
+    assertThatThrownBy(machines::startAndVerify).hasMessageContaining(": acknowledged ");
+  }
+
+  @Test
+  void installingSnapshot_powerCuts_loseNothing() throws Exception {
+    cluster.start();
+    for (int cut = 0; cut < 2; cut++) {
+      ClusterMember target = cluster.followers().getFirst();
+      target.kill();
+      machines.underLoad(/* compacts= */ false, this::truncateLogs);
+      Callable<Boolean> hasBegun = logsAgain(target, "receiving snapshot");
+      Callable<Boolean> isDone = logsAgain(target, "installed snapshot");
+
+      target.start();
+      await("the snapshot").until(hasBegun);
+      awaitFileChanges(target.dataDirectory(), 32, isDone);
+      cut(target);
+
+      report("snapshot install", !isDone.call());
+      machines.startAndVerify();
     }
   }
 
-  private Cluster start() throws IOException {
-    Cluster cluster = Cluster.builder(directory).flags("--snapshot-catchup-entries=1").build();
-    for (ClusterMember member : cluster.members()) {
-      disks.put(member, new Ext4Disk(requireNonNull(member.dataDirectory().getParent())));
-    }
-    return cluster.start();
+  @Test
+  void repairing_powerCut_losesNothing() throws Exception {
+    ClusterMember target = cluster.start().followers().getFirst();
+    write();
+    target.stop();
+    Files.writeString(target.dataDirectory().resolve("member/db/CURRENT"), "garbage");
+    machines.sync();
+    Callable<Boolean> isDone = logsAgain(target, "store_repair");
+
+    target.start();
+    awaitFileChanges(target.dataDirectory(), 28, isDone);
+    cut(target);
+
+    report("repair", !isDone.call());
+    machines.startAndVerify(target);
+    assertThat(target.recoveryRecords()).isNotEmpty();
   }
 
-  /// Every other cut interrupts compactions. The rest leave a longer log to replay.
-  private void cutUnderLoad(Cluster cluster, List<ClusterMember> victims, int cut)
-      throws Exception {
-    AtomicBoolean stop = new AtomicBoolean();
-    List<Runnable> clients = new ArrayList<>();
-    for (int i = 0; i < WRITERS; i++) {
-      String name = (char) ('a' + i) + "-" + cut;
-      Channel channel = cluster.member(i % 3).channel();
-      clients.add(new Writer(channel, name, Writer.Load.MIXED, journal, random.split(), stop));
+  @Test
+  void restoring_powerCut_succeedsWhenRepeated() throws Exception {
+    cluster.start();
+    write();
+    machines.startAndVerify();
+    saveBackup();
+    machines.wipe();
+    List<ClusterMember> members = machines.victims(anyMember(), 3);
+    List<ServerProcess> commands = new ArrayList<>();
+    for (ClusterMember member : members) {
+      commands.add(startRestore(member));
     }
-    if (cut % 2 == 1) {
-      clients.add(new Compactor(victims.getFirst().channel(), journal, random.split(), stop));
-    }
-    int writes = journal.count() + random.nextInt(20, 400);
-    try (ExecutorService threads = Executors.newCachedThreadPool()) {
-      List<Future<?>> results = clients.stream().<Future<?>>map(threads::submit).toList();
-      try {
-        await("acknowledged writes").until(() -> journal.count() >= writes);
-        cyclePower(victims);
-      } finally {
-        stop.set(true);
+
+    awaitFileChanges(members.getFirst().dataDirectory(), 40, () -> !commands.getFirst().isAlive());
+    machines.cyclePower(members.subList(0, victimCount), commands.subList(0, victimCount));
+
+    report("restore", !isRestored(members.getFirst()));
+    for (int i = 0; i < members.size(); i++) {
+      ClusterMember member = members.get(i);
+      if (exitStatus(commands.get(i)) != 0 && !isRestored(member)) {
+        int status = exitStatus(startRestore(member));
+        assertThat(status).as(Files.readAllLines(member.logFile()).getLast()).isZero();
       }
-      cluster.start();
-      for (Future<?> result : results) {
-        result.get();
+      assertThat(isRestored(member)).isTrue();
+    }
+    machines.startAndVerify();
+  }
+
+  @Test
+  void switchingFromEtcd_powerCut_losesNothing() throws Exception {
+    launch(ServerKind.ETCD);
+    cluster.start();
+    machines.underLoad(/* compacts= */ false, () -> cluster.members().forEach(ClusterMember::kill));
+    ClusterMember target = anyMember();
+
+    launch(ServerKind.KVORUM);
+    Callable<Boolean> isDone = logsAgain(target, "ready to serve client requests");
+    awaitFileChanges(target.dataDirectory(), 60, isDone);
+    cut(target);
+
+    report("switch", !isDone.call());
+    machines.startAndVerify();
+  }
+
+  /// The archive is on the same disk as the data, so that it loses power too.
+  @Test
+  void archiving_powerCut_leavesARestorableArchive() throws Exception {
+    for (ClusterMember member : cluster.members()) {
+      member.addFlags(
+          "--archive=" + archive(member),
+          ArchiveKey.RECIPIENTS_FLAG,
+          "--archive-interval=100ms",
+          "--archive-base-interval=1s",
+          "--archive-keep=2",
+          "--archive-min-age=0");
+    }
+    cluster.start();
+    ClusterMember target = anyMember();
+    await("a base").until(() -> files(archive(target).toFile()).anyMatch(PowerCutIT::isBase));
+
+    machines.underLoad(
+        /* compacts= */ false,
+        () -> {
+          awaitFileChanges(archive(target), 40, () -> false);
+          cut(target);
+        });
+
+    report("archiving", true);
+    verifyArchive(target);
+    machines.startAndVerify();
+    long revision = machines.journal.completeRevision();
+    await("the archive to catch up")
+        .until(() -> files(archive(target).toFile()).anyMatch(file -> endsAt(file, revision)));
+    target.stop();
+    verifyArchive(target, "--to-revision=" + revision);
+  }
+
+  private ClusterMember anyMember() {
+    return cluster.member(random.nextInt(3));
+  }
+
+  private void cut(ClusterMember target) throws IOException {
+    machines.cyclePower(machines.victims(target, victimCount));
+  }
+
+  private void report(String work, boolean wasInterrupted) {
+    System.out.printf(
+        "power cut of %d %s %s%n", victimCount, wasInterrupted ? "during" : "just after", work);
+  }
+
+  private void write() throws Exception {
+    machines.underLoad(/* compacts= */ false, () -> {});
+  }
+
+  private void launch(ServerKind kind) throws IOException {
+    for (ClusterMember member : cluster.members()) {
+      member.setCommand(kind.command());
+      member.start();
+    }
+  }
+
+  /// A defragmentation forces a flush. A leader keeps a follower's entries for two of those.
+  private void truncateLogs() {
+    for (int flush = 0; flush < 3; flush++) {
+      for (ClusterMember member : cluster.members()) {
+        if (member.isRunning()) {
+          var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+        }
       }
     }
   }
 
-  /// Suspends the members first, because without power, they could not react to I/O errors.
-  private void cyclePower(List<ClusterMember> victims) throws IOException {
-    for (ClusterMember victim : victims) {
-      victim.pause();
-    }
-    for (ClusterMember victim : victims) {
-      requireNonNull(disks.get(victim)).cutPower();
-    }
-    for (ClusterMember victim : victims) {
-      assertThat(victim.isRunning()).isTrue();
-      victim.kill();
-      requireNonNull(disks.get(victim)).restorePower();
+  private static Callable<Boolean> logsAgain(ClusterMember member, String text) throws IOException {
+    long before = member.countLogLines(text);
+    return () -> member.countLogLines(text) > before;
+  }
+
+  /// Waits until the names below `root` have changed a random number of times, or the work is done.
+  /// Unlike a delay, this spreads the cuts over the steps of the work, on a machine of any speed.
+  ///
+  /// @param maxChanges about as many as the whole work makes
+  private void awaitFileChanges(Path root, int maxChanges, Callable<Boolean> isDone) {
+    int changes = 1 + random.nextInt(maxChanges);
+    Set<List<File>> listings = new HashSet<>();
+    await("files to change")
+        .pollInterval(Duration.ofMillis(1))
+        .until(
+            () -> {
+              listings.add(files(root.toFile()).toList());
+              return listings.size() > changes || isDone.call();
+            });
+  }
+
+  /// Unlike [Files#walk], this tolerates files that are deleted meanwhile.
+  private static Stream<File> files(File root) {
+    File[] children = root.listFiles();
+    return children == null ? Stream.of(root) : Stream.of(children).flatMap(PowerCutIT::files);
+  }
+
+  private Path backup() {
+    return directory.resolve("backup.db");
+  }
+
+  private void saveBackup() throws IOException {
+    var chunks = anyMember().maintenance().snapshot(SnapshotRequest.getDefaultInstance());
+    try (OutputStream file = Files.newOutputStream(backup())) {
+      while (chunks.hasNext()) {
+        chunks.next().getBlob().writeTo(file);
+      }
     }
   }
 
-  private void verify(Cluster cluster) throws Exception {
-    for (ClusterMember member : cluster.members()) {
-      String context = "seed %d, %s".formatted(Seeds.current(), member.name());
-      await("a linearizable read")
-          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-          .until(() -> History.revision(member.kv()) > 0);
-      var hash = member.maintenance().hashKV(HashKVRequest.getDefaultInstance());
-      long compacted = Math.max(1, hash.getCompactRevision());
-      assertThat(compacted).as(context).isGreaterThanOrEqualTo(journal.compactedRevision());
-      journal.recordCompacted(compacted);
-      Map<Long, List<WriteJournal.Change>> history = History.read(member.channel(), compacted);
-      assertThat(journal.compare(history)).as(context).isEmpty();
-      journal.resolveUnknown(history);
-      long revision = journal.completeRevision();
-      assertThat(History.stateAt(member.channel(), revision))
-          .as(context)
-          .isEqualTo(journal.stateAt(revision));
-      assertThat(member.recoveryRecords()).as(context).isEmpty();
-    }
+  private ServerProcess startRestore(ClusterMember member) throws IOException {
+    List<String> command =
+        ServerKind.snapshotCommand(
+            "restore",
+            backup().toString(),
+            "--name=" + member.name(),
+            "--initial-advertise-peer-urls=" + member.peerUrl(),
+            Cluster.initialClusterFlag(cluster.members()));
+    return ServerProcess.spawn(
+        command,
+        member.directory(),
+        Map.of(),
+        member.clientPort(),
+        machines.directoryFlags(member));
+  }
+
+  private static int exitStatus(ServerProcess command) throws Exception {
+    return command.awaitExit(Duration.ofMinutes(2));
+  }
+
+  private static boolean isRestored(ClusterMember member) {
+    return Files.exists(member.dataDirectory().resolve("member"));
+  }
+
+  private static Path archive(ClusterMember member) {
+    return member.dataDirectory().resolveSibling("archive");
+  }
+
+  private static boolean isBase(File object) {
+    return object.getName().matches("\\d.*\\.db\\.\\w+\\.age");
+  }
+
+  private static boolean endsAt(File object, long revision) {
+    return object.getName().matches("%019d-.*\\.age".formatted(revision));
+  }
+
+  private static void verifyArchive(ClusterMember member, String... flags) throws IOException {
+    List<String> command =
+        ServerKind.snapshotCommand("verify", archive(member).toString(), ArchiveKey.IDENTITY_FLAG);
+    command.addAll(List.of(flags));
+    Processes.run(command);
   }
 }
