@@ -301,6 +301,11 @@
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>**/*.proto</exclude>
+                    <!-- Services and protocols that the server does not have. -->
+                    <exclude>io/grpc/binarylog/**</exclude>
+                    <exclude>io/grpc/channelz/**</exclude>
+                    <exclude>io/netty/handler/codec/http/multipart/**</exclude>
+                    <exclude>io/netty/handler/codec/spdy/**</exclude>
                   </excludes>
                 </filter>
               </filters>
