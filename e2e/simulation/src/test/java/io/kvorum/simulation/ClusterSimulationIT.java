@@ -14,7 +14,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs fixed seeds, so that a failure is caused by a change and not by luck.
 @Tag("slow")
 class ClusterSimulationIT {
-  private static final int SEEDS = 6;
+  private static final boolean IS_EXHAUSTIVE = Boolean.getBoolean("kvorum.exhaustive");
+  private static final int SEEDS = IS_EXHAUSTIVE ? 6 : 2;
+  private static final String OPERATOR_SEEDS = IS_EXHAUSTIVE ? "5" : "2";
 
   @TempDir Path directory;
 
@@ -29,14 +31,14 @@ class ClusterSimulationIT {
 
   @Test
   void standbySeeds_run_violateNothing() throws Exception {
-    assertThat(lastTrace("--standby", "--seeds", "2")).isNotEmpty();
+    assertThat(lastTrace("--standby", "--seeds", IS_EXHAUSTIVE ? "2" : "1")).isNotEmpty();
   }
 
   @Test
   void operatorSeeds_run_violateNothing() throws Exception {
-    assertThat(lastTrace("--promotion", "--seeds", "5")).isNotEmpty();
-    assertThat(lastTrace("--in-place", "--seeds", "5")).isNotEmpty();
-    assertThat(lastTrace("--archive", "--seeds", "5")).isNotEmpty();
+    assertThat(lastTrace("--promotion", "--seeds", OPERATOR_SEEDS)).isNotEmpty();
+    assertThat(lastTrace("--in-place", "--seeds", OPERATOR_SEEDS)).isNotEmpty();
+    assertThat(lastTrace("--archive", "--seeds", OPERATOR_SEEDS)).isNotEmpty();
   }
 
   @Test

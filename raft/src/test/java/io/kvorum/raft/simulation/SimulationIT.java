@@ -30,7 +30,9 @@ class SimulationIT {
           0x37836006f854107bL, // a core was blamed for a change that it had replaced
           0xeb99a7122d56beddL); // a commit in a message of an earlier term was ignored
 
+  /// The gate runs these seeds with `raft/sim` instead.
   @Test
+  @Tag("full")
   void randomScenarios_violateNoInvariant() {
     SeedRunner seedRunner = new SeedRunner();
 

@@ -94,7 +94,7 @@ class DuplicateKeyDetectorTest {
   /// The request is large enough that a quadratic check, which would let one client block an event
   /// loop, runs into the test timeout.
   @Test
-  @Tag("slow")
+  @Tag("full")
   void hugeNestedTransaction_checked_completes() {
     List<RequestOp> operations = new ArrayList<>();
     for (int i = 0; i < 400_000; i++) {

@@ -198,7 +198,11 @@ class JwtTokenProviderTest {
 
   private static KeyPair generateKeyPair(String kind) {
     try {
-      return KeyPairGenerator.getInstance(kind).generateKeyPair();
+      KeyPairGenerator generator = KeyPairGenerator.getInstance(kind);
+      if (kind.equals("RSA")) {
+        generator.initialize(2048);
+      }
+      return generator.generateKeyPair();
     } catch (NoSuchAlgorithmException e) {
       throw new AssertionError(e);
     }
