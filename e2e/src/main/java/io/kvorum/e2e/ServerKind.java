@@ -2,6 +2,7 @@ package io.kvorum.e2e;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,15 +31,22 @@ public enum ServerKind {
     };
   }
 
-  /// Returns the command that starts Kvorum as the launcher does on a machine with eight cores.
-  public static List<String> productionKvorum() {
+  /// Installs Kvorum with a startup cache in `home`, and returns the command that starts it as on a
+  /// machine with eight cores.
+  public static List<String> productionKvorum(Path home) throws IOException {
+    Directories.copy(libDirectory(), Files.createDirectories(home).resolve("lib"));
+    Processes.run(launcher(home, "train"));
+    return launcher(home, "server");
+  }
+
+  private static List<String> launcher(Path home, String command) {
     return List.of(
         "env",
-        "KVORUM_HOME=" + libDirectory().getParent(),
+        "KVORUM_HOME=" + home,
         "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
         "KVORUM_JAVA_OPTS=-XX:+UseG1GC -XX:ActiveProcessorCount=8",
         System.getProperty("kvorum.root", ".") + "/deploy/distribution/kvorum",
-        "server");
+        command);
   }
 
   /// Returns the command that runs `kvorum snapshot`. The caller may add further arguments.

@@ -167,15 +167,20 @@ final class NemesisRun {
     TestCertificateAuthority authority = new TestCertificateAuthority("nemesis");
     CertificateFiles user = authority.issueTo(directory.resolve("user"), USER);
     builder
-        .command(ServerKind.productionKvorum())
+        .command(ServerKind.productionKvorum(directory.resolve("kvorum")))
         .tls(authority)
         .flags("--archive=" + archive(), ArchiveKey.RECIPIENTS_FLAG)
         .flags(settings.profile().retentionFlags());
     try (Cluster cluster = builder.start()) {
       ClusterConnector connector = new ClusterConnector(cluster.endpoints(), Optional.of(user));
       try (RpcClient client = connector.client(cluster.endpoints(), Duration.ofMinutes(1))) {
-        var _ = client.auth().addUserWithoutPassword(USER).join();
-        var _ = client.auth().grantRole(USER, "root").join();
+        // A member that replaces itself needs the role too, under the name in its certificate.
+        List<String> users = new ArrayList<>(List.of(USER));
+        cluster.members().forEach(member -> users.add(member.name()));
+        for (String name : users) {
+          var _ = client.auth().addUserWithoutPassword(name).join();
+          var _ = client.auth().grantRole(name, "root").join();
+        }
         var _ = client.auth().enable().join();
       }
       return run(cluster, connector);
@@ -216,7 +221,7 @@ final class NemesisRun {
       nemesisWorkload.closeWatches();
       violations.addAll(findViolations(nemesisWorkload, convergenceCheck.revision()));
       violations.addAll(convergenceCheck.violations());
-      if (settings.profile() != Profile.MINIMAL) {
+      if (settings.profile() != Profile.MINIMAL && convergenceCheck.violations().isEmpty()) {
         violations.addAll(verifyArchives(cluster, convergenceCheck.revision()));
       }
       return new Report(
