@@ -862,7 +862,8 @@
                   <arg>-J-XX:+UseSerialGC</arg>
                   <!-- javac starts with a heap of 8 MB, which only full collections enlarge. -->
                   <arg>-J-Xms384m</arg>
-                  <arg>-Xlint:all,-serial,-processing</arg>
+                  <!-- protoc's output falls through. Error Prone checks for that in our own code. -->
+                  <arg>-Xlint:all,-serial,-processing,-fallthrough</arg>
                   <arg>-Werror</arg>
                 </compilerArgs>
               </configuration>

@@ -79,7 +79,7 @@ public final class RangeCursor {
     for (int i = 0; i < rows.size(); i++) {
       kvs.add(StoredKeyValue.of(rows.get(i).key(), rows.get(i).record(), values.get(i)));
     }
-    return kvs;
+    return List.copyOf(kvs);
   }
 
   /// A key-value whose value may not have been loaded.

@@ -118,7 +118,7 @@ final class LogView {
       }
       entries.add(entry);
     }
-    return entries;
+    return List.copyOf(entries);
   }
 
   /// Whether there is an unapplied configuration entry at or before `commitIndex` (raft-E2).

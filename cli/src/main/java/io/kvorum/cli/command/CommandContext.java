@@ -108,7 +108,7 @@ public final class CommandContext implements AutoCloseable {
     if (discovered.isEmpty()) {
       throw new CommandException("SRV discovery failed: " + String.join("; ", errors));
     }
-    return discovered;
+    return List.copyOf(discovered);
   }
 
   /// A client for the cluster, subject to `--command-timeout`.

@@ -15,10 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The training run that populates the JVM's startup cache when Kvorum is installed. It
-/// bootstraps a cluster in the given directory and serves [TrainingLoad], then restores a backup,
-/// starts a learner, and sends it a snapshot. The JVM records the loaded classes and the hot
-/// methods.
+/// The training run that populates the JVM's startup cache when Kvorum is installed. It bootstraps
+/// a cluster in the given directory and serves [TrainingLoad], then restores a backup, starts a
+/// learner, and sends it a snapshot. The JVM records the loaded classes and the hot methods.
 ///
 /// The first argument is the directory. The remaining ones are a client command line, run with
 /// `ETCDCTL_ENDPOINTS` set to the first member's address, so that `kvorum ctl` is trained as well.

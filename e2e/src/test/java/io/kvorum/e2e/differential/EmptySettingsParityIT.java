@@ -119,7 +119,7 @@ class EmptySettingsParityIT {
     int half = names.size() / 2;
     List<String> rejected = new ArrayList<>(rejected(kind, notation, names.subList(0, half)));
     rejected.addAll(rejected(kind, notation, names.subList(half, names.size())));
-    return rejected;
+    return List.copyOf(rejected);
   }
 
   private boolean serves(ServerKind kind, String notation, List<String> names) throws IOException {

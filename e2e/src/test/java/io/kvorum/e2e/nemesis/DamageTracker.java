@@ -115,15 +115,16 @@ final class DamageTracker {
             },
             Optional::isEmpty);
     Remedy remedy = evidence.find().orElseThrow();
-    if (remedy == Remedy.ALL_RECOVERED) {
-      for (ClusterMember member : injector.lastVictims()) {
-        acceptId(member);
-        repairs.put(member, MemberLogs.repairs(member));
+    switch (remedy) {
+      case ALL_RECOVERED -> {
+        for (ClusterMember member : injector.lastVictims()) {
+          acceptId(member);
+          repairs.put(member, MemberLogs.repairs(member));
+        }
       }
-    } else if (remedy == Remedy.REPLACED || remedy == Remedy.REPLACED_BY_OPERATOR) {
-      acceptId(victim.orElseThrow());
-    } else if (remedy == Remedy.REPAIRED) {
-      repairs.merge(victim.orElseThrow(), 1L, Long::sum);
+      case REPLACED, REPLACED_BY_OPERATOR -> acceptId(victim.orElseThrow());
+      case REPAIRED -> repairs.merge(victim.orElseThrow(), 1L, Long::sum);
+      default -> {}
     }
     return remedy;
   }

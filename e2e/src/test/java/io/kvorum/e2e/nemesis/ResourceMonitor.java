@@ -94,7 +94,7 @@ final class ResourceMonitor implements AutoCloseable {
             "%s grew from %.0f to %.0f".formatted(RESOURCES.get(resource), before, after));
       }
     }
-    return violations;
+    return List.copyOf(violations);
   }
 
   private double mean(int resource, int from, int count) {

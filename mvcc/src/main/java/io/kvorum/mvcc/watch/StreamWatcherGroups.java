@@ -82,7 +82,7 @@ final class StreamWatcherGroups {
     List<WatcherGroup> groups = new ArrayList<>(unsyncedGroups);
     groups.add(liveGroup);
     groups.sort(Comparator.comparingLong(group -> -lagRevisions(group, currentRevision)));
-    return groups;
+    return List.copyOf(groups);
   }
 
   int pendingEventCount() {

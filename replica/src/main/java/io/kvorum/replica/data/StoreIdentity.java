@@ -115,7 +115,7 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
       values.add(line.substring(KEYS.get(keyIndex).length() + 1));
       keyIndex++;
     }
-    return values;
+    return List.copyOf(values);
   }
 
   private static String computeChecksum(String content) {

@@ -56,7 +56,7 @@ final class PeerMessageBatcher {
     }
     List<OutboundMessage> messages = new ArrayList<>();
     drained.forEach((to, batch) -> pack(to, batch, messages));
-    return messages;
+    return List.copyOf(messages);
   }
 
   private static void pack(MemberId to, Batch batch, List<OutboundMessage> messages) {

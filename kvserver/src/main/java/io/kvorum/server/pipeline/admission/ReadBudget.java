@@ -267,7 +267,7 @@ public final class ReadBudget {
         granted.add(next);
       }
     }
-    return granted;
+    return List.copyOf(granted);
   }
 
   /// Selects a reservation to preempt if a client with no reservation is being starved: the oldest
