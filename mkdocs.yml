@@ -48,6 +48,7 @@ nav:
   - Get started:
       - Introduction: index.md
       - get-started/quickstart.md
+      - get-started/trust.md
   - Develop:
       - develop/etcd-clients.md
       - develop/java-client.md
@@ -81,6 +82,7 @@ nav:
       - operate/runbooks.md
   - Reference:
       - reference/etcd.md
+      - reference/compatibility.md
       - reference/flags.md
       - reference/cli.md
       - reference/limits.md
