@@ -175,17 +175,18 @@ class CheckpointInstallTest {
 
   @Test
   void checkpointWithAFileTruncatedOrMissing_inspected_isRejected() throws IOException {
-    Map<String, Long> files = fileSizes(checkpoint());
-    for (String name : files.keySet()) {
+    Path missing = checkpoint(); // a later one can have other files, after a compaction
+    for (String name : fileSizes(missing).keySet()) {
       if (!name.endsWith(".sst") && !name.startsWith("MANIFEST") && !name.equals("CURRENT")) {
         continue; // optional file
       }
-      Path missing = checkpoint();
-      Files.delete(missing.resolve(name));
+      Path removed = Files.move(missing.resolve(name), directory.resolve("removed"));
       assertThatThrownBy(() -> CheckpointMetadata.inspect(missing, directory))
           .as("without %s", name)
           .isInstanceOfAny(StoreOpenException.class, StorageException.class);
+      Files.move(removed, missing.resolve(name));
     }
+    assertThat(CheckpointMetadata.inspect(missing, directory)).isNotNull();
     Path truncated = checkpoint();
     String table =
         fileSizes(truncated).keySet().stream().filter(it -> it.endsWith(".sst")).findAny().get();
