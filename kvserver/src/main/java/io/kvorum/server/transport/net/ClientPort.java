@@ -258,7 +258,7 @@ public final class ClientPort implements AutoCloseable {
     admitter.openChannels().forEach(ClientPort::drainHttp1);
     try {
       awaitDrained();
-      admitter.openChannels().forEach(LingeringCloseHandler::closeNow);
+      admitter.openChannels().forEach(LingeringCloseHandler::linger);
       admitter.openChannels().newCloseFuture().await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       admitter.openChannels().forEach(LingeringCloseHandler::closeNow);

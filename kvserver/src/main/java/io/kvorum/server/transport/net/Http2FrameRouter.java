@@ -193,11 +193,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       Http2Headers headers,
       boolean endOfStream)
       throws Http2Exception {
-    call.account()
-        .charge(
-            PortLimits.requestHeapBytes(headers)
-                + length(headers.path())
-                + length(headers.authority()));
+    call.account().charge(PortLimits.requestHeapBytes(headers));
     Context callContext = Context.current().withValue(CallStream.CONTEXT_KEY, call);
     Context previous = callContext.attach();
     try {
@@ -209,10 +205,6 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     } finally {
       callContext.detach(previous);
     }
-  }
-
-  private static int length(@Nullable CharSequence pseudoHeader) {
-    return pseudoHeader == null ? 0 : pseudoHeader.length();
   }
 
   private void startExchange(
@@ -257,8 +249,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     return AsciiString.regionMatches(contentType, true, 0, GRPC, 0, GRPC.length());
   }
 
-  /// Converts HTTP/2 headers to a Netty HTTP/1 request head. Netty's own conversion expects
-  /// pseudo-headers among the regular ones, but grpc-java's decoder stores them separately.
+  /// Converts HTTP/2 headers to a Netty HTTP/1 request head.
   private static HttpRequest toHttpRequest(Http2Headers headers) {
     HttpRequest head = new DefaultHttpRequest(HTTP_2, HttpMethod.GET, "/");
     CharSequence method = headers.method();
@@ -268,7 +259,11 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
         throw new IllegalArgumentException("missing method or path");
       }
       head.setMethod(HttpMethod.valueOf(method.toString())).setUri(target.toString());
-      headers.forEach(header -> head.headers().add(header.getKey(), header.getValue()));
+      for (var header : headers) {
+        if (!Http2Headers.PseudoHeaderName.hasPseudoHeaderFormat(header.getKey())) {
+          head.headers().add(header.getKey(), header.getValue());
+        }
+      }
       CharSequence authority = headers.authority();
       if (authority != null) {
         head.headers().set(HttpHeaderNames.HOST, authority);

@@ -37,6 +37,16 @@ final class LingeringCloseHandler extends ChannelDuplexHandler {
     }
   }
 
+  /// Begins to close a connection without waiting for grpc-java. Thread-safe.
+  static void linger(Channel channel) {
+    LingeringCloseHandler handler = channel.pipeline().get(LingeringCloseHandler.class);
+    if (!channel.eventLoop().inEventLoop()) {
+      channel.eventLoop().execute(() -> linger(channel));
+    } else if (handler != null && !handler.isClosing) {
+      handler.close(channel.pipeline().context(handler), channel.newPromise());
+    }
+  }
+
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     if (isClosing || !(context.channel() instanceof DuplexChannel channel) || !channel.isActive()) {

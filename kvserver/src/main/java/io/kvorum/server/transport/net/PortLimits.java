@@ -6,6 +6,7 @@ import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_TIMEOUT;
 import static io.kvorum.server.member.config.Settings.MAX_CONCURRENT_STREAMS;
 import static io.kvorum.server.member.config.Settings.MAX_CONNECTIONS;
 import static io.kvorum.server.member.config.Settings.SOCKET_REUSE_PORT;
+import static io.netty.handler.codec.http2.Http2Headers.PseudoHeaderName.hasPseudoHeaderFormat;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.kvorum.server.member.config.MemberConfig;
@@ -111,7 +112,9 @@ public record PortLimits(
       Iterable<? extends Map.Entry<? extends CharSequence, ? extends CharSequence>> headers) {
     long bytes = CALL_HEAP_BYTES;
     for (var header : headers) {
-      bytes += HEADER_OVERHEAD_BYTES + 2L * (header.getKey().length() + header.getValue().length());
+      int length = header.getKey().length() + header.getValue().length();
+      bytes +=
+          hasPseudoHeaderFormat(header.getKey()) ? length : HEADER_OVERHEAD_BYTES + 2L * length;
     }
     return bytes;
   }
