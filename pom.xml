@@ -83,7 +83,7 @@
     <!-- When tests are skipped, test-only dependencies would be reported as unused. -->
     <mdep.analyze.skip>${maven.test.skip}</mdep.analyze.skip>
     <format.skip>false</format.skip>
-    <!-- Skips Error Prone and NullAway. The profiles gate and analyze-tests run them. -->
+    <!-- Skips Error Prone and NullAway. The profile analyze runs them. -->
     <analysis.skip>true</analysis.skip>
     <!-- The release level of client-java and proto, which applications embed. -->
     <client.java.release>17</client.java.release>
@@ -754,12 +754,11 @@
         </plugins>
       </build>
     </profile>
-    <!-- Adds static analysis and the tests tagged "slow". .ci/run uses this profile. -->
+    <!-- Adds the tests tagged "slow". .ci/run uses this profile. -->
     <profile>
       <id>gate</id>
       <properties>
         <test.excluded.tags>full</test.excluded.tags>
-        <analysis.skip>false</analysis.skip>
       </properties>
     </profile>
     <!-- Every test, with larger workloads and a new seed. -->
@@ -889,9 +888,8 @@
               </execution>
             </executions>
           </plugin>
-          <!-- Error Prone and NullAway are several times slower than javac, so a plain build skips them. They run in the gate,
-               as one extra compilation of each module's main sources whose output is not used. The profile analyze-tests
-               adds the test sources. -->
+          <!-- Error Prone and NullAway are several times slower than javac, so a plain build skips them. The profile analyze
+               runs them, as one extra compilation of each module's sources whose output is not used. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
@@ -906,6 +904,7 @@
                   <skip>${analysis.skip}</skip>
                   <compileSourceRoots>
                     <root>${project.build.sourceDirectory}</root>
+                    <root>${project.build.testSourceDirectory}</root>
                   </compileSourceRoots>
                   <outputDirectory>${project.build.directory}/static-analysis</outputDirectory>
                   <proc>none</proc>
@@ -1025,28 +1024,10 @@
       </build>
     </profile>
     <profile>
-      <id>analyze-tests</id>
+      <id>analyze</id>
       <properties>
         <analysis.skip>false</analysis.skip>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>static-analysis</id>
-                <configuration>
-                  <compileSourceRoots combine.children="append">
-                    <root>${project.build.testSourceDirectory}</root>
-                  </compileSourceRoots>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <!-- Only the root fetches the formatter. -->
     <profile>

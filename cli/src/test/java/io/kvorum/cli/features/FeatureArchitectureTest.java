@@ -69,8 +69,11 @@ class FeatureArchitectureTest {
   }
 
   private static boolean isUsedElsewhere(JavaClass type) {
-    return type.getPackage().getClassDependenciesToThisPackage().stream()
-        .anyMatch(use -> belongToAnyOf(type.reflect()).test(use.getTargetClass()));
+    var isPartOfType = belongToAnyOf(type.reflect());
+    return type.getPackage().getClasses().stream()
+        .filter(isPartOfType)
+        .flatMap(part -> part.getDirectDependenciesToSelf().stream())
+        .anyMatch(use -> !use.getOriginClass().getPackageName().equals(type.getPackageName()));
   }
 
   /// The embedded server has none of these libraries.
