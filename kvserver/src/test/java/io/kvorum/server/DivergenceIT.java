@@ -47,7 +47,7 @@ class DivergenceIT {
 
   private final List<RunningMember> members = new ArrayList<>();
   private final List<Throwable> failures = new CopyOnWriteArrayList<>();
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
 
   @AfterEach
   void stop() {

@@ -66,7 +66,7 @@ class RollingRestartExampleIT {
       replicas.add(
           CompletableFuture.runAsync(
               () -> RollingRestart.restart(endpoints, replica, _ -> reboot()),
-              Thread::startVirtualThread));
+              Thread.ofPlatform().daemon()::start));
     }
     return replicas;
   }

@@ -15,9 +15,10 @@ public final class Calls {
 
   private Calls() {}
 
-  /// Makes the call on a new thread.
+  /// Makes the call on a new platform thread. Virtual threads can deadlock if they log while they
+  /// initialize a class, as members do when they start.
   public static <RespT> Future<RespT> start(Supplier<RespT> call) {
-    return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
+    return CompletableFuture.supplyAsync(call, Thread.ofPlatform().daemon()::start);
   }
 
   public static Status failureOf(Runnable call) {

@@ -94,7 +94,8 @@ class TopAndClientsIT {
     members.stream()
         .map(
             member ->
-                CompletableFuture.supplyAsync(() -> start(member), Thread::startVirtualThread))
+                CompletableFuture.supplyAsync(
+                    () -> start(member), Thread.ofPlatform().daemon()::start))
         .toList()
         .forEach(server -> servers.add(server.join()));
     operator = open(0, "operator");

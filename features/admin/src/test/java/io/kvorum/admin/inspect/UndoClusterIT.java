@@ -189,7 +189,7 @@ class UndoClusterIT {
     CompletableFuture<List<RollbackResponse>> rollback =
         CompletableFuture.supplyAsync(
             () -> follower.rollback(rollbackOf(prefix, target).setReportLimit(3)),
-            Thread::startVirtualThread);
+            Thread.ofPlatform().daemon()::start);
     List<Long> otherRevisions = new ArrayList<>();
     while (!rollback.isDone()) {
       otherRevisions.add(follower.put("other", "write"));
