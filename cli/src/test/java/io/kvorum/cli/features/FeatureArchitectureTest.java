@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.mvcc.MvccStore;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks the boundaries of the features (decision 30). Maven keeps the server from depending on
@@ -55,6 +56,7 @@ class FeatureArchitectureTest {
 
   /// This is checked here, because the features and the program are among the users.
   @Test
+  @Tag("full")
   void internalServerTypes_compiled_arePublicOnlyIfAnotherPackageUsesThem() {
     List<String> packages = new ArrayList<>(PACKAGES);
     packages.addAll(List.of("io.kvorum.server", "io.kvorum.cli"));

@@ -101,7 +101,8 @@ class CallExecutorIT {
         String prefix = writer + "-";
         running.add(threads.submit(() -> putUntil(finished, client, prefix)));
       }
-      for (int round = 0; round < 60; round++) {
+      int rounds = Boolean.getBoolean("kvorum.exhaustive") ? 60 : 6; // each takes a second
+      for (int round = 0; round < rounds; round++) {
         TimeUnit.MILLISECONDS.sleep(5);
         ScriptedServer stopping = first;
         int port = stopping.port();
