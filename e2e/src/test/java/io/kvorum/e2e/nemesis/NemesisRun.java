@@ -164,11 +164,11 @@ final class NemesisRun {
 
   private Report runAsInProduction(ClusterBuilder builder)
       throws IOException, InterruptedException {
-    TestCertificateAuthority authority = new TestCertificateAuthority("nemesis");
-    CertificateFiles user = authority.issueTo(directory.resolve("user"), USER);
+    TestCertificateAuthority ca = new TestCertificateAuthority("nemesis");
+    CertificateFiles user = ca.issueTo(directory.resolve("user"), USER);
     builder
         .command(ServerKind.productionKvorum(directory.resolve("kvorum")))
-        .tls(authority)
+        .tls(ca)
         .flags("--archive=" + archive(), ArchiveKey.RECIPIENTS_FLAG)
         .flags(settings.profile().retentionFlags());
     try (Cluster cluster = builder.start()) {
