@@ -43,6 +43,7 @@ public final class CommandRunner {
 
   private int run(CommandLine commandLine, List<String> arguments) {
     commandLine.addMixin("global", context.options());
+    stopAtUnknownCommands(commandLine);
     return configureSyntax(commandLine)
         .setOut(new PrintWriter(context.host().out(), true, UTF_8))
         .setErr(new PrintWriter(context.host().err(), true, UTF_8))
@@ -82,6 +83,12 @@ public final class CommandRunner {
         .setInterpolateVariables(false)
         .setAllowOptionsAsOptionParameters(true)
         .setAllowSubcommandsAsOptionParameters(true);
+  }
+
+  /// Otherwise, picocli would look for a command among the arguments of a mistyped one.
+  private static void stopAtUnknownCommands(CommandLine command) {
+    command.getCommandSpec().parser().stopAtUnmatched(!command.getSubcommands().isEmpty());
+    command.getSubcommands().values().forEach(CommandRunner::stopAtUnknownCommands);
   }
 
   private static Duration parseDuration(String text) {
@@ -133,7 +140,7 @@ public final class CommandRunner {
     String message =
         error instanceof UnmatchedArgumentException unmatched
             ? describe(unmatched)
-            : error.getMessage();
+            : String.valueOf(error.getMessage()).replaceFirst("^Error: ", "");
     return report(exitCode(error), "%s%nRun '%s --help' for usage.".formatted(message, command));
   }
 

@@ -207,6 +207,17 @@ class CtlArgumentsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"typo a b", "typo del", "member typo remove", "user typo g"})
+  void mistypedCommand_followedByCommandName_isUnknown(String commandLine) {
+    assertThat(ctl.run(commandLine).stderr()).startsWith("Error: unknown command 'typo'");
+  }
+
+  @Test
+  void ambiguousAbbreviation_given_listsTheCandidates() {
+    assertThat(ctl.run("a").stderr()).startsWith("Error: 'a' ").contains("'alarm', 'auth'");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"--help", "-h get", "-w simple leave --help", "compl bash"})
   void leave_helpOrCompletionRequested_isListed(String commandLine) {
     assertThat(ctl.run(commandLine).output()).contains("leave");
