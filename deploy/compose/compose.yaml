@@ -1,6 +1,6 @@
 # Three members, Prometheus and Grafana on one machine. deploy/image/build creates the image.
 #
-#   docker compose -f deploy/compose/compose.yaml up -d
+#   docker compose -f deploy/compose/compose.yaml up --wait
 #   docker compose -f deploy/compose/compose.yaml exec n1 kvorum ctl endpoint status --cluster -w table
 #
 # Clients on this machine: 127.0.0.1:2379, :22379, :32379. Prometheus: http://127.0.0.1:9090. Grafana: http://127.0.0.1:3000/d/kvorum

@@ -82,7 +82,8 @@ class SnippetsTest {
         contents.append(Files.readString(file));
       }
     }
-    return normalize(contents.toString());
+    // In a reader's project, Maven would silently skip a class whose name ends in IT.
+    return normalize(contents.toString().replace("IT {", "Test {"));
   }
 
   private static String read(String file) throws IOException {
