@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.e2e.Directories;
-import io.kvorum.e2e.Ext4Disk;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.cluster.Cluster;

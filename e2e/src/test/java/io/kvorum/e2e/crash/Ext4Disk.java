@@ -1,5 +1,10 @@
-package io.kvorum.e2e;
+package io.kvorum.e2e.crash;
 
+import static io.kvorum.e2e.Polling.await;
+
+import io.kvorum.e2e.OptionalProgram;
+import io.kvorum.e2e.PowerFailure;
+import io.kvorum.e2e.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +14,7 @@ import org.opentest4j.TestAbortedException;
 ///
 /// Unlike a [PowerFailure], a cut also loses unsynced renames and new files. It does not tear a
 /// write, or lose one that has reached the device.
-public final class Ext4Disk implements AutoCloseable {
+final class Ext4Disk implements AutoCloseable {
   private static final OptionalProgram MKFS =
       OptionalProgram.onPath("mkfs.ext4", "install e2fsprogs");
   private static final OptionalProgram PYTHON =
@@ -28,7 +33,7 @@ public final class Ext4Disk implements AutoCloseable {
   /// Mounts a new file system on the directory `root`. Its sparse image is created beside it.
   ///
   /// @throws TestAbortedException if this process cannot use loop devices
-  public Ext4Disk(Path root) throws IOException {
+  Ext4Disk(Path root) throws IOException {
     if (!Files.isWritable(Path.of("/dev/loop-control"))) {
       throw new TestAbortedException("requires loop devices: run as root");
     }
@@ -44,23 +49,27 @@ public final class Ext4Disk implements AutoCloseable {
   }
 
   /// Makes everything durable.
-  public void sync() throws IOException {
+  void sync() throws IOException {
     Processes.run("sync", "--file-system", root);
   }
 
   /// Makes all names durable, but not the unsynced contents, as ext4 does every five seconds.
-  public void commitJournal() throws IOException {
+  void commitJournal() throws IOException {
     Processes.run("sync", Files.createTempFile(Path.of(root), "commit", "").toString());
   }
 
   /// Stops the file system without flushing its data or its journal.
-  public void cutPower() throws IOException {
+  void cutPower() throws IOException {
     Processes.run(PYTHON.require().toString(), "-c", SHUTDOWN, root);
   }
 
   /// Mounts the file system again, which replays its journal. No process may be using it.
-  public void restorePower() throws IOException {
+  void restorePower() throws IOException {
     close();
+    // A container that is starting holds a copy of every mount. Until it lets go, mounting the
+    // image would only bring back the stopped file system.
+    await("the loop device to be released")
+        .until(() -> Processes.run("losetup", "--associated", image).isEmpty());
     mount();
   }
 
