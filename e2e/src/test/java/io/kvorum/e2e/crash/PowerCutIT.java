@@ -9,6 +9,7 @@ import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.Values;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.etcd.DefragmentRequest;
@@ -87,14 +88,18 @@ class PowerCutIT {
     }
   }
 
-  /// The control: the same cut must do harm if the log is not synced.
+  /// The control: the same cut must do harm if the log is not synced. More writes could begin a new
+  /// segment, and leave a log that does not open at all.
   @Test
   void logIsNotSynced_powerCut_losesWrites() throws Exception {
     cluster.members().forEach(member -> member.addFlags("--unsafe-no-fsync"));
     cluster.start();
-    machines.sync(); // so that only the writes below can be lost
+    machines.sync(); // so that only the write below can be lost
+    var change = new WriteJournal.Change("a/0", Values.label("control", random), false);
+    long revision = anyMember().kv().put(Writer.put(change)).getHeader().getRevision();
+    machines.journal.recordAcknowledged(revision, List.of(change));
 
-    machines.underLoad(/* compacts= */ false, () -> machines.cyclePower(cluster.members()));
+    machines.cyclePower(cluster.members());
 
     assertThatThrownBy(machines::startAndVerify).hasMessageContaining(": acknowledged ");
   }

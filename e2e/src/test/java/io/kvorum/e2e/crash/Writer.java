@@ -103,7 +103,7 @@ final class Writer implements Runnable {
         : RequestOp.newBuilder().setRequestPut(put(change)).build();
   }
 
-  private static PutRequest put(WriteJournal.Change change) {
+  static PutRequest put(WriteJournal.Change change) {
     return PutRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(change.key()))
         .setValue(Values.of(change.value()))
