@@ -189,6 +189,11 @@
                   <pattern>com.google.thirdparty</pattern>
                   <shadedPattern>io.kvorum.client.shaded.com.google.thirdparty</shadedPattern>
                 </relocation>
+                <!-- Hides Flight Recorder from Netty, whose listener would keep an undeployed application's class loader alive. -->
+                <relocation>
+                  <pattern>jdk.jfr</pattern>
+                  <shadedPattern>io.kvorum.client.shaded.absent.jfr</shadedPattern>
+                </relocation>
               </relocations>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer" />
@@ -227,8 +232,11 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- The tests are compiled against the unshaded core. The projects in e2e/consumers test the jar. -->
+          <!-- The tests are compiled against the unshaded core. RedeploymentIT and the projects in e2e/consumers test the jar. -->
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+          <environmentVariables>
+            <SHADED_JAR>${project.build.directory}/${project.build.finalName}.jar</SHADED_JAR>
+          </environmentVariables>
         </configuration>
       </plugin>
     </plugins>

@@ -3,7 +3,6 @@ module io.kvorum.client {
   requires java.logging;
   requires java.naming;
   requires jdk.unsupported;
-  requires static jdk.jfr;
   requires static micrometer.core;
   requires static org.jspecify;
 

@@ -3,14 +3,12 @@ package io.kvorum.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.io.File;
 import java.lang.ref.WeakReference;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,13 +39,13 @@ class RedeploymentIT {
 
   private static WeakReference<ClassLoader> deployAndUndeploy(URI endpoint, String prefix)
       throws Exception {
-    List<URL> classPath = new ArrayList<>();
-    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-      classPath.add(Path.of(entry).toUri().toURL());
-    }
+    URL[] classPath = {
+      Path.of(System.getenv("SHADED_JAR")).toUri().toURL(),
+      Application.class.getProtectionDomain().getCodeSource().getLocation()
+    };
     ClassLoader container = Thread.currentThread().getContextClassLoader();
     try (URLClassLoader loader =
-        new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
       Thread.currentThread().setContextClassLoader(loader);
       try {
         loader
