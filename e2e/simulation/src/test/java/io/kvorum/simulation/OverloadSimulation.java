@@ -82,14 +82,14 @@ final class OverloadSimulation {
     var _ = load.run(SUSTAINED_RATE, 2);
 
     SimulatedProcess greedy = addTenant(load, greed);
-    checkResult(greed.toString(), load.run(SUSTAINED_RATE, 5), EVENT_LOOPS, 95);
+    checkResult(greed.toString(), load.run(SUSTAINED_RATE, 5), 95);
     greedy.kill();
 
     for (int i = EVENT_LOOPS; i < TENANTS; i++) {
       var _ = addTenant(load, Behavior.ORDINARY);
     }
     var _ = load.run(2 * SUSTAINED_RATE, 5); // until the first puts have been rejected
-    checkResult("overload", load.run(2 * SUSTAINED_RATE, 10), TENANTS, 70);
+    checkResult("overload", load.run(2 * SUSTAINED_RATE, 10), 70);
   }
 
   private SimulatedProcess addTenant(OpenLoopWorkload load, Behavior behavior) {
@@ -98,15 +98,9 @@ final class OverloadSimulation {
     return process;
   }
 
-  private void checkResult(
-      String phase, OpenLoopWorkload.Result result, int watchers, int percent) {
+  private void checkResult(String phase, OpenLoopWorkload.Result result, int percent) {
     scheduler.timeline().record(phase, result::toString);
-    WATCH.check(
-        result.lagP99Millis() < 1_000
-            && result.eventsPerSecond() >= 0.9 * watchers * result.putsPerSecond(),
-        "%s: watchers lag: %s",
-        phase,
-        result);
+    WATCH.check(result.lagP99Millis() < 1_000, "%s: watchers lag: %s", phase, result);
     LIVENESS.check(
         result.putsPerSecond() >= SUSTAINED_RATE * percent / 100,
         "%s: too few puts succeed: %s",

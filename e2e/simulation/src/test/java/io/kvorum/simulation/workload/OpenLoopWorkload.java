@@ -21,6 +21,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /// Puts values at a fixed rate, no matter how many are in flight, and measures how long after a put
 /// was due its events arrive. All calls go to one member.
@@ -34,12 +36,14 @@ public final class OpenLoopWorkload {
   private final SimulatedHost member;
   private final Client writer;
   private final List<Long> lagMillis = new ArrayList<>();
-  private int successes;
+  private final List<LagRecorder> watchers = new ArrayList<>();
+  private final NavigableMap<Long, Long> dueNanosByRevision = new TreeMap<>();
 
   /// What a phase of the load has achieved.
   ///
-  /// @param eventsPerSecond the number that the ordinary watchers have received
-  public record Result(long putsPerSecond, int eventsPerSecond, long lagP99Millis) {}
+  /// @param lagP99Millis of the ordinary watchers. If a put has succeeded and its event is still
+  ///   outstanding, the lag so far counts.
+  public record Result(long putsPerSecond, long lagP99Millis) {}
 
   /// What a tenant does.
   public enum Behavior {
@@ -71,7 +75,7 @@ public final class OpenLoopWorkload {
               member,
               WatchGrpc.getWatchMethod(),
               CallOptions.DEFAULT,
-              behavior == Behavior.ORDINARY ? new LagRecorder() : new ClientCall.Listener<>() {});
+              behavior == Behavior.ORDINARY ? addWatcher() : new ClientCall.Listener<>() {});
       call.request(behavior == Behavior.NEVER_READS ? 0 : Integer.MAX_VALUE);
       var create =
           WatchCreateRequest.newBuilder()
@@ -81,21 +85,34 @@ public final class OpenLoopWorkload {
     }
   }
 
+  private LagRecorder addWatcher() {
+    watchers.add(new LagRecorder());
+    return watchers.getLast();
+  }
+
   /// Sends puts for a while, and returns what has arrived in that time.
   public Result run(int putsPerSecond, int seconds) {
     lagMillis.clear();
-    successes = 0;
+    dueNanosByRevision.clear();
     long startNanos = scheduler.nowNanos();
     for (long i = 0; i < (long) putsPerSecond * seconds; i++) {
       scheduler.sleep(startNanos + i * 1_000_000_000 / putsPerSecond - scheduler.nowNanos());
       put();
     }
+    for (LagRecorder watcher : watchers) {
+      dueNanosByRevision.tailMap(watcher.revision + 1).values().forEach(this::recordLag);
+    }
     Collections.sort(lagMillis);
     long p99 = lagMillis.isEmpty() ? Long.MAX_VALUE : lagMillis.get(lagMillis.size() * 99 / 100);
-    return new Result(successes / seconds, lagMillis.size() / seconds, p99);
+    return new Result(dueNanosByRevision.size() / seconds, p99);
+  }
+
+  private void recordLag(long dueNanos) {
+    lagMillis.add((scheduler.nowNanos() - dueNanos) / 1_000_000);
   }
 
   private void put() {
+    long dueNanos = scheduler.nowNanos();
     var call =
         writer.start(
             member,
@@ -104,10 +121,10 @@ public final class OpenLoopWorkload {
             new ClientCall.Listener<>() {
               @Override
               public void onMessage(PutResponse response) {
-                successes++;
+                dueNanosByRevision.put(response.getHeader().getRevision(), dueNanos);
               }
             });
-    ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES).putLong(0, scheduler.nowNanos());
+    ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES).putLong(0, dueNanos);
     call.request(1);
     call.sendMessage(
         PutRequest.newBuilder().setKey(KEY).setValue(ByteString.copyFrom(value)).build());
@@ -115,12 +132,16 @@ public final class OpenLoopWorkload {
   }
 
   private final class LagRecorder extends ClientCall.Listener<WatchResponse> {
+    private long revision;
+
     @Override
     public void onMessage(WatchResponse response) {
       WATCH.check(!response.getCanceled(), "a watcher was canceled: %s", response);
       for (var event : response.getEventsList()) {
-        long dueNanos = event.getKv().getValue().asReadOnlyByteBuffer().getLong();
-        lagMillis.add((scheduler.nowNanos() - dueNanos) / 1_000_000);
+        long next = event.getKv().getModRevision();
+        WATCH.check(revision == 0 || next == revision + 1, "event %s follows %s", next, revision);
+        revision = next;
+        recordLag(event.getKv().getValue().asReadOnlyByteBuffer().getLong());
       }
     }
 
