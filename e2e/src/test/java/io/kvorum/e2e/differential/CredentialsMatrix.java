@@ -45,6 +45,9 @@ final class CredentialsMatrix {
           .toList();
 
   /// Each line has a method and a request. None changes what a later caller may do.
+  ///
+  /// `%d` is the round. etcd derives a member's ID from its URLs and the current second, so the
+  /// error for a repeated `MemberAdd` would depend on the time.
   private static final List<String> CALLS =
       """
       Range
@@ -76,7 +79,7 @@ final class CredentialsMatrix {
       LeaseLeases
       MemberList
       MemberList linearizable:true
-      MemberAdd peerURLs:'http://127.0.0.1:1' isLearner:true
+      MemberAdd peerURLs:'http://127.0.0.1:1' peerURLs:'http://127.0.1.%d:1' isLearner:true
       MemberRemove ID:99
       MemberUpdate ID:99 peerURLs:'http://127.0.0.1:2'
       MemberPromote ID:99
@@ -141,14 +144,16 @@ final class CredentialsMatrix {
     call("", "LeaseGrant ID:7 TTL:999");
     call("", "Campaign name:'election' lease:7");
     Outcomes outcomes = new Outcomes();
+    int round = 0;
     for (String alarm : List.of("NONE", "NOSPACE", "CORRUPT")) {
       call("", "Alarm action:ACTIVATE memberID:5 alarm:" + alarm);
       call("", "AuthEnable");
       // The last call of root disables auth again.
       for (String caller : List.of("anonymous", "forger", "guest", "writer", "root")) {
         String token = token(caller);
+        round++;
         for (String line : CALLS) {
-          outcomes.put(alarm + " " + caller + " " + line, outcome(token, line));
+          outcomes.put(alarm + " " + caller + " " + line, outcome(token, line.formatted(round)));
         }
       }
       call("", "Alarm action:DEACTIVATE memberID:5 alarm:" + alarm);
