@@ -25,8 +25,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,29 +42,27 @@ class SnapshotIT {
   /// More entries than a leader sends to an unresponsive member.
   private static final int MANY_WRITES = 1_200;
 
-  @TempDir private static Path directory;
-  private static Cluster cluster;
+  @TempDir private Path directory;
+  private Cluster cluster;
   private ClusterMember follower;
   private long installedBefore;
 
   /// The last revision before the test.
   private long start;
 
-  @BeforeAll
-  static void startCluster() throws Exception {
-    cluster = Cluster.start(directory, "--snapshot-catchup-entries=20");
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    cluster.close();
-  }
-
+  /// The tests cannot share a cluster, because a leader keeps more of its log after an aborted
+  /// transfer, and if its store is large.
   @BeforeEach
-  void chooseFollower() throws Exception {
+  void startCluster() throws Exception {
+    cluster = Cluster.start(directory, "--snapshot-catchup-entries=20");
     follower = cluster.followers().getFirst();
     installedBefore = follower.countLogLines(INSTALLED);
     start = put(cluster.leader(), "first", ByteString.EMPTY);
+  }
+
+  @AfterEach
+  void stopCluster() {
+    cluster.close();
   }
 
   /// The member logs the installation only after the new state has become readable.
