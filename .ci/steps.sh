@@ -10,7 +10,7 @@ limit() { [[ -n ${CI_HAS_TIMEOUT:-} ]] || CI_HAS_TIMEOUT=yes exec timeout --verb
 # Begins the tier or part named $1.
 begin() {
   tier=$1
-  rm -rf "$work" ./{*,*/*}/target/{surefire,failsafe,playwright}-reports e2e/consumers/target/build
+  rm -rf "$work" ./{*,*/*,*/*/*}/target/{surefire,failsafe,playwright}-reports e2e/consumers/target/build
   mkdir -p "$work"
   trap 'exit 124' TERM
   trap end EXIT
