@@ -21,6 +21,7 @@ import java.util.TreeMap;
 /// Compares a real store with the naive model for one seed.
 final class ModelRun implements AutoCloseable {
   private static final int MAX_BATCH_ENTRIES = 12;
+  private static final int LOOKAHEAD_ENTRIES = 5;
   private static final int MAX_PINS = 3;
   private static final int BLOCK_TARGET = 4;
   private static final int REFERENCE_BATCH_ENTRIES = 500;
@@ -76,7 +77,7 @@ final class ModelRun implements AutoCloseable {
       index = Math.min(last, index + random.nextInt(1, MAX_BATCH_ENTRIES + 1));
       while (member.store().appliedIndex() < index) {
         applyNextBatch(index);
-        injectFault(index);
+        injectFault(Math.min(last, index + LOOKAHEAD_ENTRIES));
       }
       checkReads();
     }
@@ -119,12 +120,15 @@ final class ModelRun implements AutoCloseable {
   }
 
   /// Injects a fault that must not change any response.
-  private void injectFault(long index) {
+  ///
+  /// @param batchEnd the last entry of an interrupted batch. It must be in the log, because only
+  ///   replay accounts for the values that such a batch has spilled (mvcc-W3)
+  private void injectFault(long batchEnd) {
     switch (random.nextInt(2000)) {
       case 0, 1, 2 -> crash();
       case 3 -> {
         releasePins();
-        member.crashInsideBatch(index + 5);
+        member.crashInsideBatch(batchEnd);
       }
       case 4, 5 -> {
         releasePins();
@@ -132,15 +136,15 @@ final class ModelRun implements AutoCloseable {
       }
       case 6, 7, 8, 9, 10, 11 -> member.compactPhysically();
       case 12, 13, 14, 15 -> member.store().flush();
-      default -> injectMinorFault(index);
+      default -> injectMinorFault(batchEnd);
     }
   }
 
-  private void injectMinorFault(long index) {
+  private void injectMinorFault(long batchEnd) {
     switch (random.nextInt(60)) {
       case 0 -> member.dropDeadRows(random);
       case 1, 2, 3, 4 -> member.offerPurge(randomKeys());
-      case 5 -> member.abandonBatch(index + 3);
+      case 5 -> member.abandonBatch(batchEnd);
       case 6, 7 -> acquirePin();
       case 8 -> member.purgeSomeValues(random);
       case 9 -> trimUndoWindow();
