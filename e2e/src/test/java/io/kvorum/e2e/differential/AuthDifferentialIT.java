@@ -26,12 +26,15 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.StatusResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,7 +66,7 @@ class AuthDifferentialIT {
   @Test
   @Tag("full")
   void requestsFromSeveralUsers_matchEtcd() throws Exception {
-    assertThat(compare(5_000, "simple"))
+    assertThat(compare(randomSteps(5_000), "simple"))
         .as("the script covers enough cases")
         .contains(
             "OK",
@@ -80,24 +83,32 @@ class AuthDifferentialIT {
   @Test
   void requestsWithJwts_matchEtcd() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "signs all tokens of both");
+    List<Step> steps = new ArrayList<>(AuthScript.keylessTxnSteps());
+    steps.addAll(randomSteps(1_000));
 
-    assertThat(compare(1_000, "jwt,sign-method=HS256,priv-key=" + secret))
+    assertThat(compare(steps, "jwt,sign-method=HS256,priv-key=" + secret))
         .contains("OK", "etcdserver: revision of auth store is old");
+  }
+
+  private static List<Step> randomSteps(int count) {
+    AuthScript script = new AuthScript(new Rng(new SplittableRandom(SEED)));
+    return Stream.generate(script::next).limit(count).toList();
   }
 
   /// Sends the same requests to both servers and returns the distinct outcomes: error messages and
   /// `OK`.
-  private static Set<String> compare(int requests, String tokens) throws Exception {
-    AuthScript script = new AuthScript(new Rng(new SplittableRandom(SEED)));
+  private static Set<String> compare(List<Step> steps, String tokens) throws Exception {
     Set<String> outcomes = new TreeSet<>();
     try (ServerPair pair = ServerPair.startForAuth(tokens)) {
       Server etcd = new Server(pair.reference().channel());
       Server kvorum = new Server(pair.subject().channel());
-      for (int i = 0; i < requests; i++) {
-        Step step = script.next();
+      for (int i = 0; i < steps.size(); i++) {
+        Step step = steps.get(i);
         RpcResult expected = etcd.execute(step);
 
-        assertThat(kvorum.execute(step)).as("request %d: %s", i, step).isEqualTo(expected);
+        assertThat(kvorum.execute(step))
+            .as("seed %d, request %d: %s", SEED, i, step)
+            .isEqualTo(expected);
         outcomes.add(expected instanceof RpcResult.Failed(_, var text) ? text : "OK");
       }
     }

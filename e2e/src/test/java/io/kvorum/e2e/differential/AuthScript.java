@@ -52,6 +52,7 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Generates random requests from several users, mixed with permission changes (spec/api.md §3.7).
@@ -101,6 +102,24 @@ final class AuthScript {
             AuthGrpc.getUserGrantRoleMethod(),
             AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build()),
         new Step("", AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance()));
+  }
+
+  /// Enables auth, and sends transactions without keys, each right after a change that makes a JWT
+  /// stale. Random scripts rarely do that.
+  static List<Step> keylessTxnSteps() {
+    TxnRequest empty = TxnRequest.getDefaultInstance();
+    RequestOp nested = RequestOp.newBuilder().setRequestTxn(empty).build();
+    List<Step> steps = new ArrayList<>(enableAuthSteps());
+    for (TxnRequest txn :
+        List.of(
+            empty,
+            TxnRequest.newBuilder().addSuccess(nested).build(),
+            TxnRequest.newBuilder().addFailure(nested).build())) {
+      steps.add(new Step("root", AuthGrpc.getUserAddMethod(), user("user" + steps.size())));
+      steps.add(new Step("root", KVGrpc.getTxnMethod(), txn));
+      steps.add(new Step("", KVGrpc.getTxnMethod(), txn));
+    }
+    return steps;
   }
 
   static Step authenticate(String name, String password) {

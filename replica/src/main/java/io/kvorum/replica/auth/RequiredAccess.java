@@ -102,7 +102,7 @@ public sealed interface RequiredAccess {
     };
   }
 
-  private static RequiredAccess of(TxnRequest request) {
+  private static Keys of(TxnRequest request) {
     List<KeyAccess> accesses = new ArrayList<>();
     Deque<TxnRequest> stack = new ArrayDeque<>();
     stack.push(request);
@@ -165,7 +165,10 @@ public sealed interface RequiredAccess {
         add(command.getDeleteRange(), accesses);
         yield new Keys(accesses);
       }
-      case TXN -> of(command.getTxn());
+      case TXN -> {
+        Keys keys = of(command.getTxn());
+        yield keys.accesses().isEmpty() ? NONE : keys; // etcd accepts even a stale token here
+      }
       case LEASE_GRANT -> ANY_USER;
       case LEASE_REVOKE ->
           new Leases(AccessType.WRITE, List.of(new LeaseId(command.getLeaseRevoke().getID())));
