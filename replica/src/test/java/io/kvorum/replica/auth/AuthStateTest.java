@@ -158,7 +158,18 @@ class AuthStateTest {
   @Test
   void emptyTransaction_anonymous_isAllowed() {
     assertThat(checkWrite(Principal.ANONYMOUS, TxnRequest.newBuilder())).isEmpty();
-    assertThat(checkWrite(new Principal.User("alice", REVISION - 1), TxnRequest.newBuilder()))
+  }
+
+  @Test
+  void keylessTransaction_staleToken_isRejectedOnlyAsRead() {
+    Principal stale = new Principal.User("alice", REVISION - 1);
+    TxnRequest empty = TxnRequest.getDefaultInstance();
+    RequestOp nested = RequestOp.newBuilder().setRequestTxn(empty).build();
+
+    assertThat(state.authorize(stale, RequiredAccess.forRead(empty), leased))
+        .contains(AuthError.OLD_REVISION);
+    assertThat(checkWrite(stale, TxnRequest.newBuilder().addSuccess(nested))).isEmpty();
+    assertThat(checkWrite(stale, TxnRequest.newBuilder().addSuccess(nested).addFailure(get("a"))))
         .contains(AuthError.OLD_REVISION);
   }
 
