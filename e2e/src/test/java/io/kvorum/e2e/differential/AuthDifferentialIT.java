@@ -26,7 +26,6 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.StatusResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -82,12 +81,20 @@ class AuthDifferentialIT {
   /// These tokens are invalidated whenever users or roles change.
   @Test
   void requestsWithJwts_matchEtcd() throws Exception {
-    Path secret = Files.writeString(directory.resolve("secret"), "signs all tokens of both");
-    List<Step> steps = new ArrayList<>(AuthScript.keylessTxnSteps());
-    steps.addAll(randomSteps(1_000));
-
-    assertThat(compare(steps, "jwt,sign-method=HS256,priv-key=" + secret))
+    assertThat(compare(randomSteps(1_000), jwtOptions()))
         .contains("OK", "etcdserver: revision of auth store is old");
+  }
+
+  @Test
+  @Tag("full")
+  void keylessTransactionsWithStaleJwts_matchEtcd() throws Exception {
+    assertThat(compare(AuthScript.keylessTxnSteps(), jwtOptions()))
+        .containsExactly("OK", "etcdserver: revision of auth store is old");
+  }
+
+  private String jwtOptions() throws Exception {
+    Path secret = Files.writeString(directory.resolve("secret"), "signs all tokens of both");
+    return "jwt,sign-method=HS256,priv-key=" + secret;
   }
 
   private static List<Step> randomSteps(int count) {
