@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Defragmentation.defragment;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -125,7 +126,8 @@ class ClusterAuthIT {
       behind.kill();
       authChurn.awaitMore();
       for (ClusterMember other : others) { // the log can be compacted only up to the durable state
-        client("root", List.of(other)).maintenance().defragment().join();
+        var maintenance = client("root", List.of(other)).maintenance();
+        defragment(other.process(), () -> maintenance.defragment().join());
       }
       authChurn.awaitMore();
       behind.restart();

@@ -1,5 +1,6 @@
 package io.kvorum.e2e.cluster;
 
+import static io.kvorum.e2e.Defragmentation.defragment;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -161,8 +162,8 @@ class IncarnationIT {
       for (int i = 0; i < 100; i++) {
         client.maintenance().alarms().join();
       } // a log entry each
-      client.maintenance().defragment().join();
     }
+    defragment(n1);
 
     n3.start();
 

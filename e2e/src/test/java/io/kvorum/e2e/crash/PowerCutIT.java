@@ -1,5 +1,6 @@
 package io.kvorum.e2e.crash;
 
+import static io.kvorum.e2e.Defragmentation.defragment;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,7 +13,6 @@ import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.Values;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.kvorum.proto.etcd.DefragmentRequest;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import java.io.File;
 import java.io.IOException;
@@ -244,11 +244,11 @@ class PowerCutIT {
   }
 
   /// A defragmentation forces a flush. A leader keeps a follower's entries for two of those.
-  private void truncateLogs() {
+  private void truncateLogs() throws Exception {
     for (int flush = 0; flush < 3; flush++) {
       for (ClusterMember member : cluster.members()) {
         if (member.isRunning()) {
-          var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+          defragment(member);
         }
       }
     }

@@ -1,6 +1,7 @@
 package io.kvorum.e2e.files;
 
 import static io.kvorum.common.PortReservations.loopbackPort;
+import static io.kvorum.e2e.Defragmentation.defragment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -62,14 +63,15 @@ abstract class CorruptFileScenarios {
 
   /// Starts a member that has compacted its log and has none of the corrupt blocks cached.
   @BeforeEach
-  void startCorrupted() throws IOException {
+  void startCorrupted() throws Exception {
     try (ServerProcess intact = ServerProcess.kvorum(directory, "--snapshot-catchup-entries=1");
         RpcClient client = RpcClient.of(intact.endpoint())) {
       // Compacting two overlapping files leaves one that RocksDB does not rewrite on its own.
       // The undo window bisects the first half of the revisions, so the value goes into the second.
-      fillBlocksAndDefragment(client, "a", "b", "c", "d", "e", "n");
+      fillBlocksAndDefragment(intact, client, "a", "b", "c", "d", "e", "n");
       var _ = client.kv().put("m", VALUE + "-".repeat(paddingBytes)).join();
-      fillBlocksAndDefragment(client, "i", "n"); // health checks read the first block of "i"
+      fillBlocksAndDefragment(
+          intact, client, "i", "n"); // health checks read the first block of "i"
       var _ = intact.terminate();
       try (Stream<Path> files = Files.list(directory.resolve("default.etcd/member/db"))) {
         for (Path file : files.toList()) {
@@ -82,7 +84,8 @@ abstract class CorruptFileScenarios {
   }
 
   /// Writes more than two SST blocks of inline values under each prefix.
-  private static void fillBlocksAndDefragment(RpcClient client, String... prefixes) {
+  private static void fillBlocksAndDefragment(
+      ServerProcess server, RpcClient client, String... prefixes) throws Exception {
     for (String prefix : prefixes) {
       Op[] puts =
           IntStream.range(0, 20)
@@ -90,7 +93,7 @@ abstract class CorruptFileScenarios {
               .toArray(Op[]::new);
       var _ = client.kv().txn(Txn.when().then(puts)).join();
     }
-    var _ = client.maintenance().defragment().join();
+    defragment(server, () -> client.maintenance().defragment().join());
   }
 
   private static void corrupt(Path file) throws IOException {

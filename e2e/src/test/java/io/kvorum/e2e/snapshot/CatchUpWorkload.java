@@ -1,5 +1,6 @@
 package io.kvorum.e2e.snapshot;
 
+import static io.kvorum.e2e.Defragmentation.defragment;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +8,6 @@ import com.google.protobuf.ByteString;
 import io.kvorum.e2e.Values;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.kvorum.proto.etcd.DefragmentRequest;
 import io.kvorum.proto.etcd.HashKVRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
@@ -42,12 +42,13 @@ final class CatchUpWorkload {
 
   /// Writes values of mixed sizes through the other members, and lets them truncate their logs.
   /// Returns the last revision.
-  static long writeExcluding(Cluster cluster, ClusterMember excluded, int count) {
+  static long writeExcluding(Cluster cluster, ClusterMember excluded, int count) throws Exception {
     return writeExcluding(cluster, excluded, count, Values::random);
   }
 
   /// Like [#writeExcluding(Cluster, ClusterMember, int)], with incompressible values of one size.
-  static long writeExcluding(Cluster cluster, ClusterMember excluded, int count, int valueBytes) {
+  static long writeExcluding(Cluster cluster, ClusterMember excluded, int count, int valueBytes)
+      throws Exception {
     byte[] value = new byte[valueBytes];
     return writeExcluding(
         cluster,
@@ -63,7 +64,8 @@ final class CatchUpWorkload {
       Cluster cluster,
       ClusterMember excluded,
       int count,
-      Function<RandomGenerator, ByteString> values) {
+      Function<RandomGenerator, ByteString> values)
+      throws Exception {
     List<ClusterMember> others =
         cluster.members().stream().filter(member -> !member.equals(excluded)).toList();
     long revision = 0;
@@ -75,7 +77,7 @@ final class CatchUpWorkload {
     for (int flush = 0; flush < 3; flush++) {
       revision = put(others.getFirst(), "flush", ByteString.EMPTY);
       for (ClusterMember member : others) {
-        var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+        defragment(member);
       }
     }
     return put(others.getFirst(), "last", ByteString.copyFromUtf8(Long.toString(revision + 1)));
