@@ -157,6 +157,8 @@
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
 
+    <!-- Selects a toolchain even if Maven itself runs on JDK 25. Otherwise `java` comes from the PATH. -->
+    <toolchain.jdk.mode>Never</toolchain.jdk.mode>
     <!-- Tests finish before C2 and G1 pay off, so doing without them saves CPU time. -->
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- JaCoCo puts its agent here. -->
@@ -853,10 +855,9 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <fork>true</fork>
                 <showWarnings>true</showWarnings>
                 <compilerArgs combine.children="append">
-                  <!-- javac exits before C2 pays off, so disabling it saves CPU time. -->
+                  <!-- A toolchain's javac is forked, and exits before C2 pays off. -->
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
                   <!-- javac starts with a heap of 8 MB, which only full collections enlarge. -->
@@ -881,9 +882,6 @@
                 </goals>
                 <configuration>
                   <version>[25,26)</version>
-                  <!-- Otherwise no toolchain is selected when Maven itself runs on such a JDK, and `java` comes from
-                       the PATH. -->
-                  <useJdk>Never</useJdk>
                 </configuration>
               </execution>
             </executions>
