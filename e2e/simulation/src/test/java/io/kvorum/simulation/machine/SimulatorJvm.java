@@ -50,9 +50,6 @@ public final class SimulatorJvm {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(OPTIONS);
-    if (System.getProperty("os.name").equals("Linux")) {
-      command.add("-XX:+UseTransparentHugePages"); // saves CPU time; other systems reject it
-    }
     command.add("-Djdk.net.hosts.file=" + Files.writeString(directory.resolve("hosts"), ""));
     command.add("-javaagent:" + writeAgent(directory.resolve("agent.jar")));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
