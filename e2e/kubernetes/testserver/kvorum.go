@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -19,7 +18,7 @@ import (
 const startTimeout = time.Minute
 
 // startKvorum runs a member until the test ends, and returns its endpoints once it is ready. The member logs to the test's output.
-func startKvorum(t testing.TB, cfg *embed.Config) []string {
+func startKvorum(t T, cfg *embed.Config) []string {
 	member := exec.Command(os.Getenv("KVORUM"), arguments(cfg)...)
 	member.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a test that times out runs no cleanup
 	log, err := member.StderrPipe()
@@ -34,7 +33,7 @@ func startKvorum(t testing.TB, cfg *embed.Config) []string {
 	go func() {
 		defer close(exited)
 		for lines := bufio.NewScanner(log); lines.Scan(); {
-			t.Log(lines.Text())
+			t.Logf("%s", lines.Text())
 			if strings.Contains(lines.Text(), "ready to serve client requests") {
 				close(ready)
 			}
@@ -50,7 +49,7 @@ func startKvorum(t testing.TB, cfg *embed.Config) []string {
 
 	select {
 	case <-ready:
-		t.Log("started Kvorum for", t.Name())
+		t.Logf("started Kvorum for %s", t.Name())
 	case <-exited:
 		t.FailNow()
 	case <-time.After(startTimeout):
@@ -64,13 +63,13 @@ func startKvorum(t testing.TB, cfg *embed.Config) []string {
 }
 
 // warmUp sends a write that changes nothing. TestCompact allows 100 ms for a request, which is too little for a JVM's first.
-func warmUp(t testing.TB, endpoints []string) {
+func warmUp(t T, endpoints []string) {
 	client, err := clientv3.NewFromURLs(endpoints)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	exists := clientv3.Compare(clientv3.Version("absent"), ">", 0)
 	if _, err := client.Txn(ctx).If(exists).Then(clientv3.OpPut("absent", "")).Else(clientv3.OpDelete("absent")).Commit(); err != nil {
