@@ -376,6 +376,13 @@ groups:
 
   - name: kvorum-audit
     rules:
+      - alert: KvorumFeatureFailing
+        expr: kvorum_feature_failing == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.feature }} feature of {{ $labels.instance }} has failed unexpectedly.'
+          description: 'The member keeps serving, and restarts the background work of the feature. Its log has the stack trace ("a feature has failed unexpectedly").'
+          runbook: docs/operate/runbooks.md#a-feature-fails
       - alert: KvorumAuditRecordsDropped
         expr: increase(kvorum_audit_dropped_records_total[15m]) > 0
         labels: {severity: warning}

@@ -136,6 +136,8 @@ tests:
       - {series: 'kvorum_archive_failing{instance="late-archive"}', values: '0x88 1x2'}
       - {series: 'kvorum_archive_settings_mismatch{instance="misconfigured"}', values: '1x90'}
       - {series: 'kvorum_archive_settings_mismatch{instance="late-archive"}', values: '0x90'}
+      - {series: 'kvorum_feature_failing{instance="buggy", feature="archive"}', values: '0x60 1x30'}
+      - {series: 'kvorum_feature_failing{instance="buggy", feature="admin"}', values: '1x10 0x80'}
       - {series: 'kvorum_archive_gaps_total{instance="recent-gap"}', values: '0x60 1x30'}
       - {series: 'kvorum_archive_gaps_total{instance="old-gap"}', values: '0x10 1x80'}
 
@@ -228,6 +230,7 @@ tests:
           - {labels: '{alertname="KvorumStandbyPromotionBlocked", severity="warning", instance="superseded"}', value: 1}
           - {labels: '{alertname="KvorumStandbyLagging", severity="warning", instance="old-standby"}', value: 1}
           - {labels: '{alertname="KvorumStandbyUnverified", severity="warning", instance="old-standby"}', value: 1}
+          - {labels: '{alertname="KvorumFeatureFailing", severity="warning", instance="buggy", feature="archive"}', value: 1}
           - {labels: '{alertname="KvorumAuditRecordsDropped", severity="warning", instance="dropping"}', value: 1}
           - {labels: '{alertname="KvorumCertificateExpires", severity="warning", instance="expires-soon"}', value: 1}
           - {labels: '{alertname="KvorumCertificateUnusable", severity="warning", instance="broken-files"}', value: 1}

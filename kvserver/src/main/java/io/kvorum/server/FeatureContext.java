@@ -1,21 +1,20 @@
 package io.kvorum.server;
 
 import io.kvorum.backup.OnlineBackupSource;
-import io.kvorum.common.Threads;
 import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.server.feature.FeatureSupervisor;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.health.ClusterMonitor;
-import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.metrics.Meters;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.ServiceContext;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadFactory;
-import java.util.function.LongConsumer;
 
 /// The view of a [LocalMember] that its features get.
-record FeatureContext(LocalMember member, ClientApi api) implements MemberContext {
+record FeatureContext(LocalMember member, ClientApi api, FeatureSupervisor supervisor)
+    implements MemberContext {
   @Override
   public MemberConfig config() {
     return member.config;
@@ -52,8 +51,8 @@ record FeatureContext(LocalMember member, ClientApi api) implements MemberContex
   }
 
   @Override
-  public List<DiagnosticCheck> diagnosticChecks() {
-    return member.server.diagnosticChecks;
+  public List<Findings> diagnose(ClusterReport cluster) {
+    return member.features.diagnose(cluster);
   }
 
   @Override
@@ -64,15 +63,5 @@ record FeatureContext(LocalMember member, ClientApi api) implements MemberContex
   @Override
   public Meters meters() {
     return member.server.metrics.member().meters();
-  }
-
-  @Override
-  public void schedule(Duration period, LongConsumer task) {
-    member.threads.scheduleAtFixedRate(period.toMillis(), task);
-  }
-
-  @Override
-  public ThreadFactory threads(String name) {
-    return Threads.withHandler(Threads.factory(name), member.resources);
   }
 }

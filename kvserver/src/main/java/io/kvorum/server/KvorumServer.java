@@ -14,7 +14,6 @@ import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.feature.ServerExtension;
-import io.kvorum.server.health.DiagnosticCheck;
 import io.kvorum.server.health.metrics.ServerMetrics;
 import io.kvorum.server.member.ClientEndpoint;
 import io.kvorum.server.member.MemberResources;
@@ -69,9 +68,12 @@ public final class KvorumServer implements AutoCloseable {
   // These outlive a member, which is started again after a repair or a replacement.
   final MemberConfig config;
   final ServerHooks hooks;
+  final List<Feature> features;
+
+  /// One for each of the features, in their order.
   final List<ServerExtension> extensions;
+
   final RpcTable rpcs;
-  final List<DiagnosticCheck> diagnosticChecks;
   final Lifecycle lifecycle = new Lifecycle();
   final AutomaticActions actions = new AutomaticActions(CLOCK);
   final ServerMetrics metrics;
@@ -90,9 +92,9 @@ public final class KvorumServer implements AutoCloseable {
     this.resources = resources;
     this.config = MemberConfig.of(builder.settings, url -> Builder.assignPort(url, ports));
     this.hooks = builder.hooks;
+    this.features = List.copyOf(builder.features);
     this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
     this.rpcs = new RpcTable(collect(builder.features, Feature::rpcs));
-    this.diagnosticChecks = collect(builder.features, Feature::diagnosticChecks);
     logStart();
 
     this.metrics = new ServerMetrics(config, lifecycle::state, actions, CLOCK);

@@ -80,7 +80,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -113,6 +112,7 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
   final ReconfigurationValidator validator;
   final DiskSpaceGuard diskGuard;
   final ClusterMonitor monitor;
+  final MemberFeatures features = new MemberFeatures();
   private final MemberMetrics metrics;
   private final MvccStore store;
   private final Optional<AuditLog> auditLog;
@@ -120,7 +120,6 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
   private final LearnerPromoter promoter;
   private final Scrubber scrubber;
   private final StartupChecks checks;
-  private final List<MemberExtension> extensions = new CopyOnWriteArrayList<>();
 
   /// The periodic work that begins once the member has connected to its peers.
   private final List<LongConsumer> ticks = new ArrayList<>();
@@ -266,8 +265,7 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
     var trimmer =
         new UndoWindowTrimmer(
             store,
-            config.undoWindow(
-                bytes -> extensions.stream().mapToLong(it -> it.reservedDiskBytes(bytes)).sum()),
+            config.undoWindow(features::reservedDiskBytes),
             disks::dataSpace,
             InstantSource.system(),
             threads.pools().background(),
@@ -285,7 +283,7 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
             diskGuard::rejectsGrowth,
             report -> {
               report.getHistoryBuilder().setUndoWindow(trimmer.report());
-              extensions.forEach(extension -> extension.addHealth(report));
+              features.addHealth(report);
             },
             InstantSource.system());
     var reporter =
@@ -360,8 +358,10 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
       throw new StartupException(e);
     }
     resources.add(lessor);
+    resources.add(features::stopBackgroundWork);
     resources.add(this::stopExtensions);
-    server.extensions.forEach(it -> extensions.add(it.attach(new FeatureContext(this, api))));
+    features.attach(this, api);
+    List<MemberExtension> extensions = features.extensions();
     ListenerSpec.GrpcServices services = api.bind(extensions, auditLog);
     resources.add(this::releaseClients);
     resources.add(this::beginShutdown);
@@ -515,9 +515,8 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
   }
 
   private Optional<String> unavailability() {
-    return extensions.stream()
-        .flatMap(extension -> extension.unavailability().stream())
-        .findFirst()
+    return features
+        .unavailability()
         .or(
             () ->
                 replica
@@ -540,7 +539,7 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
                   threads.scheduler().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
             });
     MemberAttributes.Builder attributes = MemberAttributes.newBuilder();
-    extensions.forEach(extension -> extension.addAttributes(attributes));
+    features.extensions().forEach(extension -> extension.addAttributes(attributes));
     CompletableFuture<Void> published = resources.propagateFailureTo(publisher.publish(attributes));
     StartupProgressLogger wait =
         StartupProgressLogger.begin("a leader, and for this member to catch up with it");
@@ -605,9 +604,9 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
   }
 
   private void stopExtensions() {
-    extensions.forEach(MemberExtension::stop);
+    features.stop();
     if (shutdown == Shutdown.GRACEFUL && !resources.hasFailed()) {
-      extensions.forEach(MemberExtension::flush);
+      features.flush();
     }
   }
 

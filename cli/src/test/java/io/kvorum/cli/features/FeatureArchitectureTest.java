@@ -5,6 +5,8 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -89,6 +91,32 @@ class FeatureArchitectureTest {
         .dependOnClassesThat()
         .resideInAnyPackage(
             provider, "software.amazon..", "com.exceptionfactory..", "com.github.luben..")
+        .check(CLASSES);
+  }
+
+  /// An exception in work that has no supervisor would stop the member. The excluded classes run
+  /// only before a member starts or in a command, or wait for the result of each task.
+  @Test
+  void backgroundWork_ofFeatures_runsOnlyInATaskScope() {
+    String unsupervised =
+        String.join(
+            "|",
+            "java.lang.Thread.(<init>|ofPlatform|ofVirtual|startVirtualThread).*",
+            "java.util.concurrent.Executors.new.*",
+            "java.util.concurrent.CompletableFuture.\\w+Async\\((?!.*Executor).*",
+            ".*[.]Threads.(start|threadPerTask|factory|poolFactory).*",
+            ".*[.]ClusterMonitor.addListener.*",
+            ".*Pools.(backups|background).*");
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.kvorum.adoption")
+        .and()
+        .haveNameNotMatching(".*[.](ArchiveReader|ConsoleProxy|S3Store|StoreInspector)")
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "it starts unsupervised work",
+                (JavaAccess<?> access) -> access.getTarget().getFullName().matches(unsupervised)))
         .check(CLASSES);
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
-import java.time.Duration;
+import io.kvorum.server.feature.TaskScope;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +15,6 @@ import org.slf4j.LoggerFactory;
 /// Runs a member's [Archiver]. A member without an archive only reports whether its peers have one.
 final class ArchiveExtension implements MemberExtension {
   private static final Logger log = LoggerFactory.getLogger(ArchiveExtension.class);
-  private static final Duration TICK_INTERVAL = Duration.ofMillis(100);
   private static final long FLUSH_SECONDS = 5;
 
   private final MemberContext member;
@@ -42,10 +41,14 @@ final class ArchiveExtension implements MemberExtension {
   @Override
   public void start() {
     ArchiveMetrics.registerSettings(member.meters(), () -> settings().findMismatch().isPresent());
-    config.ifPresent(this::startArchiver);
+    config.ifPresent(
+        archive -> {
+          member.supervisor().start(scope -> startArchiver(archive, scope));
+          ArchiveMetrics.register(member.meters(), archive, () -> archiver);
+        });
   }
 
-  private void startArchiver(Archiver.Config archive) {
+  private void startArchiver(Archiver.Config archive, TaskScope scope) {
     MemberContext.ReplicatedLog replica = member.log();
     var sources =
         new Archiver.Sources(
@@ -62,12 +65,11 @@ final class ArchiveExtension implements MemberExtension {
             replica::hasLeader,
             replica.reads()::whenReady,
             member.storage().tempDirectory(),
-            member.pipeline().pools().backups(),
+            scope.executor(),
             clock,
             member.pipeline().nanoClock());
     var started = new Archiver(archive.forMember(member.config().identity().name()), sources);
-    ArchiveMetrics.register(member.meters(), started);
-    member.schedule(TICK_INTERVAL, started::tick);
+    scope.onTick(started::tick);
     archiver = Optional.of(started);
   }
 

@@ -1,7 +1,9 @@
 package io.kvorum.archive;
 
 import io.kvorum.server.health.metrics.Meters;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /// Declares the metrics of the archive.
@@ -17,47 +19,52 @@ final class ArchiveMetrics {
   }
 
   /// Registers the metrics of the archive. Only its writer knows its contents.
-  static void register(Meters meters, Archiver archiver) {
+  ///
+  /// @param archiver supplies the latest one, because a failure replaces it
+  static void register(
+      Meters meters, Archiver.Config config, Supplier<Optional<Archiver>> archiver) {
+    Supplier<Optional<Archiver.Status>> status = () -> archiver.get().flatMap(Archiver::status);
     meters.gauge(
         "kvorum_archive_failing",
         "1 if the member cannot use the archive, or writes it and has not found it restorable.",
         () ->
-            archiver.error().isEmpty()
-                    && archiver.status().map(Archiver.Status::isRestorable).orElse(true)
+            archiver.get().filter(it -> it.error().isEmpty()).isPresent()
+                    && status.get().map(Archiver.Status::isRestorable).orElse(true)
                 ? 0
                 : 1);
     meters.gauge(
         "kvorum_archive_interval_seconds",
         "Interval between uploads of changes, or 0 if there are none.",
-        () -> archiver.config().interval().toMillis() / 1e3);
+        () -> config.interval().toMillis() / 1e3);
     meters.gauge(
         "kvorum_archive_age_seconds",
         "Age of the newest write that can be restored.",
-        () -> archiver.status().map(it -> it.ageMillis() / 1e3).orElse(Double.NaN));
+        () -> status.get().map(it -> it.ageMillis() / 1e3).orElse(Double.NaN));
     meters.functionCounter(
-        "kvorum_archive_gaps_total", "Total number of gaps in the archive.", archiver::gaps);
+        "kvorum_archive_gaps_total",
+        "Total number of gaps in the archive.",
+        () -> archiver.get().map(Archiver::gaps).orElse(0L));
     meters.gauge(
         "kvorum_backup_interval_seconds",
         "Interval between base backups.",
-        () -> archiver.config().baseInterval().toMillis() / 1e3);
+        () -> config.baseInterval().toMillis() / 1e3);
     meters.gauge(
         "kvorum_backup_last_success_timestamp_seconds",
         "Unix time of the latest base backup, or 0 if there is none.",
-        () -> ofLatestBase(archiver, base -> base.timeMillis() / 1e3));
+        () -> ofLatestBase(status.get(), base -> base.timeMillis() / 1e3));
     meters.gauge(
         "kvorum_backup_last_size_bytes",
         "Size of the latest base backup, or 0 if there is none.",
-        () -> ofLatestBase(archiver, base -> (double) base.content().bytes()));
+        () -> ofLatestBase(status.get(), base -> (double) base.content().bytes()));
     meters.functionCounter(
         "kvorum_backup_failures_total",
         "Total number of failed attempts to write the archive.",
-        archiver::failures);
+        () -> archiver.get().map(Archiver::failures).orElse(0L));
   }
 
   private static double ofLatestBase(
-      Archiver archiver, ToDoubleFunction<ArchiveObject.Base> value) {
-    return archiver
-        .status()
+      Optional<Archiver.Status> status, ToDoubleFunction<ArchiveObject.Base> value) {
+    return status
         .map(it -> it.latestBase().map(value::applyAsDouble).orElse(0.0))
         .orElse(Double.NaN);
   }

@@ -162,7 +162,7 @@ final class Archiver {
       snapshot.progress().flatMap(Progress::revision).ifPresent(sources.store().undoWindow()::hold);
     }
     if (running.isDone() && !flushed.isDone()) {
-      running.join(); // an unexpected exception resurfaces here, and stops the member
+      running.join(); // an unexpected exception resurfaces here, and ends this archiver
       boolean startsOver = wasDeposed;
       wasDeposed = false;
       running = CompletableFuture.runAsync(() -> step(isWriter, startsOver), sources.executor());

@@ -2,7 +2,6 @@ package io.kvorum.standby;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
-import io.kvorum.common.Threads;
 import io.kvorum.proto.standby.StandbyGrpc;
 import io.kvorum.proto.standby.StandbyStatus;
 import io.kvorum.replica.command.ApplyResult;
@@ -15,6 +14,7 @@ import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
+import io.kvorum.server.feature.TaskScope;
 import io.kvorum.server.member.StartupException;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.config.MemberConfig.Discovery.ClientConfig;
@@ -32,9 +32,14 @@ final class Standby implements MemberExtension {
 
   private final MemberContext context;
   private final Replication member;
+  private final Optional<ClientConfig> source;
   private final boolean isConfigured;
-  private final StandbyAgent.Environment environment;
-  private final Thread thread;
+  private final StandbyLimits limits;
+
+  // These outlive a failure of the agent, which must neither hide the lag nor speed up downloads.
+  private final LagTracker lag;
+  private final DutyCycle copies;
+  private final DutyCycle authCopies;
 
   /// The parts of a member through which a standby writes.
   ///
@@ -46,15 +51,24 @@ final class Standby implements MemberExtension {
       BooleanSupplier lacksDiskSpace) {}
 
   Standby(MemberContext context, Optional<ClientConfig> source, StandbyLimits limits) {
-    MemberConfig config = context.config();
-    MemberStorage storage = context.storage();
     MemberContext.ReplicatedLog log = context.log();
     LongSupplier nanoClock = context.pipeline().nanoClock();
     this.context = context;
     this.member =
         new Replication(log.proposals(), log::clusterState, log::isLeader, context::lacksDiskSpace);
     this.isConfigured = source.isPresent();
-    this.environment =
+    this.source = source;
+    this.limits = limits;
+    this.lag = new LagTracker(nanoClock);
+    this.copies = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
+    this.authCopies = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
+  }
+
+  private void startAgent(TaskScope scope) {
+    MemberConfig config = context.config();
+    MemberStorage storage = context.storage();
+    LongSupplier nanoClock = context.pipeline().nanoClock();
+    var environment =
         new StandbyAgent.Environment(
             storage.store(),
             storage.identity().clusterId(),
@@ -62,14 +76,15 @@ final class Standby implements MemberExtension {
             storage.tempDirectory(),
             limits,
             Capacity.of(config),
-            new LagTracker(nanoClock),
-            new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock),
-            new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock),
+            lag,
+            copies,
+            authCopies,
             new WatchPolicy(),
             new VerificationSchedule(storage.store(), limits, nanoClock),
             nanoClock);
-    this.thread =
-        context.threads("standby").newThread(new StandbyAgent(member, source, environment));
+    scope
+        .executor()
+        .execute(new StandbyAgent(member, source, environment, scope.threads("source")));
   }
 
   @Override
@@ -132,7 +147,7 @@ final class Standby implements MemberExtension {
   public void start() {
     if (member.cluster().get().isStandby()) {
       StandbyMetrics.register(context.meters(), this);
-      thread.start();
+      context.supervisor().start(this::startAgent);
     }
   }
 
@@ -146,13 +161,13 @@ final class Standby implements MemberExtension {
   /// Returns the status as this member knows it.
   StandbyStatus status() {
     Optional<StandbyRecord> record = member.cluster().get().standby();
-    long revision = environment.store().currentRevision();
+    long revision = context.storage().store().currentRevision();
     if (record.isEmpty()) {
       return StandbyStatus.getDefaultInstance();
     }
     StandbyStatus.Builder status = toStatus(record.get(), revision);
     if (member.cluster().get().isStandby() && member.isLeader().getAsBoolean()) {
-      status.setProgress(environment.lag().progress(revision));
+      status.setProgress(lag.progress(revision));
     }
     return status.build();
   }
@@ -175,10 +190,9 @@ final class Standby implements MemberExtension {
         .setStopReason(record.getStopReason());
   }
 
-  /// Stops the thread, and waits until it no longer reads the store.
+  /// Stops following, so that the store has its last revision before an archive is flushed.
   @Override
   public void stop() {
-    thread.interrupt();
-    Threads.joinUninterruptibly(thread);
+    context.supervisor().stop();
   }
 }

@@ -4,7 +4,6 @@ import io.grpc.Status;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.common.Threads;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.proto.standby.StandbyStatus;
@@ -21,6 +20,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +36,7 @@ final class StandbyAgent implements Runnable {
   private final Standby.Replication member;
   private final Optional<Discovery.ClientConfig> source;
   private final Environment environment;
+  private final ThreadFactory clientThreads;
   private Duration backoff = MIN_BACKOFF;
   private int sessions;
 
@@ -62,10 +63,12 @@ final class StandbyAgent implements Runnable {
   StandbyAgent(
       Standby.Replication member,
       Optional<Discovery.ClientConfig> source,
-      Environment environment) {
+      Environment environment,
+      ThreadFactory clientThreads) {
     this.member = member;
     this.source = source;
     this.environment = environment;
+    this.clientThreads = clientThreads;
   }
 
   @Override
@@ -140,7 +143,7 @@ final class StandbyAgent implements Runnable {
           config.withEndpoints(endpoints),
           client ->
               client
-                  .threadFactory(Threads.poolFactory("source"))
+                  .threadFactory(clientThreads)
                   .maxResponseBytes(environment.capacity().maxResponseBytes()));
     } catch (DataDirectoryException e) {
       throw new StallException(ErrorMessages.of(e));

@@ -9,6 +9,12 @@ import java.util.List;
 /// A capability that a program adds to the server. Implementations are immutable, so any number of
 /// servers can share one.
 public interface Feature {
+  /// Returns the name for logs, metrics, and threads, which is the last part of the package's.
+  default String name() {
+    String packageName = getClass().getPackageName();
+    return packageName.substring(packageName.lastIndexOf('.') + 1);
+  }
+
   /// Returns the feature's flags, each created by `Settings.forFeature`.
   default List<Setting<?>> settings() {
     return List.of();

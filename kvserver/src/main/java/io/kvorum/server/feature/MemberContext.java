@@ -8,17 +8,15 @@ import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.health.ClusterMonitor;
-import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.metrics.Meters;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.admission.ClientBudget;
 import io.kvorum.server.service.auth.AuthService;
 import io.kvorum.server.service.watch.WatchService;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadFactory;
-import java.util.function.LongConsumer;
 
 /// Everything that a feature can reach of a member. Thread-safe.
 public interface MemberContext {
@@ -62,8 +60,8 @@ public interface MemberContext {
   /// Returns the source of all members' health reports.
   ClusterMonitor health();
 
-  /// Returns the checks of all features.
-  List<DiagnosticCheck> diagnosticChecks();
+  /// Runs the checks of all features.
+  List<Findings> diagnose(ClusterReport cluster);
 
   /// Returns whether too few voters have disk space for the store to grow.
   boolean lacksDiskSpace();
@@ -71,10 +69,6 @@ public interface MemberContext {
   /// Returns a registry whose metrics are removed when the member stops.
   Meters meters();
 
-  /// Runs `task` on the `clock` thread until the member stops, passing it the monotonic time in
-  /// nanoseconds. It must not block, and an exception stops the member.
-  void schedule(Duration period, LongConsumer task);
-
-  /// Returns a factory for threads whose uncaught exceptions stop the member.
-  ThreadFactory threads(String name);
+  /// Returns what runs the feature's background work. A feature creates no threads of its own.
+  FeatureSupervisor supervisor();
 }

@@ -14,7 +14,9 @@ import java.util.Optional;
 /// attach -> (the member catches up) -> prepare -> start -> (it serves, then drains) -> stop -> flush
 /// ```
 ///
-/// The steps may block. The other methods must not, and can be called on any thread.
+/// The steps may block. The other methods must not, and can be called on any thread. An exception
+/// from a step of startup fails the start. Afterward, it counts as a failure of the feature's
+/// [background work][FeatureSupervisor].
 public interface MemberExtension {
   /// Returns the services to expose over gRPC and the JSON gateway. They run on event loops.
   default List<BindableService> services() {
@@ -47,13 +49,14 @@ public interface MemberExtension {
   /// @throws StartupException if the member must not serve
   default void prepare() throws StartupException {}
 
-  /// Starts background work.
+  /// Starts [background work][MemberContext#supervisor].
   default void start() {}
 
-  /// Stops the feature's own threads. Called even if the member has failed, or has never started.
+  /// Stops the work that must end before any feature flushes. Called even if the member has failed,
+  /// or has never started.
   default void stop() {}
 
   /// Finishes pending work within a few seconds. Called only during a graceful shutdown, while
-  /// [scheduled][MemberContext#schedule] tasks still run.
+  /// background work still runs.
   default void flush() {}
 }

@@ -17,6 +17,7 @@
 /// | `peer-*`, `discovery-*` | Connecting to peers, querying them, and joining a cluster |
 /// | `http-*`, `audit` | Rendering metrics; writing the audit log |
 /// | `supervisor`, `staleness-monitor` | Recovery |
+/// | `archive-*`, `standby-*`, `admin-*` | The background work of the features |
 /// | `clock-*` | Timeouts and periodic tasks |
 @NullMarked
 package io.kvorum.server.member;

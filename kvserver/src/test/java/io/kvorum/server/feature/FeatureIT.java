@@ -1,17 +1,25 @@
 package io.kvorum.server.feature;
 
+import static io.kvorum.server.RunningMember.eventually;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.common.Invariant;
+import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
+import io.kvorum.server.RunningMember;
+import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.member.StartupException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -83,6 +91,51 @@ class FeatureIT {
             "stop b",
             "flush a",
             "flush b");
+  }
+
+  @Test
+  void featureThrowsEverywhere_memberRuns_servesAndReportsIt() throws Exception {
+    var context = new AtomicReference<MemberContext>();
+    Feature broken =
+        _ ->
+            attached -> {
+              context.set(attached);
+              attached
+                  .supervisor()
+                  .start(scope -> scope.onTick(_ -> Invariant.check(false, "bug")));
+              return new MemberExtension() {
+                @Override
+                public void addHealth(HealthReport.Builder report) {
+                  throw new IllegalStateException();
+                }
+
+                @Override
+                public Optional<String> unavailability() {
+                  throw new IllegalStateException();
+                }
+
+                @Override
+                public long reservedDiskBytes(long storeBytes) {
+                  throw new IllegalStateException();
+                }
+
+                @Override
+                public void flush() {
+                  throw new IllegalStateException();
+                }
+              };
+            };
+
+    try (var running = new RunningMember(directory, it -> it.features(List.of(broken)))) {
+      eventually(
+          () -> assertThat(running.metric("kvorum_feature_failing{feature=\"feature\"}")).isOne());
+      ClusterReport cluster = requireNonNull(context.get()).health().reporter().collect().get();
+
+      assertThat(cluster.reports().getFirst().getFeatureFailuresList()).hasSize(1);
+      assertThat(running.put("key", "value")).isEqualTo(2);
+      assertThat(running.getWithStatus("/readyz")).startsWith("200");
+      running.assertNotStopped();
+    }
   }
 
   @Test

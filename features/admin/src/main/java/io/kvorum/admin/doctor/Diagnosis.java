@@ -11,7 +11,6 @@ import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.health.ClusterReport;
-import io.kvorum.server.health.DiagnosticCheck;
 import io.kvorum.server.health.Findings;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,7 +29,7 @@ final class Diagnosis {
   static DoctorResponse of(
       ClusterReport cluster,
       Optional<HistoryBreakdown.Source> historySource,
-      List<DiagnosticCheck> featureChecks) {
+      List<Findings> featureFindings) {
     QuorumCheck quorum = new QuorumCheck(cluster);
     List<Findings> checks =
         new ArrayList<>(
@@ -47,8 +46,9 @@ final class Diagnosis {
                 StorageChecks.history(cluster, historySource),
                 StorageChecks.compaction(cluster),
                 StorageChecks.undo(cluster),
-                ActionCheck.actions(cluster)));
-    featureChecks.forEach(check -> checks.add(check.diagnose(cluster)));
+                ActionCheck.actions(cluster),
+                FeatureCheck.failures(cluster)));
+    checks.addAll(featureFindings);
     checks.add(SecurityChecks.certificates(cluster));
     checks.add(SecurityChecks.tls(cluster));
     checks.add(SecurityChecks.auth(cluster));

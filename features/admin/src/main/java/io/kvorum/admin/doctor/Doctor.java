@@ -10,16 +10,17 @@ import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.server.feature.MemberContext;
+import io.kvorum.server.feature.TaskScope;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.HealthRecorder;
 import io.kvorum.server.health.HealthReporter;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ServiceContext;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,9 +33,9 @@ public final class Doctor {
   private final MemberContext member;
   private final ServiceContext context;
   private final HealthReporter reporter;
-  private final HistorySourceMonitor history;
   private final InstantSource clock;
-  private final LoadHistory load = new LoadHistory();
+  private volatile Optional<HistorySourceMonitor> history = Optional.empty();
+  private volatile LoadHistory load = new LoadHistory();
   private volatile boolean hasClockDrift;
 
   /// Starts observing `member`.
@@ -42,12 +43,17 @@ public final class Doctor {
     this.member = member;
     this.context = member.pipeline();
     this.reporter = member.health().reporter();
-    this.history =
-        new HistorySourceMonitor(
-            context.store(), context.quota().quotaBytes(), context.pools().background());
     this.clock = clock;
-    member.health().addListener(this::onPoll);
-    member.schedule(Duration.ofSeconds(1), now -> history.tick());
+    member.supervisor().start(this::observe);
+  }
+
+  private void observe(TaskScope scope) {
+    var monitor =
+        new HistorySourceMonitor(context.store(), context.quota().quotaBytes(), scope.executor());
+    history = Optional.of(monitor);
+    load = new LoadHistory();
+    scope.onTick(now -> monitor.tick());
+    scope.onHealthPoll(this::onPoll);
   }
 
   private void onPoll(ClusterReport cluster, long nowNanos) {
@@ -109,7 +115,9 @@ public final class Doctor {
       DoctorRequest request, ClusterReport cluster, boolean isRoot) {
     long nowMillis = clock.millis();
     return Diagnosis.of(
-            cluster, history.source().filter(source -> isRoot), member.diagnosticChecks())
+            cluster,
+            history.flatMap(HistorySourceMonitor::source).filter(source -> isRoot),
+            member.diagnose(cluster))
         .toBuilder()
         .setHeader(context.headers().at(context.store().currentRevision()))
         .addAllLeaderChanges(leaderChanges(cluster, nowMillis))

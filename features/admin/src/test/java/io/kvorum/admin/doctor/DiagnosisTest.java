@@ -103,7 +103,11 @@ class DiagnosisTest {
   }
 
   private DoctorResponse diagnose() {
-    return Diagnosis.of(cluster(), Optional.empty(), FEATURE_CHECKS);
+    ClusterReport cluster = cluster();
+    return Diagnosis.of(
+        cluster,
+        Optional.empty(),
+        FEATURE_CHECKS.stream().map(it -> it.diagnose(cluster)).toList());
   }
 
   private ClusterReport cluster() {
@@ -516,6 +520,13 @@ class DiagnosisTest {
     assertThat(diagnose().getFindingsList())
         .map(Finding::getMessage)
         .anyMatch(message -> message.startsWith("Member n3 has a damaged store"));
+  }
+
+  @Test
+  void featureFailed_diagnosed_namesItAndItsMember() {
+    change(2, "feature_failures { feature: 'archive' exception: 'AssertionError' count: 3 }");
+
+    assertOnlyProblem(WARNING, "features", "archive feature of n2 has failed 3 times", "log");
   }
 
   @Test
