@@ -201,6 +201,13 @@
       <dependencies>
         <dependency>
           <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-common</artifactId>
+          <scope>test</scope>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
           <artifactId>kvorum-server</artifactId>
           <scope>test</scope>
           <version>${project.version}</version>

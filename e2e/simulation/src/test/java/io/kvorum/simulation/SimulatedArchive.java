@@ -185,11 +185,18 @@ final class SimulatedArchive implements ArchiveProvider, ArchiveReader.Listener 
 
     /// A bucket has no empty directories.
     @Override
-    public List<String> listDirectories() throws IOException {
-      return list("", "", Integer.MAX_VALUE).stream()
-          .map(item -> item.name().split("/", 2)[0])
-          .distinct()
-          .toList();
+    public boolean scanDirectories(Visitor<String> visitor) throws IOException {
+      List<String> names =
+          list("", "", Integer.MAX_VALUE).stream()
+              .map(item -> item.name().split("/", 2)[0])
+              .distinct()
+              .toList();
+      for (String name : names) {
+        if (!visitor.visit(name)) {
+          return false;
+        }
+      }
+      return true;
     }
 
     @Override

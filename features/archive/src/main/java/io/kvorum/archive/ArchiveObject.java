@@ -11,6 +11,9 @@ import java.util.regex.Pattern;
 public sealed interface ArchiveObject {
   String COMPRESSED_SUFFIX = ".zst";
 
+  /// More than any store can reach, or any backup can hold.
+  long MAX_REVISION = 1L << 61;
+
   /// Returns the name within the timeline.
   String name();
 
@@ -77,7 +80,7 @@ public sealed interface ArchiveObject {
     private static final Pattern NAME =
         Pattern.compile(
             DIRECTORY
-                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<member>[0-9a-f]{1,16})-(?<host>[\\w.-]+)"
+                + "(?<revision>[0-8]\\d{18})-(?<time>\\d{1,15})-(?<member>[0-9a-f]{1,16})-(?<host>[\\w.-]{1,64})"
                 + Content.PATTERN);
 
     @Override
@@ -155,8 +158,23 @@ public sealed interface ArchiveObject {
     }
   }
 
-  /// Returns empty if the name is not that of an object.
+  /// Returns empty unless a member can have written this name. Anyone with access to the archive
+  /// can add names, so they are checked here, and trusted everywhere else. An object has only one
+  /// spelling, or else it could be listed twice, or be deleted in place of another.
   static Optional<ArchiveObject> parse(String name) {
+    return decode(name).filter(it -> isPossible(it) && it.name().equals(name));
+  }
+
+  private static boolean isPossible(ArchiveObject object) {
+    long after = object instanceof Segment segment ? segment.after() : object.revision();
+    return 1 <= after
+        && after <= object.revision()
+        && object.revision() < MAX_REVISION
+        && object.position().termStart() <= object.position().index()
+        && object.content().bytes() > 0;
+  }
+
+  private static Optional<ArchiveObject> decode(String name) {
     Matcher base = Base.NAME.matcher(name);
     if (base.matches()) {
       return Optional.of(

@@ -208,6 +208,10 @@ public final class ArchiveReader {
 
   private NavigableMap<Long, Long> readTimes(Timeline timeline, Segment segment)
       throws IOException {
+    if (segment.content().bytes() > SegmentDecoder.MAX_RECORD_BYTES) {
+      throw new ArchiveException(
+          timeline.pathOf(segment) + " is too large to search for a time; use a revision");
+    }
     ByteString.Output bytes = ByteString.newOutput();
     download(
         timeline,

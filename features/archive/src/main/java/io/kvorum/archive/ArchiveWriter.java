@@ -122,7 +122,7 @@ final class ArchiveWriter {
       runIfDue(
           listings,
           () -> {
-            var unused = config.store().listDirectories();
+            config.store().scanDirectories(name -> false);
             if (config.compression().isPresent()) {
               config.compression().get().compress(OutputStream.nullOutputStream()).close();
             }
@@ -183,7 +183,7 @@ final class ArchiveWriter {
       onGap(
           "it has writes that this cluster lacks, from a clone or from before a rollback, so this cluster has moved to the timeline "
               + recent.name());
-    } else if (!recent.bases().isEmpty() && recent.planLatest().isEmpty()) {
+    } else if (!recent.bases().isEmpty() && isBroken(recent)) {
       onGap("no base backup led to its latest changes");
     }
     session = Optional.of(newSession(recent));
@@ -205,7 +205,7 @@ final class ArchiveWriter {
       return Duration.ZERO;
     }
     if (recent.lastIndex() < current.index
-        || (current.verifiedNanos.isPresent() && recent.planLatest().isEmpty())) {
+        || (current.verifiedNanos.isPresent() && isBroken(recent))) {
       onGap("objects have been deleted, truncated, or moved to cold storage");
     }
     if (!current.segments.last().map(recent.segments()::contains).orElse(true)
@@ -217,6 +217,11 @@ final class ArchiveWriter {
     }
     onListing(current, recent);
     return config.checkInterval();
+  }
+
+  /// A listing that was cut at its limit shows no gap, although it too calls for a new base.
+  private static boolean isBroken(Timeline recent) {
+    return recent.planLatest().isEmpty() && recent.objects().size() < TimelineWriter.MAX_LISTED;
   }
 
   /// The chain counts only if this member's recipients can read all of it.

@@ -24,6 +24,10 @@ import java.util.TreeMap;
 
 /// An archive in a directory, which is created on demand. Only its owner can read the files.
 public record DirectoryStore(Path root) implements ObjectStore {
+  /// An object is at most this many directories deep: its member's, its timeline's, and its kind's.
+  /// Listings go no deeper, so a loop of symbolic links cannot make them endless.
+  private static final int MAX_DEPTH = 3;
+
   @Override
   public List<Item> list(String directory, String startAfter, int limit) throws IOException {
     NavigableMap<String, Item> items = new TreeMap<>();
@@ -46,10 +50,10 @@ public record DirectoryStore(Path root) implements ObjectStore {
         }
         try {
           if (Files.isDirectory(entry)) {
-            if (!isIgnored(entry)) {
+            if (!isIgnored(entry) && name.chars().filter(c -> c == '/').count() < MAX_DEPTH) {
               collect(name + "/", startAfter, limit, items);
             }
-          } else if (!isBefore) {
+          } else if (!isBefore && (!Files.isSymbolicLink(entry) || Files.exists(entry))) {
             items.put(name, new Item(name, Files.size(entry)));
           }
         } catch (NoSuchFileException ignored) {
@@ -64,18 +68,30 @@ public record DirectoryStore(Path root) implements ObjectStore {
     }
   }
 
+  /// A name that Java cannot decode has a replacement character, and does not convert back to a
+  /// path.
   private static boolean isIgnored(Path directory) {
-    return directory.endsWith(DataDirectory.LOST_AND_FOUND);
+    return directory.endsWith(DataDirectory.LOST_AND_FOUND)
+        || String.valueOf(directory.getFileName()).indexOf('\uFFFD') >= 0;
   }
 
   @Override
-  public List<String> listDirectories() throws IOException {
-    return FileOperations.isDirectory(root)
-        ? FileOperations.list(root).stream()
-            .filter(entry -> Files.isDirectory(entry) && !isIgnored(entry))
-            .map(entry -> String.valueOf(entry.getFileName()))
-            .toList()
-        : List.of();
+  public boolean scanDirectories(Visitor<String> visitor) throws IOException {
+    if (!FileOperations.isDirectory(root)) {
+      return true;
+    }
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(root)) {
+      for (Path entry : entries) {
+        if (Files.isDirectory(entry)
+            && !isIgnored(entry)
+            && !visitor.visit(String.valueOf(entry.getFileName()))) {
+          return false;
+        }
+      }
+      return true;
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
   }
 
   @Override
@@ -110,7 +126,8 @@ public record DirectoryStore(Path root) implements ObjectStore {
   void deletePartFiles(Instant abandoned) throws IOException {
     try (DirectoryStream<Path> parts = Files.newDirectoryStream(root, "*.part")) {
       for (Path part : parts) {
-        if (Files.getLastModifiedTime(part).toInstant().isBefore(abandoned)) {
+        if (Files.isRegularFile(part)
+            && Files.getLastModifiedTime(part).toInstant().isBefore(abandoned)) {
           Files.delete(part);
         }
       }

@@ -55,8 +55,11 @@ public interface ObjectStore {
     }
   }
 
-  /// Returns the names of the subdirectories of the top level, without a slash.
-  List<String> listDirectories() throws IOException;
+  /// Visits the names of the subdirectories of the top level, without a slash, in any order.
+  ///
+  /// @return false if the visitor has ended the scan
+  @CanIgnoreReturnValue
+  boolean scanDirectories(Visitor<String> visitor) throws IOException;
 
   /// Durably stores a file, so that it appears whole or not at all. On success, the file can be
   /// gone.

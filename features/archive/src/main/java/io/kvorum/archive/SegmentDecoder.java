@@ -1,5 +1,6 @@
 package io.kvorum.archive;
 
+import com.google.protobuf.CodedInputStream;
 import io.kvorum.archive.ArchiveObject.Segment;
 import io.kvorum.archive.proto.SegmentRecord;
 import io.kvorum.common.ErrorMessages;
@@ -12,6 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the records of a segment (spec/archive.md §2). Not thread-safe.
 final class SegmentDecoder implements AutoCloseable {
+  /// The size of the largest record to read, which is several times larger decoded. A few
+  /// compressed bytes can claim any size.
+  static final long MAX_RECORD_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
+  private static final int MAX_VARINT_BYTES = 10;
+
   private final Timeline timeline;
   private final Segment segment;
   private final InputStream in;
@@ -29,6 +36,14 @@ final class SegmentDecoder implements AutoCloseable {
   /// Returns the next record, or `null` at the end.
   @Nullable SegmentRecord next() throws ArchiveReader.DamageException {
     try {
+      in.mark(MAX_VARINT_BYTES);
+      int first = in.read();
+      long bytes =
+          first < 0 ? 0 : Integer.toUnsignedLong(CodedInputStream.readRawVarint32(first, in));
+      if (bytes > MAX_RECORD_BYTES) {
+        throw new IOException("a record of %d bytes does not fit in the heap".formatted(bytes));
+      }
+      in.reset();
       return SegmentRecord.parseDelimitedFrom(in);
     } catch (IOException e) {
       throw new ArchiveReader.DamageException(

@@ -17,6 +17,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BinaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,6 +26,10 @@ import java.util.stream.Stream;
 /// The objects of one history, and what can be restored from them. It knows only their names.
 /// Immutable.
 public final class Timeline {
+  /// The number of listed objects that would fill the heap, at about 512 bytes each.
+  static final int MAX_OBJECTS =
+      (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 512);
+
   /// An optional member, the incarnation, and a suffix if the timeline is not its first.
   private static final Pattern OBJECT =
       Pattern.compile(
@@ -109,7 +114,14 @@ public final class Timeline {
   }
 
   /// Lists the whole archive, and returns the timelines in order of their directories.
+  ///
+  /// @throws ArchiveException if they would not fit in the heap
   public static List<Timeline> listAll(ObjectStore store) throws IOException {
+    return listAll(store, MAX_OBJECTS / 4 * 3);
+  }
+
+  static List<Timeline> listAll(ObjectStore store, int maxObjects) throws IOException {
+    AtomicInteger count = new AtomicInteger();
     Map<String, List<Listed>> objects = new TreeMap<>();
     store.scan(
         "",
@@ -118,25 +130,46 @@ public final class Timeline {
           Matcher name = OBJECT.matcher(item.name());
           // A longer prefix in a bucket belongs to another archive.
           if (name.matches() && (store.directory().isPresent() || !name.group(1).contains("/"))) {
-            Listed.parse(name.group(2), item.bytes())
-                .ifPresent(objects.computeIfAbsent(name.group(1), key -> new ArrayList<>())::add);
+            Optional<Listed> listed = Listed.parse(name.group(2), item.bytes());
+            if (listed.isPresent() && count.incrementAndGet() > maxObjects) {
+              throw new ArchiveException(
+                  "%s has more than the %d objects that fit in the heap; run the command with a larger one"
+                      .formatted(store, maxObjects));
+            }
+            listed.ifPresent(
+                it -> objects.computeIfAbsent(name.group(1), key -> new ArrayList<>()).add(it));
           }
           return true;
         });
-    return objects.entrySet().stream()
-        .flatMap(entry -> new Timeline(entry.getKey(), entry.getValue()).branches().stream())
-        .toList();
+    List<Timeline> timelines = new ArrayList<>();
+    int spare = maxObjects - count.get();
+    for (var entry : objects.entrySet()) {
+      List<Timeline> branches =
+          new Timeline(entry.getKey(), entry.getValue()).branches(spare + entry.getValue().size());
+      spare += entry.getValue().size() - branches.stream().mapToInt(it -> it.listing.size()).sum();
+      timelines.addAll(branches);
+    }
+    return timelines;
   }
 
   /// Separates what two clusters have written before they noticed each other. Each branch includes
   /// their common past, and all but the longest have a suffix.
-  private List<Timeline> branches() {
+  ///
+  /// @throws ArchiveException if they have more than `maxObjects` together
+  private List<Timeline> branches(int maxObjects) throws ArchiveException {
+    int objects = 0;
     List<Timeline> branches = new ArrayList<>();
     Set<Listed> assigned = new HashSet<>();
     for (Listed tip : listing.reversed()) {
       if (!assigned.contains(tip)) {
         List<Listed> history = historyOf(tip.object());
         assigned.addAll(history);
+        objects += history.size();
+        if (objects > maxObjects) {
+          throw new ArchiveException(
+              "too many objects contradict each other to fit in the heap, such as %s; run the command with a larger one"
+                  .formatted(pathOf(tip.object())));
+        }
         branches.add(
             new Timeline(
                 directory, branches.isEmpty() ? "" : "~" + (branches.size() + 1), history));
@@ -169,17 +202,17 @@ public final class Timeline {
         && bases.getLast().memberId() == other.bases.getLast().memberId()) {
       return true; // a clone under another name
     }
-    return new Timeline(directory, Stream.concat(listing.stream(), other.listing.stream()).toList())
-            .branches()
-            .size()
-        > 1;
+    Timeline both =
+        new Timeline(directory, Stream.concat(listing.stream(), other.listing.stream()).toList());
+    return !both.listing.isEmpty()
+        && both.historyOf(both.listing.getLast().object()).size() < both.listing.size();
   }
 
   /// Returns whether any cluster has written to the store.
   public static boolean anyExists(ObjectStore store) throws IOException {
     return store.directory().isPresent()
         ? !store.scan("", "", item -> !isObject(item))
-        : store.listDirectories().stream().anyMatch(name -> name.matches("[0-9a-f]{16}.*"));
+        : !store.scanDirectories(name -> !name.matches("[0-9a-f]{16}.*"));
   }
 
   private static boolean isObject(ObjectStore.Item item) {

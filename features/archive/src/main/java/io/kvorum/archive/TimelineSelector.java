@@ -10,51 +10,84 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 
 /// Finds the timeline that a cluster may write: one that has nothing but its own history.
 record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
   private static final String NAME = "[0-9a-f]{16}(\\.\\d{1,9}-[0-9a-f]{8})?";
+  private static final int MAX_NUMBER = 999_999_999;
+  private static final int MAX_CANDIDATES = 32;
 
-  /// Lists the recent objects of this incarnation's timelines, in the order of their numbers.
+  /// Lists the recent objects of this incarnation's timelines, in the order of their numbers. If
+  /// they are too many, it leaves out the earliest, which at worst starts a new timeline
+  /// needlessly.
   List<Timeline> listCandidates() throws IOException {
     if (config.encryption().isEmpty()) {
       checkNotEncrypted();
     }
     List<Timeline> candidates = new ArrayList<>();
-    for (String name : config.store().listDirectories()) {
-      if (name.matches(NAME) && name.startsWith(sources.incarnation().toString())) {
-        candidates.add(list(name));
+    int objects = 0;
+    for (String name : listLatestNames().reversed()) {
+      if (objects < TimelineWriter.MAX_LISTED) {
+        candidates.addFirst(list(name));
+        objects += candidates.getFirst().objects().size();
       }
     }
-    candidates.sort(Comparator.comparingInt(TimelineSelector::numberOf));
     return candidates;
+  }
+
+  private NavigableSet<String> listLatestNames() throws IOException {
+    NavigableSet<String> names =
+        new TreeSet<>(
+            Comparator.comparingInt(TimelineSelector::numberOf)
+                .thenComparing(Comparator.naturalOrder()));
+    config
+        .store()
+        .scanDirectories(
+            name -> {
+              if (name.matches(NAME) && name.startsWith(sources.incarnation().toString())) {
+                names.add(name);
+              }
+              if (names.size() > MAX_CANDIDATES) {
+                names.removeFirst();
+              }
+              return true;
+            });
+    return names;
   }
 
   /// Looks at the bases of all timelines, in the copies of all members.
   private void checkNotEncrypted() throws IOException {
-    List<ObjectStore> copies = List.of(config.store());
     Optional<Path> root = config.store().directory().map(Path::getParent);
-    if (root.isPresent()) {
-      copies =
-          new DirectoryStore(root.get())
-              .listDirectories().stream()
-                  .map(root.get()::resolve)
-                  .filter(Files::isReadable)
-                  .<ObjectStore>map(DirectoryStore::new)
-                  .toList();
+    boolean isPlain =
+        root.isEmpty()
+            ? isPlain(config.store())
+            : new DirectoryStore(root.get())
+                .scanDirectories(
+                    member -> {
+                      Path copy = root.get().resolve(member);
+                      return !Files.isReadable(copy) || isPlain(new DirectoryStore(copy));
+                    });
+    if (!isPlain) {
+      throw new EncryptedException();
     }
-    for (ObjectStore copy : copies) {
-      for (String name : copy.listDirectories()) {
-        if (name.matches(NAME)
-            && !copy.scan(
-                name + "/" + ArchiveObject.Base.DIRECTORY, "", it -> !it.name().endsWith(".age"))) {
-          throw new EncryptedException();
-        }
-      }
-    }
+  }
+
+  private static boolean isPlain(ObjectStore copy) throws IOException {
+    return copy.scanDirectories(
+        name ->
+            !name.matches(NAME)
+                || copy.scan(
+                    name + "/" + ArchiveObject.Base.DIRECTORY,
+                    "",
+                    item ->
+                        ArchiveObject.parse(item.name().substring(name.length() + 1))
+                            .filter(it -> it.content().isEncrypted())
+                            .isEmpty()));
   }
 
   /// Lists the recent objects of a timeline.
@@ -91,7 +124,8 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
     TermHistory history = sources.history().get();
     List<LogPosition> positions = recent.objects().stream().map(ArchiveObject::position).toList();
     return positions.isEmpty()
-        || (positions.getLast().isIn(history)
+        || (recent.lastRevision() <= sources.store().currentRevision()
+            && positions.getLast().isIn(history)
             && positions.stream().allMatch(it -> it.isBefore(history) || it.isIn(history)));
   }
 
@@ -99,16 +133,20 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
   /// that leave a timeline at the same moment would otherwise meet again in the next.
   Timeline newTimeline(List<Timeline> candidates) {
     TermHistory history = sources.history().get();
-    String term =
-        HexFormat.of()
-            .toHexDigits(LogPosition.of(history, history.lastIndex()).termId().hashCode());
-    String suffix =
-        candidates.isEmpty() ? "" : "." + (numberOf(candidates.getLast()) + 1) + "-" + term;
+    String suffix = "";
+    if (!candidates.isEmpty()) {
+      int number = Math.min(numberOf(candidates.getLast().directory()) + 1, MAX_NUMBER);
+      // The last number can be in use already, so it gets another hash on each attempt.
+      String seed =
+          LogPosition.of(history, history.lastIndex()).termId()
+              + (number == MAX_NUMBER ? "." + sources.clock().millis() : "");
+      suffix = "." + number + "-" + HexFormat.of().toHexDigits(seed.hashCode());
+    }
     return new Timeline(sources.incarnation() + suffix, List.of());
   }
 
-  private static int numberOf(Timeline timeline) {
-    String[] parts = timeline.directory().split("[.-]", -1);
+  private static int numberOf(String directory) {
+    String[] parts = directory.split("[.-]", -1);
     return parts.length == 1 ? 1 : Integer.parseInt(parts[1]);
   }
 

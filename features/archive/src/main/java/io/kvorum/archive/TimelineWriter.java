@@ -19,7 +19,9 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -29,29 +31,47 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// @param directory the timeline's directory in the object store
 record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String directory) {
+  /// The number of listed objects that take an eighth of the heap.
+  static final int MAX_LISTED = Timeline.MAX_OBJECTS / 8;
+
+  /// How many bases are tried as the start of a listing, before it starts at the first segment.
+  private static final int MAX_BASES_TRIED = 4;
+
   private static final int MAX_HOST_CHARS = 48;
   private static final Duration MAX_PART_IDLE_TIME = Duration.ofMinutes(1);
 
-  /// Lists all bases, and the segments since the newest base that is followed by any.
+  /// Lists the bases, and the segments since the newest base that is followed by any. Of each kind,
+  /// it keeps only the last [#MAX_LISTED].
   Timeline listRecent() throws IOException {
-    List<Listed> listing = listBases();
+    return listRecent(MAX_LISTED);
+  }
+
+  Timeline listRecent(int limit) throws IOException {
+    List<Listed> listing = new ArrayList<>(listLast(Base.DIRECTORY, "", limit));
     int baseCount = listing.size();
-    List<Base> bases = new Timeline(directory, listing).bases();
-    long from = bases.isEmpty() ? 0 : bases.getLast().revision();
-    scan(Segment.DIRECTORY, Segment.namePrefix(from), listing::add);
-    for (int i = bases.size() - 2;
-        from > 0 && listing.size() == baseCount && config.interval().isPositive();
-        i--) {
-      from = i < 0 ? 0 : bases.get(i).revision();
-      scan(Segment.DIRECTORY, Segment.namePrefix(from), listing::add);
+    List<Base> bases = new Timeline(directory, listing).bases().reversed();
+    for (int i = 0; listing.size() == baseCount; i++) {
+      long from = i < Math.min(bases.size(), MAX_BASES_TRIED) ? bases.get(i).revision() : 0;
+      listing.addAll(listLast(Segment.DIRECTORY, Segment.namePrefix(from), limit));
+      if (from == 0 || !config.interval().isPositive()) {
+        break;
+      }
     }
     return new Timeline(directory, listing);
   }
 
-  private List<Listed> listBases() throws IOException {
-    List<Listed> listing = new ArrayList<>();
-    scan(Base.DIRECTORY, "", listing::add);
-    return listing;
+  private Deque<Listed> listLast(String kind, String startAfter, int limit) throws IOException {
+    Deque<Listed> last = new ArrayDeque<>();
+    scan(
+        kind,
+        startAfter,
+        listed -> {
+          if (last.size() == limit) {
+            last.removeFirst();
+          }
+          return last.add(listed);
+        });
+    return last;
   }
 
   private void scan(String kind, String startAfter, ObjectStore.Visitor<Listed> visitor)

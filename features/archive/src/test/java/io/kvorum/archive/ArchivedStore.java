@@ -104,8 +104,8 @@ final class ArchivedStore implements AutoCloseable {
     }
 
     @Override
-    public List<String> listDirectories() throws IOException {
-      return request().listDirectories();
+    public boolean scanDirectories(Visitor<String> visitor) throws IOException {
+      return request().scanDirectories(visitor);
     }
 
     @Override

@@ -51,8 +51,8 @@ class TimelineWriterTest {
     }
 
     @Override
-    public List<String> listDirectories() {
-      return List.of(TIMELINE);
+    public boolean scanDirectories(Visitor<String> visitor) throws IOException {
+      return visitor.visit(TIMELINE);
     }
 
     @Override

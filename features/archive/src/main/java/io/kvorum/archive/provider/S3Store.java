@@ -33,6 +33,7 @@ import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
@@ -121,22 +122,36 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public List<String> listDirectories() throws IOException {
+  public boolean scanDirectories(Visitor<String> visitor) throws IOException {
     var request = ListObjectsV2Request.builder().prefix(prefix).delimiter("/");
-    return call(
-        () ->
-            listPages(request).commonPrefixes().stream()
-                .map(
-                    directory ->
-                        directory
-                            .prefix()
-                            .substring(prefix.length(), directory.prefix().length() - 1))
-                .toList());
+    var directories = call(() -> listPages(request).commonPrefixes().iterator());
+    while (true) {
+      List<String> page = new ArrayList<>();
+      boolean hasMore =
+          call(
+              () -> {
+                while (page.size() < PAGE_SIZE && directories.hasNext()) {
+                  String directory = directories.next().prefix();
+                  page.add(directory.substring(prefix.length(), directory.length() - 1));
+                }
+                return directories.hasNext();
+              });
+      for (String name : page) {
+        if (!visitor.visit(name)) {
+          return false;
+        }
+      }
+      if (!hasMore) {
+        return true;
+      }
+    }
   }
 
-  /// The pages are requested as they are consumed.
+  /// The pages are requested as they are consumed. The names travel URL-encoded, because a single
+  /// one with a control character would make the whole response invalid XML.
   private ListObjectsV2Iterable listPages(ListObjectsV2Request.Builder request) {
-    return client().listObjectsV2Paginator(request.bucket(bucket).build());
+    return client()
+        .listObjectsV2Paginator(request.bucket(bucket).encodingType(EncodingType.URL).build());
   }
 
   @Override
