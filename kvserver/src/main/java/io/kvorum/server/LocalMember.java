@@ -477,7 +477,7 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
         resources.add(
             replacement.watch(
                 storage.directory().identity(),
-                storage.knownPeers().presentedEpoch(storage.identity().bootEpoch()),
+                storage.knownPeers().boot(),
                 () -> replica.clusterState().membership().getMembersList(),
                 () -> replica.peers().rejections(replica.voters()),
                 resources::fail));

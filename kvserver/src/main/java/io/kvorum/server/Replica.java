@@ -353,6 +353,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
         voters.size(),
         storage.store().appliedIndex(),
         peers.rejections(voters),
+        peers.voteGuard().abstains(),
         peers.highestAppliedIndex());
   }
 
@@ -612,6 +613,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
       transfers.onStatusChange(status);
       metrics.health().recordLeader(status.term(), status.leader());
       if (status.leader().isPresent()) {
+        peers.voteGuard().onLeader();
         metrics.recordLeaderChange();
       }
     }

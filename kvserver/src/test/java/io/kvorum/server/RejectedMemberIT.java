@@ -1,11 +1,13 @@
 package io.kvorum.server;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.TestBackup;
+import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;
 import io.kvorum.raft.log.LogOptions;
@@ -165,20 +167,21 @@ class RejectedMemberIT {
     return copy;
   }
 
-  private void runBothAndStop() throws InterruptedException {
-    start(a, b);
-    var _ = awaitReadyz(a, 200, "ok");
-    var _ = awaitReadyz(b, 200, "ok");
+  private void runAndStop(EmbeddedMember... members) throws InterruptedException {
+    start(members);
+    for (EmbeddedMember member : members) {
+      var _ = awaitReadyz(member, 200, "ok");
+    }
     stopAll();
   }
 
   @Test
   void rolledBackMember_restartedAgainAndAgain_staysRejectedUntilItsVolumeIsBack()
       throws Exception {
-    runBothAndStop();
+    runAndStop(a, b);
     Path old = copyOf(b.data());
-    runBothAndStop();
-    runBothAndStop();
+    runAndStop(a, b);
+    runAndStop(a, b);
     Path current = Files.move(b.data(), directory.resolve("current"));
     Files.move(old, b.data());
     start(b); // a start that no peer sees
@@ -193,7 +196,38 @@ class RejectedMemberIT {
 
     Files.move(b.data(), old);
     Files.move(current, b.data());
-    runBothAndStop();
+    runAndStop(a, b);
+  }
+
+  /// Together, `b` and `c` would be a quorum without the write. `c` is down when `b` starts, so
+  /// asking the peers at startup would not reveal the rollback.
+  @Test
+  @Tag("full")
+  void volumeFromThePreviousStart_onlyALaggingPeerIsUp_isRejectedAndNoWriteIsLost()
+      throws Exception {
+    EmbeddedMember c = EmbeddedMember.in(directory, "c");
+    cluster = List.of(a, b, c);
+    runAndStop(b, c);
+    Path old = copyOf(b.data());
+    runAndStop(b, c);
+    start(a);
+    try (KvorumServer server = b.builder(cluster).start();
+        RpcClient client = RpcClient.of(server.endpoints())) {
+      client.kv().put("key", "value").join();
+    }
+    stopAll();
+    FileOperations.deleteTree(b.data());
+    Files.move(old, b.data());
+
+    start(b);
+    var _ = awaitReadyz(b, 503, "quorum");
+    start(c);
+
+    var _ = awaitReadyz(b, 503, "stale epoch");
+    try (KvorumServer server = a.builder(cluster).start();
+        RpcClient client = RpcClient.of(server.endpoints())) {
+      assertThat(client.kv().get(Get.of("key")).join().getCount()).isOne();
+    }
   }
 
   @Test
@@ -212,6 +246,11 @@ class RejectedMemberIT {
         RpcClient client = RpcClient.of(server.endpoints())) {
       IntStream.range(0, 5).forEach(_ -> client.kv().put("lost", "").join());
     }
+    // With the current record of its boot, the copy passes for one from the latest start.
+    Path knownPeers = Path.of("member", "known-peers");
+    Files.copy(b.data().resolve(knownPeers), old.resolve(knownPeers), REPLACE_EXISTING);
+    Files.copy(
+        b.data().resolve("member/wal/epoch"), old.resolve("member/wal/epoch"), REPLACE_EXISTING);
     FileOperations.deleteTree(b.data());
     Files.move(old, b.data());
     assertThatThrownBy(b.builder(cluster)::start).hasStackTraceContaining("has lost entries");

@@ -79,8 +79,8 @@ final class DamageInjector {
         replacement(victim));
   }
 
-  /// The copy starts with the epoch after its own, so it takes two boots for the peers to know a
-  /// higher one (raft-M12).
+  /// One boot exposes the copy only if a peer had accepted the boot in which it was taken, so this
+  /// waits for two (raft-M12).
   private Damage rollBackBoots(ClusterMember victim) throws IOException, InterruptedException {
     boolean wasLeader = probe.isLeader(victim);
     MemberFiles copy = copy(victim);

@@ -102,7 +102,7 @@ public final class Revert {
     KnownPeers peers =
         KnownPeers.open(DirectoryFiles.openDirectory(files.member()), identity.storeUuid());
     if (new RollbackMarker(files.dataDirectory()).exists()
-        || peers.all().values().stream().anyMatch(it -> it.rejectedEpoch().isPresent())) {
+        || peers.all().values().stream().anyMatch(KnownPeers.KnownPeer::rejects)) {
       throw new DataDirectoryException(
           "a peer has reported that this member's volume was rolled back; revert the other members, and replace this one once etcd is running");
     }

@@ -10,15 +10,33 @@ import java.util.function.Predicate;
 public final class HandshakeRules {
   private HandshakeRules() {}
 
-  public static boolean accepts(
+  /// A member's response to a handshake.
+  public enum Response {
+    ACCEPTED,
+    STALE_EPOCH,
+    STORE_REPLACED,
+    OTHER_REJECTION
+  }
+
+  public static Response validate(
       PeerIdentity self,
       TermHistory history,
       Predicate<MemberId> isRemoved,
       PeerIdentity peer,
       Optional<KnownPeer> known) {
-    return new HandshakeValidator(self, history, isRemoved)
-            .validate(HandshakeValidator.MAX_VERSION, peer, known)
-        == HandshakeValidator.HandshakeResult.ACCEPTED;
+    return switch (new HandshakeValidator(self, history, isRemoved)
+        .validate(HandshakeValidator.MAX_VERSION, peer, known)) {
+      case ACCEPTED -> Response.ACCEPTED;
+      case STALE_EPOCH -> Response.STALE_EPOCH;
+      case STORE_REPLACED -> Response.STORE_REPLACED;
+      case UNSUPPORTED_VERSION,
+          WRONG_CLUSTER,
+          DIFFERENT_INCARNATION,
+          FORKED_HISTORY,
+          REMOVED,
+          WRONG_CERTIFICATE ->
+          Response.OTHER_REJECTION;
+    };
   }
 
   public static boolean recordsPeers(PeerIdentity self) {

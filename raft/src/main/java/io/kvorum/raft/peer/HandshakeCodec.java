@@ -47,6 +47,7 @@ final class HandshakeCodec {
             .setMemberId(self.member().value())
             .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
+            .setBootId(self.boot().id())
             .setLineage(toLineage(self))
             .setPurpose(
                 switch (purpose) {
@@ -73,7 +74,7 @@ final class HandshakeCodec {
               proto.getClusterId(),
               proto.getMemberId(),
               proto.getStoreUuid(),
-              proto.getBootEpoch(),
+              new Boot(proto.getBootEpoch(), proto.getBootId()),
               proto.getLineage())
           .flatMap(
               sender ->
@@ -95,6 +96,7 @@ final class HandshakeCodec {
             .setMemberId(self.member().value())
             .setStoreUuid(toBytes(self.storeUuid()))
             .setBootEpoch(self.bootEpoch())
+            .setBootId(self.boot().id())
             .setLineage(toLineage(self))
             .setResult(toProto(result))
             .addAllVoters(
@@ -120,14 +122,14 @@ final class HandshakeCodec {
         reply.getClusterId(),
         reply.getMemberId(),
         reply.getStoreUuid(),
-        reply.getBootEpoch(),
+        new Boot(reply.getBootEpoch(), reply.getBootId()),
         reply.getLineage());
   }
 
   private static Optional<PeerIdentity> toIdentity(
-      long clusterId, long member, ByteString storeUuid, long bootEpoch, Lineage lineage) {
+      long clusterId, long member, ByteString storeUuid, Boot boot, Lineage lineage) {
     if (storeUuid.size() != UUID_BYTES
-        || bootEpoch <= 0
+        || boot.epoch() <= 0
         || lineage.getAppliedTerm() < 0
         || lineage.getAppliedIndex() < 0) {
       return Optional.empty();
@@ -138,7 +140,7 @@ final class HandshakeCodec {
             clusterId,
             new MemberId(member),
             new UUID(uuid.getLong(), uuid.getLong()),
-            bootEpoch,
+            boot,
             new Incarnation(lineage.getIncarnationOrigin(), lineage.getIncarnationId()),
             new TermHistory.Position(
                 new EntryId(lineage.getAppliedTerm(), lineage.getAppliedIndex()),
@@ -218,7 +220,7 @@ final class HandshakeCodec {
     }
     return reply.getResult() == HandshakeReply.Result.STALE_EPOCH
         ? Optional.of(
-            "stale epoch: the peer has seen a higher boot epoch for this member, so the volume was rolled back")
+            "stale epoch: the peer has seen a start of this member that its data directory has no record of, so the volume was rolled back")
         : Optional.empty();
   }
 

@@ -55,7 +55,7 @@ final class HandshakeValidator {
     if (knownPeer.isPresent() && !knownPeer.get().storeUuid().equals(sender.storeUuid())) {
       return HandshakeResult.STORE_REPLACED;
     }
-    if (knownPeer.isPresent() && sender.bootEpoch() < knownPeer.get().bootEpoch()) {
+    if (knownPeer.isPresent() && sender.boot().hasForgotten(knownPeer.get().boot())) {
       return HandshakeResult.STALE_EPOCH;
     }
     return HandshakeResult.ACCEPTED;
@@ -80,7 +80,7 @@ final class HandshakeValidator {
     REMOVED,
     /// The member ID was previously seen with a different store.
     STORE_REPLACED,
-    /// The member ID was previously seen with a higher boot epoch.
+    /// The member ID was previously seen in a start that the sender has forgotten.
     STALE_EPOCH,
     /// The connection's certificate belongs to a different member. Checked by [PeerServer], since
     /// this class has no access to the certificate.

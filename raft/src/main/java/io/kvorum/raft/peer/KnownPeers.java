@@ -8,25 +8,29 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Persists the store UUID and highest boot epoch of every member that this one has dialed, in a
-/// single file.
+/// Persists the store UUID and the latest [Boot] of every member that this one has dialed, and the
+/// boot that this member presents to them, in a single file.
 ///
 /// ```
-/// magic KVRPEERS 8 | format 4: 3 | count 4 | store uuid of the owner 16 | its accepted epoch 8
-/// per member, ascending: member id 8 | store uuid 16 | boot epoch 8 | rejected epoch 8, or 0
+/// magic KVRPEERS 8 | format 4: 4 | count 4 | store uuid of the owner 16
+/// its boot epoch 8 | its boot id 8 | whether a peer has accepted that boot 1
+/// per member, ascending: member id 8 | store uuid 16 | boot epoch 8 | boot id 8 | rejects 1
 /// CRC32C of all preceding bytes 4
 /// ```
 ///
+/// Format 3 is still read. It has no boot IDs. For the owner, it has the last epoch that a peer has
+/// accepted (8), and for each member, the epoch that the member has rejected, or 0 (8).
+///
 /// The file is replaced atomically: write a temporary file, fsync, rename, and fsync the directory.
 /// After a failed write the on-disk state is unknown, so all further updates fail and the member
-/// stops. Used on the `peer-files` thread; only [#all] and [#presentedEpoch] are thread-safe.
+/// stops. Used on the `peer-files` thread; only [#all] and [#boot] are thread-safe.
 public final class KnownPeers {
   /// Far more than any cluster has, even counting removed members.
   static final int MAX_MEMBERS = 4096;
@@ -34,9 +38,12 @@ public final class KnownPeers {
   static final String FILE = "known-peers";
   private static final String TEMP_FILE = FILE + ".tmp";
   private static final long MAGIC = 0x4b56525045455253L; // KVRPEERS
-  private static final int FORMAT_VERSION = 3;
-  private static final int HEADER_BYTES = 40;
-  private static final int MEMBER_BYTES = 40;
+  private static final int FORMAT_VERSION = 4;
+  private static final int HEADER_BYTES = 49;
+  private static final int MEMBER_BYTES = 41;
+  private static final int OLD_FORMAT_VERSION = 3;
+  private static final int OLD_HEADER_BYTES = 40;
+  private static final int OLD_MEMBER_BYTES = 40;
   private static final int CRC_BYTES = 4;
 
   private final LogFiles files;
@@ -44,17 +51,19 @@ public final class KnownPeers {
   private final Map<MemberId, KnownPeer> members = new ConcurrentSkipListMap<>();
   private @Nullable IOException failure;
 
-  /// The latest boot epoch of this member in which a peer has accepted it.
-  private volatile long acceptedEpoch;
+  private volatile Boot boot = Boot.FIRST;
+
+  /// Whether a dialed peer has accepted [#boot].
+  private boolean isAccepted;
 
   /// The permanent record kept for each peer.
   ///
-  /// @param bootEpoch the highest boot epoch seen
-  /// @param rejectedEpoch the epoch that this member presented when the peer first rejected it as
-  ///   stale, unless the peer has accepted it since
-  public record KnownPeer(UUID storeUuid, long bootEpoch, OptionalLong rejectedEpoch) {
-    public KnownPeer(UUID storeUuid, long bootEpoch) {
-      this(storeUuid, bootEpoch, OptionalLong.empty());
+  /// @param boot the latest one seen
+  /// @param rejects whether the peer has rejected this member's boot, and not accepted it since
+  public record KnownPeer(UUID storeUuid, Boot boot, boolean rejects) {
+    /// Creates the record of a peer that has presented `identity`.
+    public KnownPeer(PeerIdentity identity) {
+      this(identity.storeUuid(), identity.boot(), false);
     }
   }
 
@@ -90,72 +99,86 @@ public final class KnownPeers {
     return members.containsKey(member) || members.size() < MAX_MEMBERS;
   }
 
-  /// Records a peer after each side has accepted the other. Durable on return.
-  void save(PeerIdentity peer, long ownEpoch) throws IOException {
-    put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()), ownEpoch);
+  /// Returns the boot that this member presents to its peers.
+  public Boot boot() {
+    return boot;
   }
 
-  /// Records that `peer` has rejected this member as stale. The peer's own epoch is not recorded,
-  /// because the peer may be a clone. Durable on return.
-  void saveRejection(PeerIdentity peer, long ownEpoch) throws IOException {
-    KnownPeer known = find(peer.member()).orElse(new KnownPeer(peer.storeUuid(), 0));
-    if (known.rejectedEpoch().isEmpty() && hasCapacityFor(peer.member())) {
-      put(
-          peer.member(),
-          new KnownPeer(
-              known.storeUuid(), known.bootEpoch(), OptionalLong.of(presentedEpoch(ownEpoch))),
-          acceptedEpoch);
+  /// Advances [#boot] for a new start, before any peer connects. Durable on return.
+  ///
+  /// The previous boot is kept if no peer has accepted it, or if one still rejects it. Otherwise, a
+  /// rolled-back member would pass after enough restarts (raft-M12).
+  ///
+  /// @param logEpoch the boot epoch of the log, which has just been opened. It limits the result,
+  ///   which exposes an older copy of a separate log volume
+  public void beginBoot(long logEpoch, RandomGenerator random) throws IOException {
+    if (isAccepted && members.values().stream().noneMatch(KnownPeer::rejects)) {
+      boot = new Boot(Math.min(boot.epoch() + 1, logEpoch), random.nextLong());
+      isAccepted = false;
+      persist();
     }
   }
 
-  /// Returns the boot epoch to present to peers. Restarts must not raise it until it passes, so it
-  /// advances only once a peer has accepted it, and while no rejection stands (raft-M12).
-  public long presentedEpoch(long ownEpoch) {
-    return members.values().stream()
-        .flatMapToLong(known -> known.rejectedEpoch().stream())
-        .reduce(Math.min(ownEpoch, acceptedEpoch + 1), Math::min);
+  /// Records a peer after each side has accepted the other. Durable on return.
+  void save(PeerIdentity peer) throws IOException {
+    checkNotFailed();
+    KnownPeer known = new KnownPeer(peer);
+    if (!known.equals(members.put(peer.member(), known)) || !isAccepted) {
+      isAccepted = true;
+      persist();
+    }
+  }
+
+  /// Records that `peer` has rejected this member as stale. The peer's own boot is not recorded,
+  /// because the peer may be a clone. Durable on return.
+  void saveRejection(PeerIdentity peer) throws IOException {
+    KnownPeer known =
+        find(peer.member()).orElse(new KnownPeer(peer.storeUuid(), new Boot(0, 0), false));
+    if (!known.rejects() && hasCapacityFor(peer.member())) {
+      members.put(peer.member(), new KnownPeer(known.storeUuid(), known.boot(), true));
+      persist();
+    }
   }
 
   /// Drops the rejections by members that have been removed. Durable on return.
   void dropRejections(Predicate<MemberId> isRemoved) throws IOException {
     for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
       KnownPeer known = member.getValue();
-      if (known.rejectedEpoch().isPresent() && isRemoved.test(member.getKey())) {
-        put(member.getKey(), new KnownPeer(known.storeUuid(), known.bootEpoch()), acceptedEpoch);
+      if (known.rejects() && isRemoved.test(member.getKey())) {
+        members.put(member.getKey(), new KnownPeer(known.storeUuid(), known.boot(), false));
+        persist();
       }
     }
   }
 
-  private void put(MemberId member, KnownPeer knownPeer, long nextAcceptedEpoch)
-      throws IOException {
+  private void checkNotFailed() throws IOException {
     if (failure != null) {
       throw new IOException("an earlier write of " + FILE + " failed", failure);
     }
-    if (knownPeer.equals(members.put(member, knownPeer)) && nextAcceptedEpoch == acceptedEpoch) {
-      return;
-    }
+  }
+
+  private void persist() throws IOException {
+    checkNotFailed();
     try {
-      write(nextAcceptedEpoch);
-      acceptedEpoch = nextAcceptedEpoch;
+      write();
     } catch (IOException e) {
       failure = e;
       throw e;
     }
   }
 
-  private void write(long nextAcceptedEpoch) throws IOException {
+  private void write() throws IOException {
     ByteBuffer bytes =
         ByteBuffer.allocate(HEADER_BYTES + members.size() * MEMBER_BYTES + CRC_BYTES)
             .putLong(MAGIC)
             .putInt(FORMAT_VERSION)
             .putInt(members.size());
     putUuid(bytes, localStoreUuid);
-    bytes.putLong(nextAcceptedEpoch);
+    putBoot(bytes, boot, isAccepted);
     for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
       bytes.putLong(member.getKey().value());
       putUuid(bytes, member.getValue().storeUuid());
-      bytes.putLong(member.getValue().bootEpoch());
-      bytes.putLong(member.getValue().rejectedEpoch().orElse(0));
+      putBoot(bytes, member.getValue().boot(), member.getValue().rejects());
     }
     bytes.putInt(computeCrc(bytes)).flip();
     if (files.list().contains(TEMP_FILE)) {
@@ -173,7 +196,7 @@ public final class KnownPeers {
     ByteBuffer bytes;
     try (LogFile file = files.openForRead(FILE)) {
       long size = file.size();
-      if (size < HEADER_BYTES + CRC_BYTES
+      if (size < OLD_HEADER_BYTES + CRC_BYTES
           || size > HEADER_BYTES + (long) MAX_MEMBERS * MEMBER_BYTES + CRC_BYTES) {
         throw corruption("unexpected size: " + size + " bytes");
       }
@@ -186,10 +209,10 @@ public final class KnownPeers {
       throw corruption("checksum mismatch");
     }
     int format = bytes.getInt();
-    if (format != FORMAT_VERSION) {
+    if (format != FORMAT_VERSION && format != OLD_FORMAT_VERSION) {
       throw new UnusableKnownPeersException(
-          "%s has format %d, but this version only supports format %d"
-              .formatted(FILE, format, FORMAT_VERSION));
+          "%s has format %d, but this version only supports formats %d and %d"
+              .formatted(FILE, format, OLD_FORMAT_VERSION, FORMAT_VERSION));
     }
     int count = bytes.getInt();
     UUID storedUuid = getUuid(bytes);
@@ -197,15 +220,43 @@ public final class KnownPeers {
       throw new UnusableKnownPeersException(
           "%s belongs to the store %s, expected %s".formatted(FILE, storedUuid, localStoreUuid));
     }
-    acceptedEpoch = bytes.getLong();
-    if (bytes.remaining() != (long) count * MEMBER_BYTES + CRC_BYTES) {
+    long expectedBytes =
+        format == FORMAT_VERSION
+            ? HEADER_BYTES + (long) count * MEMBER_BYTES
+            : OLD_HEADER_BYTES + (long) count * OLD_MEMBER_BYTES;
+    if (bytes.limit() != expectedBytes + CRC_BYTES) {
       throw corruption("unexpected size: " + bytes.limit() + " bytes for " + count + " members");
     }
+    if (format == FORMAT_VERSION) {
+      readRecords(bytes, count);
+    } else {
+      readOldRecords(bytes, count);
+    }
+  }
+
+  private void readRecords(ByteBuffer bytes, int count) {
+    boot = getBoot(bytes);
+    isAccepted = bytes.get() != 0;
     for (int i = 0; i < count; i++) {
       members.put(
           new MemberId(bytes.getLong()),
-          new KnownPeer(getUuid(bytes), bytes.getLong(), getEpoch(bytes)));
+          new KnownPeer(getUuid(bytes), getBoot(bytes), bytes.get() != 0));
     }
+  }
+
+  /// A peer may have recorded the epoch after the accepted one, so that is presented, without an
+  /// ID.
+  private void readOldRecords(ByteBuffer bytes, int count) {
+    long epoch = bytes.getLong() + 1;
+    for (int i = 0; i < count; i++) {
+      MemberId member = new MemberId(bytes.getLong());
+      UUID storeUuid = getUuid(bytes);
+      Boot known = new Boot(bytes.getLong(), 0);
+      long rejectedEpoch = bytes.getLong();
+      members.put(member, new KnownPeer(storeUuid, known, rejectedEpoch != 0));
+      epoch = rejectedEpoch == 0 ? epoch : Math.min(epoch, rejectedEpoch);
+    }
+    boot = new Boot(epoch, 0);
   }
 
   private static UnusableKnownPeersException corruption(String detail) {
@@ -226,8 +277,11 @@ public final class KnownPeers {
     return new UUID(bytes.getLong(), bytes.getLong());
   }
 
-  private static OptionalLong getEpoch(ByteBuffer bytes) {
-    long epoch = bytes.getLong();
-    return epoch == 0 ? OptionalLong.empty() : OptionalLong.of(epoch);
+  private static void putBoot(ByteBuffer bytes, Boot boot, boolean flag) {
+    bytes.putLong(boot.epoch()).putLong(boot.id()).put((byte) (flag ? 1 : 0));
+  }
+
+  private static Boot getBoot(ByteBuffer bytes) {
+    return new Boot(bytes.getLong(), bytes.getLong());
   }
 }

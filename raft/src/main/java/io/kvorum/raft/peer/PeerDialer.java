@@ -261,10 +261,8 @@ final class PeerDialer {
             isVerified -> onHandshakeAccepted(replyChannel, identity.get(), isVerified));
         return;
       }
-      if (reply.getResult() == HandshakeReply.Result.STALE_EPOCH
-          && !links.history().conflictsWith(identity.get().applied())) {
-        links.recordPosition(identity.get());
-        links.recordRejection(identity.get());
+      if (!links.history().conflictsWith(identity.get().applied())) {
+        recordIfStale(reply.getResult(), identity.get());
       }
       Optional<String> conflict =
           HandshakeCodec.findDataConflict(reply, links.self(), links.history());
@@ -279,6 +277,18 @@ final class PeerDialer {
         Set<MemberId> voters = new TreeSet<>();
         reply.getVotersList().forEach(voter -> voters.add(new MemberId(voter)));
         links.listener().onRemoved(new MemberId(reply.getMemberId()), voters);
+      }
+    }
+
+    private void recordIfStale(HandshakeReply.Result result, PeerIdentity responder) {
+      boolean isRolledBack = result == HandshakeReply.Result.STALE_EPOCH;
+      if (isRolledBack) {
+        links.recordPosition(responder);
+        links.recordRejection(responder);
+      }
+      if ((isRolledBack || result == HandshakeReply.Result.STORE_REPLACED)
+          && responder.member().equals(peer)) {
+        links.listener().onRejectedAsStale(peer);
       }
     }
 

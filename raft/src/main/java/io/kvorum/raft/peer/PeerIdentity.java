@@ -10,34 +10,44 @@ import java.util.UUID;
 ///
 /// @param storeUuid generated when the data directory is created. A known member ID with a
 ///   different UUID means that the member has lost its persisted vote (raft-M12)
-/// @param bootEpoch the number of times the member has started from this data directory, starting
-///   at 1
+/// @param boot the member's current start. A member's own identity has the log's boot epoch, which
+///   [PeerLinks] replaces with [KnownPeers#boot] in handshakes
 /// @param applied the last entry that the member had applied at the time of the handshake
 public record PeerIdentity(
     long clusterId,
     MemberId member,
     UUID storeUuid,
-    long bootEpoch,
+    Boot boot,
     Incarnation incarnation,
     TermHistory.Position applied) {
   /// Creates the identity of a member that has no data yet.
   public PeerIdentity(long clusterId, MemberId member, UUID storeUuid, long bootEpoch) {
-    this(clusterId, member, storeUuid, bootEpoch, Incarnation.NONE, TermHistory.EMPTY.last());
+    this(
+        clusterId,
+        member,
+        storeUuid,
+        new Boot(bootEpoch, 0),
+        Incarnation.NONE,
+        TermHistory.EMPTY.last());
+  }
+
+  public long bootEpoch() {
+    return boot.epoch();
   }
 
   public PeerIdentity withIncarnation(Incarnation next) {
-    return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, next, applied);
+    return new PeerIdentity(clusterId, member, storeUuid, boot, next, applied);
   }
 
-  PeerIdentity withBootEpoch(long next) {
+  PeerIdentity withBoot(Boot next) {
     return new PeerIdentity(clusterId, member, storeUuid, next, incarnation, applied);
   }
 
   PeerIdentity withApplied(TermHistory.Position next) {
-    return new PeerIdentity(clusterId, member, storeUuid, bootEpoch, incarnation, next);
+    return new PeerIdentity(clusterId, member, storeUuid, boot, incarnation, next);
   }
 
   public PeerIdentity {
-    Invariant.check(bootEpoch > 0, "invalid boot epoch %d for member %s", bootEpoch, member);
+    Invariant.check(boot.epoch() > 0, "invalid boot epoch %d for member %s", boot.epoch(), member);
   }
 }

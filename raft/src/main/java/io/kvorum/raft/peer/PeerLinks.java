@@ -73,10 +73,10 @@ public final class PeerLinks implements AutoCloseable {
   PeerIdentity handshakeIdentity() {
     PeerServer peerServer = server;
     PeerIdentity current = self.withApplied(history().last());
-    return peerServer == null ? current : current.withBootEpoch(peerServer.presentedEpoch());
+    return peerServer == null ? current : current.withBoot(peerServer.boot());
   }
 
-  /// Records that a dialed peer has rejected this member's boot epoch.
+  /// Records that a dialed peer has rejected this member's boot.
   void recordRejection(PeerIdentity peer) {
     PeerServer peerServer = server;
     if (peerServer != null) {

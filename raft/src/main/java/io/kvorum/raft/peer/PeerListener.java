@@ -28,6 +28,10 @@ public interface PeerListener {
   /// connection attempt.
   default void onRejected(MemberId peer, String reason) {}
 
+  /// `peer` shares this member's history, but remembers another store or a later start of it, so
+  /// this member may have lost votes and entries (raft-M12). Reported along with [#onRejected].
+  default void onRejectedAsStale(MemberId peer) {}
+
   /// A fatal error: peer identities can no longer be persisted, or there is a bug. The member must
   /// stop.
   default void onFailure(Throwable cause) {}

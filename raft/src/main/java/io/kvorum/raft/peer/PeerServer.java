@@ -184,20 +184,20 @@ public final class PeerServer implements AutoCloseable {
 
   /// Holds a member to the identity with which it has connected, until it can be dialed.
   void rememberClaim(PeerIdentity peer) {
-    claims.put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
+    claims.put(peer.member(), new KnownPeer(peer));
   }
 
-  long presentedEpoch() {
-    return context.knownPeers().presentedEpoch(links.self().bootEpoch());
+  Boot boot() {
+    return context.knownPeers().boot();
   }
 
-  /// Persists, on the `peer-files` thread, that `peer` has rejected this member's boot epoch.
+  /// Persists, on the `peer-files` thread, that `peer` has rejected this member's boot.
   void saveRejection(PeerIdentity peer) {
     try {
       fileExecutor.execute(
           () -> {
             try {
-              context.knownPeers().saveRejection(peer, links.self().bootEpoch());
+              context.knownPeers().saveRejection(peer);
             } catch (IOException | RuntimeException e) {
               links.listener().onFailure(e);
             }
@@ -244,7 +244,7 @@ public final class PeerServer implements AutoCloseable {
           return;
         }
         if (HandshakeValidator.recordsPeers(self)) {
-          context.knownPeers().save(peer, self.bootEpoch());
+          context.knownPeers().save(peer);
           context.knownPeers().dropRejections(context.isRemoved());
         }
       }

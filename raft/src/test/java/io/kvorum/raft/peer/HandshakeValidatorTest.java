@@ -49,8 +49,21 @@ class HandshakeValidatorTest {
     PeerIdentity sender =
         new PeerIdentity(cluster, new MemberId(member), new UUID(0, store), bootEpoch);
     Optional<KnownPeer> known =
-        member == 2 ? Optional.of(new KnownPeer(new UUID(0, 20), 5)) : Optional.empty();
+        member == 2
+            ? Optional.of(new KnownPeer(new UUID(0, 20), new Boot(5, 0), false))
+            : Optional.empty();
 
     assertThat(validator.validate(version, sender, known)).isEqualTo(handshakeResult);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 71, ACCEPTED", "5, 72, STALE_EPOCH", "6, 72, ACCEPTED", "4, 71, STALE_EPOCH"})
+  void knownBoot_anotherIsPresented_isAcceptedOnlyWithAHigherEpoch(
+      long epoch, long id, HandshakeResult result) {
+    PeerIdentity peer = new PeerIdentity(100, new MemberId(2), new UUID(0, 20), 1);
+    KnownPeer known = new KnownPeer(peer.withBoot(new Boot(5, 71)));
+
+    assertThat(validator.validate(4, peer.withBoot(new Boot(epoch, id)), Optional.of(known)))
+        .isEqualTo(result);
   }
 }

@@ -211,7 +211,7 @@ class UnreachablePeerIT {
   void peerWithDifferentStoreId_responds_isIgnored() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
     KnownPeers.open(DirectoryFiles.openDirectory(files), SECOND_IDENTITY.storeUuid())
-        .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1), 1);
+        .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
     TransportNode second = startSecond(SECOND_IDENTITY);
     first.events.await("connected 2 OUTGOING");
 
@@ -228,7 +228,7 @@ class UnreachablePeerIT {
   void peerThatRejectsThisMember_connects_getsNothingOnItsConnection() throws Exception {
     Path files = Files.createDirectories(directory.resolve("of-" + SECOND));
     KnownPeers.open(DirectoryFiles.openDirectory(files), SECOND_IDENTITY.storeUuid())
-        .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1), 1);
+        .save(new PeerIdentity(FIRST_IDENTITY.clusterId(), FIRST, new UUID(9, 9), 1));
     TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
     first.setPeer(SECOND, second.addresses());
     second.events.await("refused: member 1: store replaced");

@@ -6,6 +6,7 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
 import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.raft.log.UnusableLogException;
+import io.kvorum.raft.peer.Boot;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import java.io.IOException;
@@ -14,8 +15,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// An existing data directory that is locked but not open, while the member finds out whether it
-/// may use it (decision 16). Opening the log would advance the boot epoch, and with it destroy the
-/// evidence of a rollback.
+/// may use it (decision 16).
 public final class LockedDirectory implements AutoCloseable {
   private final Path memberDirectory;
   private final Path wal;
@@ -62,11 +62,9 @@ public final class LockedDirectory implements AutoCloseable {
         .filter(identity -> identity.state() == StoreIdentity.State.MEMBER);
   }
 
-  /// Returns the boot epoch of the latest start, as the member presents it to its peers.
-  public long bootEpoch(StoreIdentity identity) throws IOException {
-    long latest =
-        SegmentedLog.readBootEpoch(DirectoryFiles.openDirectory(wal), identity.toLogIdentity());
-    return knownPeers(identity).presentedEpoch(latest);
+  /// Returns the latest start, as the member has presented it to its peers.
+  public Boot boot(StoreIdentity identity) throws IOException {
+    return knownPeers(identity).boot();
   }
 
   /// Returns the last entry that the log knows to be committed, or [Position#NONE] if the log is

@@ -24,6 +24,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -137,7 +138,9 @@ public record MemberStorage(
             ? bootstrap.get().initialize(directory, storeOptions, options.log())
             : StoreAndLog.open(directory, snapshotFiles, storeOptions, options.log());
     try {
-      new LogEpochFile(directory).update(storeAndLog.openedLog().recoveredLog().bootEpoch());
+      long bootEpoch = storeAndLog.openedLog().recoveredLog().bootEpoch();
+      new LogEpochFile(directory).update(bootEpoch);
+      knownPeers.beginBoot(bootEpoch, new SecureRandom());
       snapshotFiles.deleteObsolete();
       MvccStore store = storeAndLog.store();
       return new MemberStorage(

@@ -3,6 +3,7 @@ package io.kvorum.replica.membership;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.Boot;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory;
@@ -39,12 +40,17 @@ public final class PeerReports {
                     PeerReport.KnownPeer.newBuilder()
                         .setMemberId(member.value())
                         .setStoreUuid(peer.storeUuid().toString())
-                        .setBootEpoch(peer.bootEpoch())));
+                        .setBootEpoch(peer.boot().epoch())
+                        .setBootId(peer.boot().id())));
     return report;
   }
 
   public static Incarnation incarnationOf(PeerReport report) {
     return new Incarnation(report.getIncarnationOrigin(), report.getIncarnationId());
+  }
+
+  public static Boot bootOf(PeerReport.KnownPeer known) {
+    return new Boot(known.getBootEpoch(), known.getBootId());
   }
 
   public static String encode(PeerReport report) {

@@ -128,9 +128,9 @@ public final class Server implements AutoCloseable {
     return new Volume(knownKeys, settledStarts + (hasSettled ? 0 : 1));
   }
 
-  /// Returns whether the peers have seen two later starts, which exposes a rollback (raft-M12).
+  /// Returns whether the peers have seen a later start, which exposes a rollback (raft-M12).
   boolean isEvidentlyOld(Volume volume) {
-    return settledStarts >= volume.settledStarts() + 2;
+    return settledStarts >= volume.settledStarts() + 1;
   }
 
   void wipe() {

@@ -24,6 +24,7 @@ public sealed interface LifecycleEvent {
   ///
   /// @param connectedVoters includes this member, if it votes
   /// @param rejections one reason for each voter that rejects the data directory
+  /// @param abstains whether the member stays out of elections because of a rejection
   /// @param peerAppliedIndex the highest index that a peer had applied when it was dialed
   record RaftProgress(
       long nowNanos,
@@ -33,6 +34,7 @@ public sealed interface LifecycleEvent {
       int voters,
       long appliedIndex,
       List<String> rejections,
+      boolean abstains,
       long peerAppliedIndex)
       implements LifecycleEvent {
     /// Returns [ServerState.Rejected] if so many voters reject the member that the rest are no
@@ -47,7 +49,10 @@ public sealed interface LifecycleEvent {
     /// separator.
     String obstacles() {
       String rejected =
-          rejections.stream().map(reason -> "; " + reason).collect(Collectors.joining());
+          rejections.stream().map(reason -> "; " + reason).collect(Collectors.joining())
+              + (abstains
+                  ? "; it does not vote, because a peer has rejected its data directory"
+                  : "");
       return connectedVoters <= voters / 2 || peerAppliedIndex <= appliedIndex
           ? rejected
           : rejected

@@ -104,7 +104,7 @@ final class SnapshotFetcher implements AutoCloseable {
             replacement ->
                 replacement.watch(
                     storage.storeIdentity(),
-                    storage.identity().bootEpoch(),
+                    storage.knownPeers().boot(),
                     () -> members,
                     () -> List.copyOf(rejections.values()),
                     failure::complete));

@@ -7,6 +7,7 @@ import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.peer.Boot;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
@@ -114,11 +115,11 @@ public final class AutoReplace {
   /// @param onStale receives a failure for [#recover] if the member has to be replaced
   public StalenessMonitor watch(
       StoreIdentity store,
-      long bootEpoch,
+      Boot boot,
       Supplier<List<Member>> members,
       Supplier<List<String>> rejections,
       Consumer<Throwable> onStale) {
-    var directory = new StartingMember.Usable(store, bootEpoch, /* hasOtherVoters= */ false);
+    var directory = new StartingMember.Usable(store, boot, /* hasOtherVoters= */ false);
     return new StalenessMonitor(
             config,
             () -> localMember(config.identity(), directory, () -> Position.NONE),
@@ -165,7 +166,7 @@ public final class AutoReplace {
     boolean hasOtherVoters =
         lastMembers().stream()
             .anyMatch(member -> !member.getLearner() && member.getId() != store.memberId().value());
-    var usable = new StartingMember.Usable(store, directory.bootEpoch(store), hasOtherVoters);
+    var usable = new StartingMember.Usable(store, directory.boot(store), hasOtherVoters);
     StartingMember local =
         localMember(config.identity(), usable, lastCommitted(directory, Optional.of(store)));
     PeerReport report =

@@ -1,5 +1,6 @@
 package io.kvorum.server.recovery.replacement;
 
+import io.kvorum.raft.peer.Boot;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.StoreIdentity;
@@ -45,9 +46,9 @@ record StartingMember(
 
   /// A directory in which the member itself has found nothing wrong.
   ///
-  /// @param bootEpoch the latest epoch in which it was opened
+  /// @param boot the latest start that it has presented to its peers
   /// @param hasOtherVoters whether there are other voters, which would know of a later one
-  record Usable(StoreIdentity store, long bootEpoch, boolean hasOtherVoters) implements Directory {
+  record Usable(StoreIdentity store, Boot boot, boolean hasOtherVoters) implements Directory {
     @Override
     public Optional<StoreIdentity> identity() {
       return Optional.of(store);

@@ -113,9 +113,7 @@ final class StartupPolicy {
                   .formatted(waitingFor, String.join(", ", rejecting)))
           : next;
     }
-    // Opening the log increments the boot epoch, so the peer handshake cannot detect a directory
-    // that was rolled back by one start.
-    if (recordsOf(self.value()).anyMatch(known -> known.getBootEpoch() > directory.bootEpoch())) {
+    if (recordsOf(self.value()).map(PeerReports::bootOf).anyMatch(directory.boot()::hasForgotten)) {
       return isForked() ? FORKED : new MarkRolledBack();
     }
     boolean isAnySilent =

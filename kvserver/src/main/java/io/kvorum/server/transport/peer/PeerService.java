@@ -47,6 +47,8 @@ import java.util.function.Supplier;
 /// unreachable or reachable again.
 public final class PeerService implements RaftMessageSender, AutoCloseable {
   private static final int BOOT_EPOCH_SHIFT = 32;
+  private static final String EARLIER_REJECTION =
+      "during an earlier start, the peer reported that this volume was rolled back";
 
   private final long clusterId;
   private final PeerEndpoint endpoint;
@@ -57,6 +59,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   private final PeerRpc rpc;
   private final PeerTransport transport;
   private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
+  private final VoteGuard voteGuard = new VoteGuard();
   private volatile long highestAppliedIndex;
   private volatile EntryId adoptedEntry = EntryId.NONE;
 
@@ -100,7 +103,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
 
   @Override
   public boolean send(Envelope envelope) {
-    return transport.links().send(envelope);
+    return !voteGuard.blocks(envelope.message()) && transport.links().send(envelope);
   }
 
   private boolean send(MemberId to, ByteString message) {
@@ -120,6 +123,10 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   /// Returns the tracker of connected peers.
   public PeerConnectionTracker connections() {
     return connections;
+  }
+
+  public VoteGuard voteGuard() {
+    return voteGuard;
   }
 
   /// Returns the highest index that a peer had applied when it was dialed.
@@ -156,6 +163,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   public void updatePeers(ClusterState state) {
     Map<MemberId, List<PeerAddress>> peers = addresses(state.membership().getMembersList());
     connections.setExpectedPeers(peers.keySet());
+    voteGuard.onMembership(peers.keySet());
     transport.links().updateIncarnation(state.incarnation());
     transport.links().update(peers);
   }
@@ -191,6 +199,15 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     adoptedEntry =
         AdoptionRecord.adoptedEntry(config.identity().dataDirectory()).orElse(EntryId.NONE);
     reportPeerApplied(adoptedEntry);
+    knownPeers
+        .all()
+        .forEach(
+            (peer, known) -> {
+              if (known.rejects()) {
+                voteGuard.onRejected(peer);
+                rejections.put(peer, EARLIER_REJECTION);
+              }
+            });
     transport.links().setHistory(history);
     transport.links().updateIncarnation(cluster.get().incarnation());
     transport.serve(
@@ -220,8 +237,8 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   }
 
   private void onMessageReceived(Envelope envelope) {
-    if (!raft.receive(envelope)) {
-      metrics.onIncomingDropped(envelope.from()); // the Raft inbox is full
+    if (voteGuard.blocks(envelope.message()) || !raft.receive(envelope)) {
+      metrics.onIncomingDropped(envelope.from()); // the member abstains, or the Raft inbox is full
     }
   }
 
@@ -285,6 +302,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     }
 
     @Override
+    public void onRejectedAsStale(MemberId peer) {
+      voteGuard.onRejected(peer);
+    }
+
+    @Override
     public void onFailure(Throwable cause) {
       shutdownListener.onFailure(cause);
     }
@@ -293,6 +315,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     public void onConnected(MemberId peer, Direction direction) {
       if (direction == Direction.OUTGOING) {
         rejections.remove(peer);
+        voteGuard.onAccepted(peer);
       }
       connections.onConnected(peer, direction);
       metrics.onConnected(peer, direction);

@@ -51,7 +51,15 @@ class ServerStateTest {
 
   private static RaftProgress progress(long millis, boolean hasLeader, List<String> rejections) {
     return new RaftProgress(
-        Duration.ofMillis(millis).toNanos(), ELECTION_TIMEOUT, hasLeader, 1, 3, 17, rejections, 0);
+        Duration.ofMillis(millis).toNanos(),
+        ELECTION_TIMEOUT,
+        hasLeader,
+        1,
+        3,
+        17,
+        rejections,
+        false,
+        0);
   }
 
   private static RaftProgress leaderless(long millis) {

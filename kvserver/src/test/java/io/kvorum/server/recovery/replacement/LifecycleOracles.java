@@ -136,15 +136,21 @@ final class LifecycleOracles {
             .noneMatch(voter -> voter.disk.isFaulted || wasWiped(voter.disk, cluster))) {
       return;
     }
-    boolean isDetectable =
-        quorum.stream()
-            .flatMap(voter -> voter.seen.stream())
-            .anyMatch(seen -> seen.state.cluster() == cluster && !leader.log.startsWith(seen));
+    boolean isDetectable = quorum.stream().anyMatch(voter -> hasEvidence(voter, leader));
     if (site != 0) {
       exempt(clonedClusters, cluster, Event.CLONED_QUORUM);
     } else if (latest != null && !leader.log.startsWith(latest) && !isDetectable) {
       exempt(forkedClusters, cluster, Event.UNDETECTABLE_ROLLBACK);
     }
+  }
+
+  /// Returns whether `voter` has been shown that it must not elect `leader`.
+  private static boolean hasEvidence(SimulatedReplica voter, SimulatedDisk leader) {
+    long cluster = leader.log.state.cluster();
+    return voter.seen.stream()
+            .anyMatch(seen -> seen.state.cluster() == cluster && !leader.log.startsWith(seen))
+        || !voter.warnedBy.isEmpty()
+        || voter.hasMetRolledBackPeer;
   }
 
   private boolean wasWiped(SimulatedDisk disk, long cluster) {
@@ -267,14 +273,15 @@ final class LifecycleOracles {
     return clusters;
   }
 
-  /// Returns whether CORRUPT is active, every diverged member has left the cluster, and there is no
-  /// quorum without overwriting a member that is too far behind.
+  /// Returns whether CORRUPT is active, every diverged member has left the cluster or lost its
+  /// store, and there is no quorum without overwriting a member that is too far behind.
   boolean isDisputeUndecided(long cluster) {
     SimulatedLog latest = requireNonNull(committed.get(cluster));
     List<SimulatedDisk> voters =
         world
             .replicas()
             .map(replica -> replica.disk)
+            .filter(disk -> !disk.needsRepair || disk.divergence == 0)
             .filter(disk -> disk.state().cluster() == cluster && latest.voters.contains(disk.id()))
             .toList();
     long compactedIndex = voters.stream().mapToLong(disk -> disk.compactedIndex).max().orElse(0);

@@ -27,7 +27,9 @@ final class LifecycleSimulation {
     INCARNATIONS,
     CONFIRMING_PEERS,
     FORK_DETECTION,
-    APPLIED_BY_PEERS
+    APPLIED_BY_PEERS,
+    BOOT_IDS,
+    ABSTENTION
   }
 
   /// What is counted. The last six are the undetectable cases.
@@ -51,6 +53,7 @@ final class LifecycleSimulation {
   final List<SimulatedServer> servers = new ArrayList<>();
   final LifecycleOracles oracles = new LifecycleOracles(this);
   final SimulatedLog bootstrapLog;
+  final boolean hasAutoReplace;
   long nowSeconds;
 
   private final SimulatedOperator operator = new SimulatedOperator(this);
@@ -67,6 +70,7 @@ final class LifecycleSimulation {
     this.reverted = reverted;
     this.counts = counts;
     this.size = random.nextInt(4) == 0 ? 5 : 3;
+    this.hasAutoReplace = random.nextBoolean();
     for (int i = 0; i < 2 * size; i++) {
       servers.add(new SimulatedServer(this, "n" + (i % size + 1), i / size));
     }

@@ -53,7 +53,9 @@ class LifecycleSimulationTest {
     "INCARNATIONS, RESTORE, 2", // an old directory vetoes the restored ones
     "CONFIRMING_PEERS, DIVERGE COMPACT, 3", // a diverged leader and its copy win the vote
     "FORK_DETECTION, SNAPSHOT_VOLUME ROLL_BACK COMPACT, 1",
-    "APPLIED_BY_PEERS, SNAPSHOT_VOLUME ROLL_BACK PARTITION, 4"
+    "APPLIED_BY_PEERS, SNAPSHOT_VOLUME ROLL_BACK PARTITION, 4",
+    "BOOT_IDS, SNAPSHOT_VOLUME ROLL_BACK PARTITION, 4",
+    "ABSTENTION, SNAPSHOT_VOLUME ROLL_BACK PARTITION, 4"
   })
   void revertedFix_simulated_isFound(Fix fix, String actionNames, int oracle) {
     Set<Action> actions = EnumSet.of(Action.KILL);

@@ -1,11 +1,17 @@
 package io.kvorum.server.recovery.replacement;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.Boot;
 import io.kvorum.raft.peer.KnownPeers.KnownPeer;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.StoreIdentity;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// A member's data directory.
 final class SimulatedDisk {
@@ -15,7 +21,15 @@ final class SimulatedDisk {
   SimulatedLog applied;
   long compactedIndex;
   long term = 1;
-  long bootEpoch;
+  Boot boot = Boot.FIRST;
+  boolean isBootAccepted;
+  final Set<MemberId> rejectingPeers = new TreeSet<>();
+
+  /// A unique number for each start that [#boot] has counted. Only the oracles read it.
+  List<Long> starts = List.of();
+
+  /// The latest [#starts] of each peer that it has recorded. Only the oracles read it.
+  final Map<StoreIdentity, List<Long>> witnessedStarts = new HashMap<>();
 
   /// The log is corrupt, or is marked as rolled back.
   boolean isStale;
@@ -44,6 +58,15 @@ final class SimulatedDisk {
     return applied.state;
   }
 
+  /// Follows `KnownPeers.beginBoot`.
+  void beginBoot(long number, long bootId) {
+    if (isBootAccepted && rejectingPeers.isEmpty()) {
+      boot = new Boot(boot.epoch() + 1, bootId);
+      isBootAccepted = false;
+      starts = Stream.concat(starts.stream(), Stream.of(number)).toList();
+    }
+  }
+
   /// Returns what the log alone can tell.
   Position lastCommitted() {
     boolean hasWholeTerm = applied.upTo(compactedIndex).id.term() != applied.id.term();
@@ -56,7 +79,11 @@ final class SimulatedDisk {
     copy.applied = applied;
     copy.compactedIndex = compactedIndex;
     copy.term = term;
-    copy.bootEpoch = bootEpoch;
+    copy.boot = boot;
+    copy.isBootAccepted = isBootAccepted;
+    copy.rejectingPeers.addAll(rejectingPeers);
+    copy.starts = starts;
+    copy.witnessedStarts.putAll(witnessedStarts);
     copy.isStale = isStale;
     copy.needsRepair = needsRepair;
     copy.isCopy = isCopy;
@@ -81,7 +108,7 @@ final class SimulatedDisk {
         .formatted(
             id(),
             identity.storeUuid().getLeastSignificantBits(),
-            bootEpoch,
+            boot.epoch(),
             state().cluster(),
             applied.id,
             log.id,

@@ -69,7 +69,12 @@ final class SimulatedOperator {
       case WIPE -> attach(server, null);
       case REATTACH -> take(detached, server::equals).ifPresent(it -> attach(server, it));
       case MISPLACE -> take(detached, origin -> true).ifPresent(it -> attach(server, it));
-      case SNAPSHOT_VOLUME -> disk.ifPresent(it -> snapshots.add(new Volume(server, it.copy())));
+      case SNAPSHOT_VOLUME -> {
+        disk.ifPresent(it -> snapshots.add(new Volume(server, it.copy())));
+        if (world.random.nextBoolean()) {
+          server.restart(); // it was stopped for the copy
+        }
+      }
       case ROLL_BACK -> take(snapshots, server::equals).ifPresent(it -> attach(server, it));
       case CLONE ->
           disk.ifPresent(

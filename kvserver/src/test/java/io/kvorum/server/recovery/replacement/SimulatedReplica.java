@@ -3,6 +3,7 @@ package io.kvorum.server.recovery.replacement;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.HandshakeRules;
+import io.kvorum.raft.peer.HandshakeRules.Response;
 import io.kvorum.raft.peer.KnownPeers.KnownPeer;
 import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.raft.recovery.HashVote.Verdict;
@@ -17,6 +18,7 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.StateHashes.Sample;
 import io.kvorum.server.recovery.replacement.LifecycleSimulation.Event;
 import io.kvorum.server.recovery.replacement.LifecycleSimulation.Fix;
+import io.kvorum.server.transport.peer.VoteGuard;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,7 +41,9 @@ final class SimulatedReplica {
   private final Map<SimulatedReplica, Connection> dialed = new LinkedHashMap<>();
   private final Map<MemberId, Long> matchIndexes = new TreeMap<>();
   private final PeerPositions positions = new PeerPositions();
+  private final VoteGuard voteGuard = new VoteGuard();
   private long firstSampleIndex;
+  private boolean hasHadLeader;
   private boolean isDisputed;
   private @Nullable SimulatedLog attributes; // the log with its latest attempt to publish them
 
@@ -50,13 +54,23 @@ final class SimulatedReplica {
   /// What peers had applied when this process connected to them. Only the oracles read it.
   final List<SimulatedLog> seen = new ArrayList<>();
 
-  private record Connection(PeerIdentity peer, SimulatedDisk disk, SimulatedLog applied) {}
+  /// The peers that have rejected the directory as stale before this process had a leader, and have
+  /// not accepted it since. Only the oracles read it.
+  final Set<MemberId> warnedBy = new TreeSet<>();
+
+  /// Whether this process has connected to a peer that had lost a start that this member has
+  /// recorded, and had not been restarted past it. Only the oracles read it.
+  boolean hasMetRolledBackPeer;
+
+  private record Connection(
+      PeerIdentity peer, SimulatedDisk disk, SimulatedLog applied, List<Long> starts) {}
 
   SimulatedReplica(LifecycleSimulation world, SimulatedServer server, SimulatedDisk disk) {
     this.world = world;
     this.server = server;
     this.disk = disk;
     this.firstSampleIndex = disk.applied.index();
+    disk.rejectingPeers.forEach(this::onRejectedAsStale);
   }
 
   void step() {
@@ -93,13 +107,17 @@ final class SimulatedReplica {
         disk.identity.clusterId(),
         disk.id(),
         disk.identity.storeUuid(),
-        disk.bootEpoch,
+        disk.boot,
         world.incarnationOf(disk),
         history().last());
   }
 
   private boolean accepts(PeerIdentity peer) {
-    return HandshakeRules.accepts(
+    return validate(peer) == Response.ACCEPTED;
+  }
+
+  private Response validate(PeerIdentity peer) {
+    return HandshakeRules.validate(
         identity(),
         world.isReverted(Fix.FORK_DETECTION) ? TermHistory.EMPTY : history(),
         disk.state()::isRemoved,
@@ -120,6 +138,10 @@ final class SimulatedReplica {
                     || disk.state().member(peer.disk.id()).isEmpty()
                     || peer.disk.state().isRemoved(disk.id()));
     isRejected = false;
+    Set<MemberId> members = new TreeSet<>();
+    disk.state().membership().getMembersList().forEach(it -> members.add(new MemberId(it.getId())));
+    voteGuard.onMembership(members);
+    warnedBy.retainAll(members);
     for (Member member : disk.state().membership().getMembersList()) {
       SimulatedReplica peer = world.server(server.site, member.getPeerUrls(0)).replica;
       if (peer == null
@@ -130,26 +152,72 @@ final class SimulatedReplica {
         continue;
       }
       if (peer.disk.id().value() == member.getId() && shakesHands(peer)) {
-        Connection connection = new Connection(peer.identity(), peer.disk, peer.disk.applied);
+        Connection connection =
+            new Connection(peer.identity(), peer.disk, peer.disk.applied, peer.disk.starts);
         dialed.put(peer, connection);
         remember(connection);
+        voteGuard.onAccepted(peer.disk.id());
+        warnedBy.remove(peer.disk.id());
       } else {
         isRejected |= !peer.accepts(identity());
+        if (peer.disk.id().value() == member.getId()) {
+          recordIfStale(peer);
+        }
       }
     }
+  }
+
+  private void recordIfStale(SimulatedReplica peer) {
+    if (history().conflictsWith(peer.identity().applied())) {
+      return;
+    }
+    Response response = peer.validate(identity());
+    if (response == Response.STALE_EPOCH) {
+      disk.rejectingPeers.add(peer.disk.id());
+      recordPosition(peer.identity());
+    }
+    if (response == Response.STALE_EPOCH || response == Response.STORE_REPLACED) {
+      onRejectedAsStale(peer.disk.id());
+    }
+  }
+
+  private void onRejectedAsStale(MemberId peer) {
+    if (!world.isReverted(Fix.ABSTENTION)) {
+      voteGuard.onRejected(peer);
+    }
+    if (!hasHadLeader) {
+      warnedBy.add(peer);
+    }
+  }
+
+  private void follow(SimulatedReplica next) {
+    leader = next;
+    voteGuard.onLeader();
+    hasHadLeader = true;
+    warnedBy.clear();
   }
 
   private void remember(Connection connection) {
     PeerIdentity peer = connection.peer();
     if (HandshakeRules.recordsPeers(identity())) {
-      disk.knownPeers.put(peer.member(), new KnownPeer(peer.storeUuid(), peer.bootEpoch()));
+      disk.knownPeers.put(peer.member(), new KnownPeer(peer));
+      List<Long> starts = connection.starts();
+      List<Long> earlier = disk.witnessedStarts.put(connection.disk().identity, starts);
+      hasMetRolledBackPeer |=
+          earlier != null && earlier.size() >= starts.size() && !earlier.equals(starts);
+      disk.isBootAccepted = true;
+      disk.rejectingPeers.removeIf(id -> id.equals(peer.member()) || disk.state().isRemoved(id));
     }
-    if (!world.isReverted(Fix.APPLIED_BY_PEERS)) {
-      positions.record(peer.incarnation(), peer.applied().entry());
-    }
+    recordPosition(peer);
     world.oracles.onConnected(disk.state().cluster(), connection.disk());
     world.oracles.onConnected(disk.state().cluster(), disk);
     seen.add(connection.applied());
+  }
+
+  private void recordPosition(PeerIdentity peer) {
+    if (!world.isReverted(Fix.APPLIED_BY_PEERS)) {
+      positions.record(peer.incarnation(), peer.applied().entry());
+    }
   }
 
   private void disconnect(SimulatedReplica peer) {
@@ -203,14 +271,15 @@ final class SimulatedReplica {
       quorum.add(this);
       world.trace(server, "is elected");
       world.oracles.onElected(disk, server.site, quorum);
-      leader = this;
+      follow(this);
       matchIndexes.clear();
       disk.log = disk.log.append(disk.term, SimulatedLog.Command.NO_OP);
     }
   }
 
   private boolean wouldElect(EntryId last) {
-    return last.compareTo(disk.log.id) >= 0
+    return !voteGuard.abstains()
+        && last.compareTo(disk.log.id) >= 0
         && last.compareTo(positions.latestFor(world.incarnationOf(disk))) >= 0;
   }
 
@@ -271,7 +340,7 @@ final class SimulatedReplica {
   private boolean replicateTo(SimulatedReplica follower) {
     SimulatedDisk other = follower.disk;
     other.term = disk.term;
-    follower.leader = this;
+    follower.follow(this);
     if (Math.min(matchIndexes.getOrDefault(other.id(), 0L), disk.applied.index())
         > other.log.index()) {
       world.trace(follower.server, "has lost acknowledged entries");

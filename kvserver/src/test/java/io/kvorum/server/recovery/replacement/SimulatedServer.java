@@ -7,6 +7,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.recovery.replacement.LifecycleSimulation.Fix;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A machine that runs a server with `--auto-replace`. It carries out the decisions of the real
+/// A machine that runs a server. With `--auto-replace`, it carries out the decisions of the real
 /// [StartupPolicy].
 final class SimulatedServer {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
@@ -60,15 +61,46 @@ final class SimulatedServer {
   void step() {
     SimulatedReplica running = replica;
     if (running == null) {
-      if (isUp) {
+      if (isUp && !world.hasAutoReplace) {
+        startWithoutAutoReplace();
+      } else if (isUp) {
         ClusterView view = poll();
         act(StartupPolicy.decide(local(), view, ELECTION_TIMEOUT), view);
       }
-    } else if (running.isRejected && StartupPolicy.shouldStop(local(), poll(), ELECTION_TIMEOUT)) {
+    } else if (world.hasAutoReplace
+        && running.isRejected
+        && StartupPolicy.shouldStop(local(), poll(), ELECTION_TIMEOUT)) {
       world.trace(this, "stops, because it is stale");
       restart();
     } else {
       running.step();
+    }
+  }
+
+  /// Follows `Bootstrapper`. A server that exits is started again in the next step.
+  private void startWithoutAutoReplace() {
+    if (disk != null) {
+      if (!disk.isStale) {
+        open(disk);
+      }
+      return;
+    }
+    ClusterView view = poll();
+    MemberId initialId = world.initialId(this);
+    Optional<Member> listed =
+        view.latest().stream()
+            .flatMap(report -> report.getMembership().getMembersList().stream())
+            .filter(member -> member.getPeerUrls(0).equals(name))
+            .findFirst();
+    if (listed.filter(member -> member.getClientUrlsCount() > 0).isPresent()) {
+      world.trace(this, "exits, because it has already been bootstrapped");
+    } else if (listed.isEmpty() || listed.get().getId() == initialId.value()) {
+      open(world.newDisk(initialId, world.bootstrapLog));
+    } else {
+      open(
+          world.newDisk(
+              new MemberId(listed.get().getId()),
+              new SimulatedLog(EntryId.NONE, 0, view.latest().orElseThrow().getMembership(), 0)));
     }
   }
 
@@ -85,7 +117,7 @@ final class SimulatedServer {
         disk.isStale
             ? new StartingMember.Stale(Optional.of(disk.identity))
             : new StartingMember.Usable(
-                disk.identity, disk.bootEpoch, replica == null && disk.applied.voters.size() > 1);
+                disk.identity, disk.boot, replica == null && disk.applied.voters.size() > 1);
     Position lastCommitted =
         replica == null && !world.isReverted(Fix.FORK_DETECTION)
             ? disk.lastCommitted()
@@ -126,7 +158,8 @@ final class SimulatedServer {
                 .addKnownPeersBuilder()
                 .setMemberId(member.value())
                 .setStoreUuid(known.storeUuid().toString())
-                .setBootEpoch(known.bootEpoch()));
+                .setBootEpoch(known.boot().epoch())
+                .setBootId(known.boot().id()));
     if (replica == null || own.needsRepair) {
       return report.setState(PeerReport.State.CHECKING).build();
     }
@@ -187,7 +220,8 @@ final class SimulatedServer {
   }
 
   void open(SimulatedDisk opened) {
-    opened.bootEpoch++;
+    long number = world.nextNumber();
+    opened.beginBoot(number, world.isReverted(Fix.BOOT_IDS) ? 0 : number);
     disk = opened;
     isUp = true;
     replica = new SimulatedReplica(world, this, opened);

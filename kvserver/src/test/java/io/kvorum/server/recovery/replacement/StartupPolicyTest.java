@@ -3,6 +3,7 @@ package io.kvorum.server.recovery.replacement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.Boot;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory.Position;
 import io.kvorum.replica.data.StoreIdentity;
@@ -52,7 +53,7 @@ class StartupPolicyTest {
   private static final Directory EMPTY = new Empty(Origin.NEW_CLUSTER);
   private static final Directory FORMED = new Empty(Origin.NEW_CLUSTER, Optional.of("a record"));
   private static final Directory CORRUPT = new Stale(Optional.of(STORE));
-  private static final Directory USABLE = new Usable(STORE, EPOCH, true);
+  private static final Directory USABLE = new Usable(STORE, new Boot(EPOCH, 0), true);
   private static final Replace REPLACE_A = new Replace(new MemberId(A));
 
   private final NavigableMap<String, PeerReport.Builder> reports = new TreeMap<>();
@@ -317,6 +318,14 @@ class StartupPolicyTest {
   }
 
   @Test
+  void usableDirectory_peerRemembersAnotherBootWithItsEpoch_isMarked() {
+    remembers(running("b", B, 0), STORE.storeUuid(), EPOCH);
+
+    assertThat(decide(new Usable(STORE, new Boot(EPOCH, 71), true)))
+        .isEqualTo(new MarkRolledBack());
+  }
+
+  @Test
   void usableDirectory_peerKnowsAnotherStore_isReplacedOnlyWithALeader() {
     remembers(running("b", B, 0), new UUID(3, 4), EPOCH + 1);
     assertWaits(decide(USABLE), "a quorum");
@@ -328,7 +337,7 @@ class StartupPolicyTest {
 
   @Test
   void usableDirectory_noPeerResponds_opensAfterALimitedWait() {
-    assertThat(decide(new Usable(STORE, EPOCH, false))).isEqualTo(new Open());
+    assertThat(decide(new Usable(STORE, new Boot(EPOCH, 0), false))).isEqualTo(new Open());
     assertDeferred(decide(USABLE), StartupPolicy.MAX_CHECK_TIME, new Open());
 
     isContacted = true;
@@ -414,7 +423,7 @@ class StartupPolicyTest {
 
   private boolean shouldStop() {
     return StartupPolicy.shouldStop(
-        local(new Usable(STORE, EPOCH, false)), view(), ELECTION_TIMEOUT);
+        local(new Usable(STORE, new Boot(EPOCH, 0), false)), view(), ELECTION_TIMEOUT);
   }
 
   private StartingMember local(Directory directory) {
