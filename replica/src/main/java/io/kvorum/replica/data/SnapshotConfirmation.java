@@ -24,6 +24,15 @@ public final class SnapshotConfirmation {
     this.directory = directory;
     this.snapshotIndex = directory.snapshotIndex();
     this.confirmedIndex = read(directory.knownPeersDirectory().resolve(FILE));
+    logIfCopy();
+  }
+
+  /// Tells an operator not to count this member's hash. Every start repeats the message, because
+  /// the process that received the snapshot may have been killed before it could log anything.
+  private void logIfCopy() {
+    if (isCopy()) {
+      log.atInfo().addKeyValue("index", snapshotIndex).log("state is an unconfirmed copy");
+    }
   }
 
   private static long read(Path file) {
@@ -41,6 +50,7 @@ public final class SnapshotConfirmation {
   /// Must be called before the snapshot's state becomes visible.
   void onSnapshot(long index) {
     snapshotIndex = index;
+    logIfCopy();
   }
 
   /// Records that the state at `index` has been confirmed. Called from one thread.

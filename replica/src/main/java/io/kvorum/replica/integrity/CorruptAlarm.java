@@ -21,7 +21,7 @@ public final class CorruptAlarm {
       "Start any members that are down, so that a majority can repair the one that differs."
           + " Remove any that cannot be started, so that the rest still have a quorum after the next step."
           + " If the alarm returns or they cannot catch up, compare the members with `kvorum ctl endpoint hashkv --cluster`,"
-          + " and remove the wrong one while it is running. A member that has logged `installed snapshot` since the members last agreed only repeats its source's hash, so do not count it. Then run `kvorum ctl alarm disarm`."
+          + " and remove the wrong one while it is running. A member that has logged `state is an unconfirmed copy` since the members last agreed only repeats its source's hash, so do not count it. Then run `kvorum ctl alarm disarm`."
           + " Without a quorum, stop all members and start a correct one with --force-new-cluster.";
 
   private static final Logger log = LoggerFactory.getLogger(CorruptAlarm.class);

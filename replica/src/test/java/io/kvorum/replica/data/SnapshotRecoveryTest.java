@@ -3,6 +3,10 @@ package io.kvorum.replica.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.ApplyBatch;
@@ -18,6 +22,7 @@ import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.command.ApiVersion;
+import io.kvorum.replica.integrity.CorruptAlarm;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
@@ -32,6 +37,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /// Restarts a member after a crash at each step of snapshot installation (decision 10, raft-S4).
 /// The member has applied entry 1; the snapshot is at index 40, term 5.
@@ -161,6 +169,30 @@ class SnapshotRecoveryTest {
     putSnapshot(LAST, member.resolve(INSTALLED));
 
     assertStartsAt(LAST, INSTALLED);
+  }
+
+  /// The remedy for CORRUPT tells the operator to find the copies in the members' logs.
+  @ParameterizedTest
+  @ValueSource(strings = {"snap/" + RECEIVED, INSTALLED})
+  void killedDuringTheInstallation_started_logsThatItIsACopy(String snapshot) throws Exception {
+    recordInLog(LAST);
+    putSnapshot(LAST, member.resolve(snapshot));
+    Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.replica.data");
+    ListAppender<ILoggingEvent> events = new ListAppender<>();
+    events.start();
+    logger.setLevel(Level.INFO);
+    logger.addAppender(events);
+
+    try {
+      start(files -> assertThat(files.snapshots().confirmation().isCopy()).isTrue());
+    } finally {
+      logger.detachAppender(events);
+      logger.setLevel(null);
+    }
+
+    assertThat(events.list)
+        .extracting(ILoggingEvent::getMessage)
+        .anyMatch(message -> CorruptAlarm.REMEDY.contains("has logged `" + message + "`"));
   }
 
   @Test
