@@ -20,10 +20,13 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAttributes;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests user and role changes and their effect on other commands (spec/api.md §3.7).
 class AuthCommandsTest {
@@ -236,6 +239,35 @@ class AuthCommandsTest {
     assertRejected(
         LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)),
         AuthError.PERMISSION_DENIED);
+    fixture.executeSuccessfully(put("a/1", 0));
+  }
+
+  /// Each change takes away Alice's permission to write the prefix `b/`.
+  static Stream<LogCommand.Builder> revocations() {
+    return Stream.of(
+        AuthChanges.revoke("second", "b/", "b0"),
+        AuthChanges.grant("second", allow(READ, "b/", "b0")),
+        AuthChanges.revokeRole("alice", "second"),
+        AuthChanges.deleteRole("second"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("revocations")
+  void userHasAttachedKey_losesPermissionForIt_cannotAttachOthers(LogCommand.Builder revocation) {
+    enableAuth();
+    fixture.executeSuccessfully(AuthChanges.addRole("second"));
+    fixture.executeSuccessfully(AuthChanges.grant("second", allow(WRITE, "b/", "b0")));
+    fixture.executeSuccessfully(AuthChanges.grantRole("alice", "second"));
+    fixture.executeSuccessfully(
+        LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
+    fixture.principal = user("alice");
+    fixture.executeSuccessfully(put("b/1", 7));
+    fixture.principal = Principal.MEMBER;
+
+    fixture.executeSuccessfully(revocation);
+
+    fixture.principal = user("alice");
+    assertRejected(put("a/1", 7), AuthError.PERMISSION_DENIED);
     fixture.executeSuccessfully(put("a/1", 0));
   }
 
