@@ -61,8 +61,29 @@ public final class AuthWorkload {
           "already granted");
     }
     PermissionWorkload.grant(client);
+    LeasePermissionWorkload.grant(client);
     client.insist(
         AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance(), "already enabled");
+  }
+
+  /// Lets the user read and write a key.
+  ///
+  /// @return whether there was only one attempt, so that no other can undo a later revocation
+  static boolean grant(Client root, ByteString key) {
+    return root.insist(
+        AuthGrpc.getRoleGrantPermissionMethod(),
+        AuthRoleGrantPermissionRequest.newBuilder()
+            .setName(USER)
+            .setPerm(Permission.newBuilder().setKey(key).setPermType(Permission.Type.READWRITE))
+            .build(),
+        "already granted");
+  }
+
+  static void revoke(Client root, ByteString key) {
+    root.insist(
+        AuthGrpc.getRoleRevokePermissionMethod(),
+        AuthRoleRevokePermissionRequest.newBuilder().setRole(USER).setKey(key).build(),
+        "not granted");
   }
 
   void step() {
@@ -80,10 +101,10 @@ public final class AuthWorkload {
       Thread access = SimulatedProcess.current().start(USER, this::access);
       scheduler.sleepMillis(1, 300);
       isGranted = true;
-      boolean isOnlyGrant = grant();
+      boolean isOnlyGrant = grant(root, key);
       ClientCall<WatchRequest, WatchResponse> watch = watch();
       scheduler.sleepMillis(10, 2_000);
-      revoke();
+      revoke(root, key);
       if (isOnlyGrant) {
         scheduler.timeline().count("permission revoked");
         lastPermittedRevision = shared.history.revision();
@@ -95,23 +116,6 @@ public final class AuthWorkload {
       while (access.isAlive()) {
         scheduler.sleepMillis(10, 100);
       }
-    }
-
-    private boolean grant() {
-      return root.insist(
-          AuthGrpc.getRoleGrantPermissionMethod(),
-          AuthRoleGrantPermissionRequest.newBuilder()
-              .setName(USER)
-              .setPerm(Permission.newBuilder().setKey(key).setPermType(Permission.Type.READWRITE))
-              .build(),
-          "already granted");
-    }
-
-    private void revoke() {
-      root.insist(
-          AuthGrpc.getRoleRevokePermissionMethod(),
-          AuthRoleRevokePermissionRequest.newBuilder().setRole(USER).setKey(key).build(),
-          "not granted");
     }
 
     private ClientCall<WatchRequest, WatchResponse> watch() {

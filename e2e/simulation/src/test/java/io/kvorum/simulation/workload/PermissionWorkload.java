@@ -19,6 +19,8 @@ import java.util.random.RandomGenerator;
 /// Sends every kind of request as a user who may read keys 0 and 1, write keys 1 and 2, and do
 /// nothing with key 3. Exactly those that stay within these permissions may succeed.
 final class PermissionWorkload {
+  static final ByteString READ_WRITE_KEY = key(1);
+
   private static final int KEYS = 4;
 
   private final Workloads shared;

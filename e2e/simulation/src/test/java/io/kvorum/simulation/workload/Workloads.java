@@ -90,6 +90,7 @@ public final class Workloads {
             Client user = new Client(members, AuthWorkload.USER);
             repeat("auth", 1, () -> new AuthWorkload(this, client, user)::step);
             repeat("permission", 2, () -> new PermissionWorkload(this, user)::step);
+            repeat("attach", 1, () -> new LeasePermissionWorkload(this, client, user)::step);
           }
           for (int i = scheduler.random().nextInt(4); i > 0; i--) {
             WatchWorkload watch = new WatchWorkload(this, client);
