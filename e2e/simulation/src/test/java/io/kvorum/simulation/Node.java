@@ -7,6 +7,7 @@ import io.kvorum.adoption.AdoptionFeature;
 import io.kvorum.archive.ArchiveFeature;
 import io.kvorum.archive.ArchiveProvider;
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.mvcc.rocks.MemoryRows;
@@ -23,8 +24,12 @@ import io.kvorum.simulation.machine.SimulatedHost;
 import io.kvorum.simulation.machine.SimulatedProcess;
 import io.kvorum.simulation.workload.Client;
 import io.kvorum.standby.StandbyFeature;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -111,6 +116,21 @@ final class Node {
   /// Returns the Raft status, once the running process has served clients.
   Optional<RaftStatus> status() {
     return process().flatMap(_ -> server).map(running -> running.admin().status());
+  }
+
+  /// Returns whether the disk holds a snapshot that no comparison has confirmed (raft-S12).
+  boolean isCopy() {
+    Path member = host.disk().getPath(DATA_DIRECTORY, "member");
+    Path record = member.resolve("confirmed-index");
+    try {
+      long index = Files.exists(record) ? Long.parseLong(Files.readString(record).strip()) : 0;
+      String lastConfirmed = "db-%016x".formatted(index);
+      return FileOperations.list(member).stream()
+          .map(path -> String.valueOf(path.getFileName()))
+          .anyMatch(name -> name.startsWith("db-") && name.compareTo(lastConfirmed) > 0);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /// Starts the server if it has exited.

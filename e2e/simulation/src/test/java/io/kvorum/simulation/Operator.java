@@ -31,6 +31,8 @@ import java.util.function.BooleanSupplier;
 /// for the cluster to be whole before each action, so no acknowledged write may be lost. The
 /// lifecycle simulator covers an operator who does not wait.
 final class Operator {
+  static final String GROWTH = "operator grow from one member";
+
   /// A member stops by design after three repairs or quarantines.
   private static final int MAX_ACTIONS = 3;
 
@@ -69,8 +71,11 @@ final class Operator {
     this.client = client;
   }
 
-  /// Takes a few actions, until [#stop].
+  /// Grows a cluster of one member to three, and then takes a few actions, until [#stop].
   void run() {
+    if (cluster.nodes().size() == 1) {
+      grow();
+    }
     List<Action> actions =
         Arrays.stream(Action.values())
             .filter(action -> cluster.hasAutoReplace() || !action.needsAutoReplace)
@@ -107,6 +112,18 @@ final class Operator {
       case ROLL_BACK_DISK -> rollBack(victim);
       case MISPLACE_DISKS -> misplaceDisks();
     }
+  }
+
+  /// The new members start at any time, so the second often joins while the first is a learner.
+  private void grow() {
+    scheduler.timeline().record(GROWTH, () -> "to three");
+    while (cluster.nodes().size() < 3) {
+      scheduler.sleepMillis(100, 30_000);
+      addMember();
+    }
+    waitUntil(() -> cluster.isWhole(client));
+    // On an empty disk, the first member would otherwise bootstrap again (decision 20).
+    cluster.nodes().forEach(cluster::useJoin);
   }
 
   private void addMember() {
@@ -164,13 +181,12 @@ final class Operator {
     }
   }
 
-  /// Follows the member's advice. It cannot be repaired without a majority of confirming peers,
-  /// because another member has just installed a snapshot (decision 20).
+  /// Follows the member's advice if it cannot be repaired, because a peer had just installed a
+  /// snapshot, and the confirming peers are therefore no majority (decision 20).
   private void replaceUnrepairable(Node victim, MemberId id) {
-    LIVENESS.check(
-        scheduler.timeline().counts().containsKey("installed snapshot"),
-        "%s is not repaired",
-        victim);
+    long confirmingPeers =
+        cluster.nodes().stream().filter(node -> !node.equals(victim) && !node.isCopy()).count();
+    LIVENESS.check(confirmingPeers <= cluster.nodes().size() / 2, "%s is not repaired", victim);
     scheduler.timeline().record("operator replace unrepairable member", () -> "on " + victim);
     cluster.remove(victim);
     remove(id);

@@ -54,6 +54,8 @@ final class SeedRunner {
           "read in the undo window",
           "undo window purged",
           "permission revoked",
+          "permission for a lease lost",
+          Operator.GROWTH,
           "watch compacted",
           "watch fragment",
           "watch progress notification",

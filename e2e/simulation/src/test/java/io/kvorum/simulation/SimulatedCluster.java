@@ -36,10 +36,19 @@ final class SimulatedCluster {
   /// Creates three or five nodes that will form a cluster.
   SimulatedCluster(
       SimulatedNetwork network, String namePrefix, Supplier<Consumer<MemoryRows>> observers) {
+    this(network, namePrefix, Scheduler.current().chance(0.75) ? 3 : 5, observers);
+  }
+
+  /// Creates `size` nodes that will form a cluster.
+  SimulatedCluster(
+      SimulatedNetwork network,
+      String namePrefix,
+      int size,
+      Supplier<Consumer<MemoryRows>> observers) {
     this.network = network;
     this.namePrefix = namePrefix;
     this.observers = observers;
-    for (int size = scheduler.chance(0.75) ? 3 : 5; nodes.size() < size; ) {
+    while (nodes.size() < size) {
       add(newNode());
     }
     String initialCluster =

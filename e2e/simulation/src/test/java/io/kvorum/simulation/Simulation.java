@@ -47,7 +47,10 @@ final class Simulation {
     this.scheduler = Scheduler.activate(seed, timeline);
     scheduler.slowDown(load);
     SimulatedNetwork network = new SimulatedNetwork();
-    this.cluster = new SimulatedCluster(network, "n", history::newObserver);
+    this.cluster =
+        scheduler.chance(0.2)
+            ? new SimulatedCluster(network, "n", /* size= */ 1, history::newObserver)
+            : new SimulatedCluster(network, "n", history::newObserver);
     if (!cluster.hasUndoWindows()) {
       history.expectEqualChains();
     }
@@ -95,6 +98,7 @@ final class Simulation {
     LIVENESS.check(
         scheduler.await(recoveryTime().plus(PRIORITY_TIME), cluster::hasPreferredLeader),
         "leadership does not reach a member with the highest priority");
+    checkCopiesAreConfirmed();
     checkRecoveriesAreExplained();
     trace = scheduler.trace(); // the metrics include those of the real JVM
 
@@ -111,6 +115,16 @@ final class Simulation {
     LIVENESS.check(
         scheduler.await(recoveryTime(), () -> cluster.isWhole(client)),
         "the cluster does not recover");
+  }
+
+  /// A member that stayed a copy would keep a damaged peer from being repaired. The confirmation is
+  /// read from the disk, where a member does not record it while the disk is full.
+  private void checkCopiesAreConfirmed() {
+    LIVENESS.check(
+        scheduler.timeline().counts().containsKey("failed to record the confirmed index")
+            || scheduler.await(
+                recoveryTime(), () -> cluster.nodes().stream().noneMatch(Node::isCopy)),
+        "a member that has installed a snapshot is never confirmed");
   }
 
   /// A member must not repair or replace itself, or raise an alarm, unless something was done to
