@@ -22,7 +22,7 @@ final class Sim {
 
   static ProcessBuilder command(Path directory, List<String> arguments) throws IOException {
     List<String> command = SimulatorJvm.command(SeedRunner.class, directory);
-    if (!String.join(" ", arguments).matches(".*(--calls|--seeds \\d{3}).*")) {
+    if (!String.join(" ", arguments).matches(".*(--calls|--seeds \\d{3}|--seconds \\d{4}).*")) {
       command.add(1, "-XX:TieredStopAtLevel=1"); // C2 needs several minutes to pay off
     }
     command.addAll(arguments);
