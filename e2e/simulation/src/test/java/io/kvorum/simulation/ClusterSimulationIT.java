@@ -18,14 +18,18 @@ class ClusterSimulationIT {
   private static final int SEEDS = IS_EXHAUSTIVE ? 6 : 2;
   private static final String OPERATOR_SEEDS = IS_EXHAUSTIVE ? "5" : "2";
 
+  /// This seed has three members. The next has authentication, and grows from one member.
+  private static final int FIRST_SEED = 113;
+
   @TempDir Path directory;
 
   /// The last seed runs in a JVM that the others have used, and then in a fresh one.
   @Test
   void seeds_run_violateNothingAndReplayExactly() throws Exception {
-    String traceAfterOthers = lastTrace("--seeds", String.valueOf(SEEDS));
+    String traceAfterOthers =
+        lastTrace("--base", String.valueOf(FIRST_SEED), "--seeds", String.valueOf(SEEDS));
 
-    assertThat(lastTrace("--base", String.valueOf(SEEDS), "--seeds", "1"))
+    assertThat(lastTrace("--base", String.valueOf(FIRST_SEED + SEEDS - 1), "--seeds", "1"))
         .isEqualTo(traceAfterOthers);
   }
 
