@@ -14,6 +14,7 @@ import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.etcd.Member;
+import io.kvorum.proto.etcd.ResponseHeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,8 +98,8 @@ final class PurgeCommand implements Callable<Integer> {
           * Blocks that the file system has freed but not overwritten.
         If a credential has leaked, replace it.""");
     if (!pending.isEmpty()) {
-      throw new CommandException(
-          "the data is still in the files of "
+      throw CommandException.notVerified(
+          "the data may still be in the files of "
               + String.join(", ", pending)
               + "; repeat the command later");
     }
@@ -142,15 +143,25 @@ final class PurgeCommand implements Callable<Integer> {
     }
     String url = member.getClientURLs(0);
     try {
-      await(new AdminClient(context.client(url)).revisions(RevisionsRequest.getDefaultInstance()));
-      await(
-          new AdminClient(context.clientWithoutTimeout(url))
-              .purge(purge.toBuilder().setErase(true).build()));
+      var probe = RevisionsRequest.getDefaultInstance();
+      PurgeRequest erase = purge.toBuilder().setErase(true).build();
+      if (!isFrom(member, await(new AdminClient(context.client(url)).revisions(probe)).getHeader())
+          || !isFrom(
+              member,
+              await(new AdminClient(context.clientWithoutTimeout(url)).purge(erase)).getHeader())) {
+        context.warn(name + ": its client URL " + url + " leads to another member");
+        return false;
+      }
     } catch (RpcException e) {
       context.warn(name + ": " + Rpcs.describe(e));
       return false;
     }
     context.println("Rewrote the files of " + name + ".");
     return true;
+  }
+
+  /// A member can advertise a load balancer, or `localhost`.
+  private static boolean isFrom(Member member, ResponseHeader header) {
+    return header.getMemberId() == member.getID();
   }
 }

@@ -27,6 +27,16 @@ public final class CommandException extends RuntimeException {
     return new CommandException(ExitCode.INVALID_INPUT, message);
   }
 
+  /// Ends a run that has changed nothing, because its work had been done before.
+  public static CommandException alreadyDone(String message) {
+    return new CommandException(ExitCode.ALREADY_DONE, "already done: " + message);
+  }
+
+  /// Ends a run that has made its change, but could not verify the outcome.
+  public static CommandException notVerified(String message) {
+    return new CommandException(ExitCode.NOT_VERIFIED, "not verified: " + message);
+  }
+
   public int exitCode() {
     return exitCode;
   }

@@ -194,7 +194,8 @@ public final class CommandRunner {
   }
 
   private int report(int exitCode, String message) {
-    context.warn("Error: " + message);
+    boolean isFailure = exitCode != ExitCode.ALREADY_DONE && exitCode != ExitCode.NOT_VERIFIED;
+    context.warn(isFailure ? "Error: " + message : message);
     return exitCode;
   }
 }

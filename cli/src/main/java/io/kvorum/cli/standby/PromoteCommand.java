@@ -32,6 +32,10 @@ import picocli.CommandLine.Option;
 
 /// Promotes a standby (decision 28). All progress is recorded in the standby, so the command can be
 /// killed and run again. It logs to stderr, and prints a single line to stdout for scripts.
+///
+/// The standby's status also shows the work of earlier and concurrent runs, which can be
+/// arbitrarily old. The command therefore exits with 0 only for what the standby has checked at
+/// this run's request.
 @Command(
     name = "promote",
     description =
@@ -49,12 +53,15 @@ public final class PromoteCommand implements Callable<Integer> {
   /// How long `--discard-late-changes` waits for a confirmed commit.
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
+  /// The standby checks this too, but only at the commit, when the cutover has already run.
+  private static final long MAX_REVISION_BUMP = 1L << 60;
+
   private static final String STILL_FENCED =
       ". The source stays fenced until you run this command again, or with --abort";
 
   private static final String IF_STOPPED =
-      ". If the source has been stopped, --discard-late-changes commits without it. That loses"
-          + " writes if its alarm was ever disarmed, and must not be used if another standby was promoted";
+      ". If the source has been stopped, --discard-late-changes commits without it. That makes"
+          + " clients relist, loses writes if its alarm was ever disarmed, and must not be used if another standby was promoted";
 
   private final CommandContext context;
 
@@ -77,7 +84,8 @@ public final class PromoteCommand implements Callable<Integer> {
       names = "--discard-late-changes",
       description =
           "Commit even if the source cannot be checked after the cutover. This loses any changes"
-              + " to its users since the fence, and any writes if its alarm was disarmed.")
+              + " to its users since the fence, and any writes if its alarm was disarmed, so it"
+              + " bumps the revision.")
   private boolean discardLateChanges;
 
   @Option(names = "--dry-run", description = "Only verify that the standby is ready.")
@@ -98,7 +106,8 @@ public final class PromoteCommand implements Callable<Integer> {
   @Option(
       names = "--bump-revision",
       paramLabel = "<amount>",
-      description = "With --force, the amount to add to the revision (default: 1000000000).")
+      description =
+          "The amount that an unverified promotion adds to the revision (default: 1000000000).")
   private long revisionBump = 1_000_000_000;
 
   public PromoteCommand(CommandContext context) {
@@ -112,28 +121,64 @@ public final class PromoteCommand implements Callable<Integer> {
       throw CommandException.badArguments(
           "--cutover, --dry-run, --abort, --accept-users and --force are mutually exclusive");
     }
+    if (revisionBump < 1 || revisionBump > MAX_REVISION_BUMP) {
+      throw CommandException.badArguments("--bump-revision is out of range: " + revisionBump);
+    }
     StandbyStatus status = status();
     if (status.getPhase() == Phase.NONE) {
       throw new CommandException("the cluster is not a standby");
-    } else if (status.getPhase() == Phase.PROMOTED) {
-      if (abort) {
-        throw new CommandException("the promotion has been committed, and cannot be aborted");
+    } else if (status.getPhase() == Phase.PROMOTED && abort) {
+      throw new CommandException("the promotion has been committed, and cannot be aborted");
+    }
+    checkNotPromoted(status);
+    if (abort) {
+      if (!abort() && !status.getSourceFenced()) {
+        throw CommandException.alreadyDone("the standby has no unfinished promotion");
       }
-      context.println("promoted revision=" + status.getRevision());
-    } else if (abort) {
-      abort();
       context.println("aborted");
     } else if (acceptUsers) {
+      if (!status.getUsersFrozen()) {
+        throw CommandException.alreadyDone(
+            "the standby has no changes to users that await a review");
+      }
       send(PromoteRequest.newBuilder().setAction(Action.ACCEPT_USERS).build());
       context.println("accepted");
-    } else if (force) {
-      context.println("promoted revision=" + force().getRevision());
     } else if (dryRun) {
       context.println("verified revision=" + verify(status).getVerifiedRevision());
     } else {
-      context.println("promoted revision=" + promote(status).getRevision());
+      StandbyStatus promoted = force ? force() : promote(status);
+      context.println("promoted revision=" + promoted.getRevision());
+      if (promoted.getPromotion().getAction() != Action.COMMIT) {
+        throw CommandException.notVerified(
+            "the standby now accepts writes. " + describe(promoted.getPromotion()));
+      }
     }
     return 0;
+  }
+
+  private static void checkNotPromoted(StandbyStatus status) {
+    if (status.getPhase() == Phase.PROMOTED) {
+      throw CommandException.alreadyDone(
+          "another run has promoted this cluster, and it no longer follows its source. "
+              + describe(status.getPromotion())
+              + " This run has promoted nothing, and has not checked the source. If the source has"
+              + " taken writes since, this cluster lacks them, and only a new standby can take over from it.");
+    }
+  }
+
+  /// Says what a promotion has established, and what it has not.
+  private static String describe(StandbyStatus.Promotion promotion) {
+    if (promotion.getAction() == Action.COMMIT) {
+      return "Its promotion confirmed that the source was fenced at revision %d."
+          .formatted(promotion.getSourceRevision());
+    }
+    String fence =
+        promotion.getAction() == Action.FORCE
+            ? "It was promoted with --force, so the source was NOT fenced"
+            : "It was promoted without confirming that the source was still fenced";
+    return ("%s. The source may accept writes, so clients must not use both clusters. Any writes to it"
+            + " after revision %d are missing here, so the revision was bumped, and the history compacted.")
+        .formatted(fence, promotion.getSourceRevision());
   }
 
   private StandbyStatus promote(StandbyStatus initial) throws InterruptedException {
@@ -142,7 +187,8 @@ public final class PromoteCommand implements Callable<Integer> {
           "--cutover is required: a fenced source still serves reads and renews leases, so clients must lose access to it");
     }
     boolean isResumed = isPromoting(initial);
-    long attempt = (isResumed && discardLateChanges ? initial : verify(initial)).getAttempt();
+    boolean skipsVerification = isResumed && discardLateChanges; // the source may be gone
+    long attempt = (skipsVerification ? initial : verify(initial)).getAttempt();
     context.warn(
         isResumed && attempt == initial.getAttempt()
             ? "resuming the promotion"
@@ -156,14 +202,17 @@ public final class PromoteCommand implements Callable<Integer> {
       throw new CommandException(
           "the standby did not catch up in time, so the promotion was aborted");
     }
+    checkNotPromoted(drained.get());
     context.warn(
-        "the standby has all %d revisions of the source".formatted(drained.get().getRevision()));
-    if (drained.get().getPhase() != Phase.PROMOTED) {
-      cutOver();
-    }
+        (skipsVerification
+                ? "the standby is at revision %d; this run has not compared it with the source"
+                : "the standby has all %d revisions of the source")
+            .formatted(drained.get().getRevision()));
+    cutOver();
     return commit(attempt);
   }
 
+  /// Returns the status once the standby is promoted, whichever request has done that.
   private StandbyStatus commit(long attempt) throws InterruptedException {
     Optional<StandbyStatus> promoted =
         advance(attempt, Action.COMMIT, discardLateChanges ? CONFIRMATION_TIMEOUT : drainTimeout);
@@ -195,7 +244,8 @@ public final class PromoteCommand implements Callable<Integer> {
               drainTimeout,
               status -> {
                 checkNotStopped(status);
-                return !status.getVerificationPending() || status.getPhase() == Phase.PROMOTED;
+                checkNotPromoted(status);
+                return !status.getVerificationPending();
               },
               progress -> {});
       error =
@@ -209,6 +259,10 @@ public final class PromoteCommand implements Callable<Integer> {
       throw new CommandException(
           "the standby is not ready: " + error + (isStuck ? IF_STOPPED : ""));
     }
+    StandbyStatus.Comparison members = verified.orElseThrow().getComparison();
+    context.warn(
+        "all keys are equal on %d of the source's %d voting members"
+            .formatted(members.getEqualCount(), members.getVoters()));
     return verified.orElseThrow();
   }
 
@@ -222,7 +276,11 @@ public final class PromoteCommand implements Callable<Integer> {
       throws InterruptedException {
     Phase from = action == Action.FENCE ? Phase.FOLLOWING : Phase.DRAINED;
     PromoteRequest request =
-        PromoteRequest.newBuilder().setAction(action).setAttempt(attempt).build();
+        PromoteRequest.newBuilder()
+            .setAction(action)
+            .setAttempt(attempt)
+            .setRevisionBump(revisionBump)
+            .build();
     return poll(
         timeout,
         status -> {
@@ -267,13 +325,16 @@ public final class PromoteCommand implements Callable<Integer> {
     }
   }
 
-  private void abort() throws InterruptedException {
+  /// Returns whether the standby had a fence to lift.
+  @CanIgnoreReturnValue
+  private boolean abort() throws InterruptedException {
     context.warn("aborting");
-    send(PromoteRequest.newBuilder().setAction(Action.ABORT).build());
+    StandbyStatus aborted = send(PromoteRequest.newBuilder().setAction(Action.ABORT).build());
     if (poll(drainTimeout, status -> !status.getSourceFenced(), progress -> {}).isEmpty()) {
-      throw new CommandException(
+      throw CommandException.notVerified(
           "the promotion was aborted, but the standby has not lifted the fence yet. Unless another standby has been promoted, you can run `etcdctl alarm disarm` on the source");
     }
+    return aborted.getSourceFenced();
   }
 
   private StandbyStatus force() throws InterruptedException {
@@ -287,23 +348,34 @@ public final class PromoteCommand implements Callable<Integer> {
         aliveNanos = System.nanoTime();
       }
       if (aliveNanos - startNanos > DISCONNECT_TIMEOUT.toNanos()) {
-        String problem = current.getProgress().getProblem();
-        throw new CommandException(
-            problem.isEmpty()
-                ? "the source still responds; stop it, or promote without --force"
-                : "the source is not known to be gone: " + problem);
+        checkNotPromoted(status());
+        throw new CommandException(explainRefusal(current));
       }
       Thread.sleep(POLL_INTERVAL.multipliedBy(10));
     }
     var request = PromoteRequest.newBuilder().setAction(Action.FORCE).setRevisionBump(revisionBump);
-    StandbyStatus status = send(request.build());
-    context.warn(
-        """
-        The source was NOT fenced. If it returns, it accepts writes, so keep it away from clients.
-        Any writes after revision %d are lost. The history is compacted, so that clients relist.\
-        """
-            .formatted(status.getRevision() - revisionBump));
-    return status;
+    StandbyStatus promoted = send(request.build());
+    if (promoted.getComparison().getDifferentCount() > 0) {
+      context.warn(
+          "Warning: at the last comparison, some of the source's members had other keys than the standby.");
+    }
+    return promoted;
+  }
+
+  /// Says why the source does not count as gone, and what to do if it is.
+  private static String explainRefusal(StandbyStatus status) {
+    if (!status.hasProgress()) {
+      return "the standby has no leader that could check the source; see `kvorum ctl doctor`";
+    }
+    String problem = status.getProgress().getProblem();
+    if (problem.isEmpty()) {
+      return "the source still responds; stop it, or promote without --force";
+    }
+    return "the source is not known to be gone: "
+        + problem
+        + ". The standby must try to connect to the source, and fail. If the source still runs, stop it."
+        + " Otherwise, restart every member of the standby with its original --standby-* flags, even if"
+        + " the addresses in --standby-of no longer exist, and then force the promotion again";
   }
 
   private static void checkNotStopped(StandbyStatus status) {

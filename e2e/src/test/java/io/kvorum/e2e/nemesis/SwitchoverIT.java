@@ -1,9 +1,11 @@
 package io.kvorum.e2e.nemesis;
 
 import static io.kvorum.e2e.Polling.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.admin.client.AdminClient;
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcClient;
@@ -55,6 +57,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 class SwitchoverIT {
   private static final int WORKERS = 3;
+  private static final int ALREADY_DONE = 7;
+  private static final int NOT_VERIFIED = 8;
 
   /// The test takes the place of the load balancer's API.
   private static final String CUTOVER =
@@ -175,7 +179,7 @@ class SwitchoverIT {
                     == Phase.FOLLOWING);
 
     long startNanos = System.nanoTime();
-    promote(address, step, victim);
+    promote(address, step, victim, /* isRepeated= */ false);
     long writes = recorder.writes();
     await("writes on the standby").until(() -> recorder.writes() > writes + 100);
     kubernetes.ifPresent(ApiServer::assertUndisturbed);
@@ -205,8 +209,10 @@ class SwitchoverIT {
     return task;
   }
 
-  /// Runs the command, and once more if it fails after a kill.
-  private void promote(TcpProxy address, String step, Victim victim) throws Exception {
+  /// Runs the command, and once more if it fails after a kill. The second run finds nothing to do
+  /// if the first has got as far as the commit.
+  private void promote(TcpProxy address, String step, Victim victim, boolean isRepeated)
+      throws Exception {
     Process process = startPromote("--cutover=" + CUTOVER);
     List<String> lines = new ArrayList<>();
     try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
@@ -225,7 +231,9 @@ class SwitchoverIT {
       for (ClusterMember member : standby.members()) {
         member.awaitHealthy();
       }
-      promote(address, "", victim);
+      promote(address, "", victim, /* isRepeated= */ true);
+    } else if (isRepeated && process.exitValue() == ALREADY_DONE) {
+      assertThat(lines.getLast()).as("%s", lines).contains("confirmed that the source was fenced");
     } else {
       assertThat(lines.getLast()).as("%s", lines).startsWith("promoted revision=");
     }
@@ -366,8 +374,39 @@ class SwitchoverIT {
     assertThat(runPromote(1, "--cutover=true", "--drain-timeout=2s"))
         .contains("--discard-late-changes");
 
-    assertThat(runPromote(0, "--cutover=true", "--discard-late-changes"))
-        .contains("promoted revision=2");
+    assertThat(runPromote(NOT_VERIFIED, "--cutover=true", "--discard-late-changes"))
+        .contains("not verified", "promoted revision=1000000002");
+  }
+
+  @Test
+  @Tag("full")
+  void oneValueDiffersOnTheFollowedMember_promoted_refusesAndNamesTheMembers() throws Exception {
+    ClusterMember damaged = source.member(0);
+    RpcClient first = connect(List.of(damaged.endpoint()));
+    var _ = first.kv().put("k", "right value").join();
+    long id = first.maintenance().status().join().getHeader().getMemberId();
+    damaged.stop();
+    Path database = damaged.dataDirectory().resolve("member/snap/db");
+    Files.writeString(
+        database,
+        Files.readString(database, ISO_8859_1).replace("right value", "wrong value"),
+        ISO_8859_1);
+    damaged.start();
+    damaged.awaitHealthy();
+    startStandby(1);
+    RpcClient copy = connect(standby.endpoints());
+    await("the first copy")
+        .ignoreExceptions()
+        .until(
+            () -> copy.kv().get("k").join().getKvs(0).getValue().toStringUtf8().contains("wrong"));
+
+    String output = runPromote(1, "--cutover=true");
+
+    assertThat(output).contains("contradict each other", "equal to those of [%x]".formatted(id));
+    assertThat(runPromote(1, "--dry-run")).contains("contradict each other");
+    assertThat(new AdminClient(copy).doctor().join().getFindingsList())
+        .anyMatch(finding -> finding.getMessage().contains("contradict each other"));
+    assertThat(first.maintenance().alarms().join().getAlarmsList()).isEmpty();
   }
 
   private void restoreSource() throws Exception {

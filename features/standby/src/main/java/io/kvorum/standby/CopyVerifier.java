@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Compares the standby's keys with the source's, one page at a time. Each page is read on both
-/// sides at the standby's current revision, so a pass can continue across compactions and sessions.
-/// A difference throws [SourceMismatchException].
+/// sides at the standby's current revision, so a pass can continue across compactions. A difference
+/// from the member that the standby follows throws [SourceMismatchException].
 final class CopyVerifier {
   private static final Logger log = LoggerFactory.getLogger(CopyVerifier.class);
   private static final int PAGE_BYTES = 1 << 20;
@@ -27,12 +27,21 @@ final class CopyVerifier {
 
   private final MvccStore store;
   private final int pageKeys;
+  private final PageCheck check;
   private final long startRevision;
   private ByteString nextKey = NUL;
   private boolean isDone;
 
+  /// Receives each page that has been found equal.
+  @FunctionalInterface
+  interface PageCheck {
+    /// Returns false to have the keys read again, at a later revision.
+    boolean accept(Get page, long revision, List<KeyValue> keys);
+  }
+
   /// Begins a pass over all keys.
-  CopyVerifier(MvccStore store, int pageKeys) {
+  CopyVerifier(MvccStore store, int pageKeys, PageCheck check) {
+    this.check = check;
     this.store = store;
     this.pageKeys = pageKeys;
     this.startRevision = store.currentRevision();
@@ -61,12 +70,16 @@ final class CopyVerifier {
     ByteString end = isLast ? NUL : RequestRange.successor(expected.getLast().getKey());
     Get page = Get.of(new RequestRange(nextKey, end)).limit(expected.size() + 1L);
     Optional<RangeResponse> actual = source.read(page, revision);
-    if (actual.isPresent()) {
-      compare(expected, actual.get().getKvsList(), revision);
-      nextKey = end;
-      isDone = isLast;
+    if (actual.isEmpty()) {
+      return false;
     }
-    return actual.isPresent();
+    compare(expected, actual.get().getKvsList(), revision);
+    if (!check.accept(page, revision, expected)) {
+      return false;
+    }
+    nextKey = end;
+    isDone = isLast;
+    return true;
   }
 
   /// Compares the number of keys, unless the source has compacted the standby's revision.

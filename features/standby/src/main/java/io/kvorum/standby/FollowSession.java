@@ -5,6 +5,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
+import io.kvorum.proto.standby.StandbyStatus.Comparison;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.proto.command.StandbyStep;
@@ -30,6 +31,7 @@ final class FollowSession {
   private final StandbyAgent.Environment environment;
   private final MvccStore store;
   private final SourceCluster source;
+  private final SourceMembers members;
   private final StepLog steps;
   private final SourceFence fence;
   private final SnapshotCopier snapshots;
@@ -49,10 +51,11 @@ final class FollowSession {
     REOPEN_WATCH
   }
 
-  FollowSession(StandbyAgent.Environment environment, SourceCluster source) {
+  FollowSession(StandbyAgent.Environment environment, SourceCluster source, SourceMembers members) {
     this.environment = environment;
     this.store = environment.store();
     this.source = source;
+    this.members = members;
     this.steps = source.steps();
     this.snapshots = new SnapshotCopier(environment, source, this::confirmSource);
     this.fence =
@@ -70,6 +73,11 @@ final class FollowSession {
       return SessionEnd.STOPPED;
     }
     confirmSource();
+    if (source.isStandby()) { // which a cluster cannot become while it is running
+      throw new StallException(
+          "the source is itself a standby, which does not serve the TTLs of its leases, and whose fence would stop no writes;"
+              + " create a standby of the primary instead, or promote the source first");
+    }
     if (!steps.record().hasSnapshot() || !source.retains(store.currentRevision())) {
       copySnapshot();
     }
@@ -78,7 +86,7 @@ final class FollowSession {
     try (SourceWatch opened =
         new SourceWatch(source, store.currentRevision() + 1, environment.watches())) {
       watch = Optional.of(opened);
-      environment.verification().verifyNow(source);
+      environment.verification().verifyNow(source, members);
       log.atInfo().addKeyValue("revision", store.currentRevision()).log("following the source");
       return follow(opened);
     }
@@ -155,7 +163,7 @@ final class FollowSession {
       }
       occasionally.runIfDue(this::pollThroughLog);
       if (verification.isDue(steps.record())) {
-        verification.advance(source, this::checkPromotable);
+        verification.advance(source, members, this::checkPromotable);
       }
       everySecond.runIfDue(this::poll);
       if (shouldReopenWatch) {
@@ -250,10 +258,11 @@ final class FollowSession {
           Optional.of(
               "the source's users or roles have changed since it was fenced, which etcd 3.5 lets anyone do,"
                   + " so they are no longer copied. Review them, and then run `kvorum promote --accept-users`");
-    } else if (error.isEmpty() && !isPromoting() && source.isStandby()) {
-      error =
-          Optional.of(
-              "the source is itself a standby, so its lag is unknown, and fencing it would stop no writes; promote the source first");
+    }
+    Comparison comparison = steps.record().getComparison();
+    error = error.or(() -> MemberComparison.findDifference(comparison));
+    if (!isPromoting()) { // otherwise, a majority was compared before the fence was raised
+      error = error.or(() -> MemberComparison.findMissingMajority(comparison));
     }
     environment.lag().setPromotionError(error);
     return error;
@@ -315,7 +324,8 @@ final class FollowSession {
       return;
     }
     leases.reconcileAll();
-    CopyVerifier keys = new CopyVerifier(store, environment.limits().pageKeys());
+    CopyVerifier keys =
+        new CopyVerifier(store, environment.limits().pageKeys(), (page, revision, equal) -> true);
     keys.compareCount(source);
     long endNanos = now() + FENCED_VERIFICATION_TIME.toNanos();
     while (!keys.isDone() && now() - endNanos < 0) {

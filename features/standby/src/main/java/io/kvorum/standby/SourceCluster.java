@@ -37,6 +37,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Blocking calls to the standby's source. They throw [RpcException] if they fail.
 record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
@@ -51,6 +52,15 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
   <T> T call(Future<T> call) {
     try {
       return steps.await(call);
+    } catch (ExecutionException e) {
+      throw unwrap(e);
+    }
+  }
+
+  /// Waits for a moment, and returns whether the call has completed.
+  boolean isDone(Future<?> call) {
+    try {
+      return steps.poll(call).isPresent();
     } catch (ExecutionException e) {
       throw unwrap(e);
     }
@@ -72,11 +82,17 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
     try {
       return Optional.of(call(client.kv().get(get.revision(revision))));
     } catch (RpcException e) {
-      if (String.valueOf(e.getMessage()).endsWith("required revision has been compacted")) {
+      if (isCompacted(e)) {
         return Optional.empty();
       }
       throw e;
     }
+  }
+
+  /// Returns whether a read has failed because the source has compacted its revision.
+  static boolean isCompacted(@Nullable Throwable failure) {
+    return failure != null
+        && String.valueOf(failure.getMessage()).endsWith("required revision has been compacted");
   }
 
   boolean retains(long revision) {

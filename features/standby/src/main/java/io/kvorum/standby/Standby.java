@@ -176,7 +176,11 @@ final class Standby implements MemberExtension {
     boolean isCopying =
         record.getPhase() == StandbyStatus.Phase.FOLLOWING
             && (!record.getHasCopy() || record.hasLoad());
-    return StandbyStatus.newBuilder()
+    StandbyStatus.Builder status = StandbyStatus.newBuilder();
+    if (record.hasPromotion()) {
+      status.setPromotion(record.getPromotion());
+    }
+    return status
         .setPhase(isCopying ? StandbyStatus.Phase.COPYING : record.getPhase())
         .setSourceClusterId(record.getSnapshot().getClusterId())
         .setRevision(revision)
@@ -185,6 +189,8 @@ final class Standby implements MemberExtension {
         .setVerificationPending(
             record.getRequestedVerifications() > record.getCompletedVerifications())
         .setVerificationError(record.getVerificationError())
+        .setComparison(record.getComparison())
+        .setUsersFrozen(record.getUsersFrozen())
         .setAttempt(record.getAttempt())
         .setSourceFenced(record.getSourceFenced())
         .setStopReason(record.getStopReason());

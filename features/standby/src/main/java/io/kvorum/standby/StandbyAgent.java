@@ -98,8 +98,10 @@ final class StandbyAgent implements Runnable {
         if (record.getPhase() == StandbyStatus.Phase.STOPPED && !record.getSourceFenced()) {
           return MIN_BACKOFF;
         }
-        try (SourceCluster cluster = new SourceCluster(connect(), steps)) {
-          if (new FollowSession(environment, cluster).run() == SessionEnd.REOPEN_WATCH) {
+        List<String> endpoints = nextEndpoints();
+        try (SourceCluster cluster = new SourceCluster(connect(endpoints), steps);
+            SourceMembers members = new SourceMembers(endpoints, it -> connect(List.of(it)))) {
+          if (new FollowSession(environment, cluster, members).run() == SessionEnd.REOPEN_WATCH) {
             return StepLog.POLL_INTERVAL;
           }
         }
@@ -133,14 +135,19 @@ final class StandbyAgent implements Runnable {
     return backoff;
   }
 
-  private RpcClient connect() {
+  /// Returns the source's endpoints, in the order in which the next session prefers them.
+  private List<String> nextEndpoints() {
     Discovery.ClientConfig config =
         source.orElseThrow(() -> new StallException("its leader was started without --standby-of"));
     List<String> endpoints = new ArrayList<>(config.endpoints());
     Collections.rotate(endpoints, -sessions++);
+    return endpoints;
+  }
+
+  private RpcClient connect(List<String> endpoints) {
     try {
       return DiscoveryClientFactory.create(
-          config.withEndpoints(endpoints),
+          source.orElseThrow().withEndpoints(endpoints),
           client ->
               client
                   .threadFactory(clientThreads)

@@ -4,6 +4,7 @@ import static io.kvorum.server.health.Phrases.duration;
 
 import io.kvorum.proto.health.Finding.Severity;
 import io.kvorum.proto.standby.StandbyStatus;
+import io.kvorum.proto.standby.StandbyStatus.Comparison;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.health.ClusterReport;
@@ -101,8 +102,10 @@ final class StandbyCheck {
       findings.addOkIfEmpty(position + " Its first verification has not finished yet.");
       return;
     }
+    Comparison members = status.getComparison();
     String verified =
-        "All keys were last found equal to the source's " + duration(ageMillis) + " ago.";
+        "All keys were last found equal to the source's %s ago, on %d of its %d voting members."
+            .formatted(duration(ageMillis), members.getEqualCount(), members.getVoters());
     if (ageMillis > MAX_VERIFICATION_AGE.toMillis()) {
       findings.add(
           Severity.WARNING, verified, "Run `kvorum promote --dry-run`, which verifies them now.");

@@ -50,7 +50,8 @@ record StandbyService(ServiceContext context, Standby standby)
     long bump = request.getRevisionBump();
     if (request.getAction() == PromoteRequest.Action.UNRECOGNIZED) {
       reply.fail(Status.INVALID_ARGUMENT.withDescription("kvorum: unknown action"));
-    } else if (request.getAction() == PromoteRequest.Action.FORCE
+    } else if ((request.getAction() == PromoteRequest.Action.FORCE
+            || request.getAction() == PromoteRequest.Action.COMMIT_UNCONFIRMED)
         && (bump < 1 || bump > MAX_REVISION_BUMP)) {
       reply.fail(
           Status.INVALID_ARGUMENT.withDescription(

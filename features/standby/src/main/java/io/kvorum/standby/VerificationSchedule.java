@@ -20,7 +20,8 @@ final class VerificationSchedule {
 
   /// @param requests the number of requests that had been made when the pass began
   /// @param sourceRevision the source's revision at that time, which the standby must reach
-  private record Pass(CopyVerifier keys, long requests, long sourceRevision) {}
+  private record Pass(
+      CopyVerifier keys, MemberComparison members, long requests, long sourceRevision) {}
 
   VerificationSchedule(MvccStore store, StandbyLimits limits, LongSupplier nanoClock) {
     this.store = store;
@@ -49,47 +50,53 @@ final class VerificationSchedule {
   /// Does a little work, which must be [due][#isDue].
   ///
   /// @param onRequest runs after a requested pass, and throws [StallException] to fail the request
-  void advance(SourceCluster source, Runnable onRequest) {
+  void advance(SourceCluster source, SourceMembers members, Runnable onRequest) {
     StandbyRecord record = source.steps().record();
     if (pass.isEmpty() || pass.get().requests() != record.getRequestedVerifications()) {
-      CopyVerifier keys = new CopyVerifier(store, limits.pageKeys());
-      pass =
-          Optional.of(
-              new Pass(keys, record.getRequestedVerifications(), source.head().getRevision()));
+      pass = Optional.of(begin(source, members));
     }
     Pass current = pass.orElseThrow();
     if (!current.keys().isDone()) {
       pages.run(() -> current.keys().comparePage(source));
       return;
     }
-    StandbyStep.Verification.Builder result = finish(current.keys(), source.steps());
+    StandbyStep.Verification.Builder result = finish(current, source.steps());
     if (isRequested(record)) {
       result.setRequests(current.requests()).setError(findError(onRequest));
       source.steps().propose(StandbyStep.newBuilder().setVerification(result));
     }
   }
 
-  /// Compares all keys at the standby's current revision.
-  void verifyNow(SourceCluster source) {
-    CopyVerifier keys = new CopyVerifier(store, limits.pageKeys());
-    while (!keys.isDone()) {
+  /// Compares all keys at the standby's current revision. Each session starts with this, so no pass
+  /// outlives the clients of its session.
+  void verifyNow(SourceCluster source, SourceMembers members) {
+    Pass current = begin(source, members);
+    while (!current.keys().isDone()) {
       source.steps().checkCurrent();
-      if (!keys.comparePage(source)) {
+      if (!current.keys().comparePage(source)) {
         throw new StallException(
             "the source compacts revisions before the standby has copied them; have it keep more history");
       }
     }
-    var unused = finish(keys, source.steps());
+    var unused = finish(current, source.steps());
+  }
+
+  private Pass begin(SourceCluster source, SourceMembers members) {
+    long requests = source.steps().record().getRequestedVerifications();
+    MemberComparison comparison = new MemberComparison(source, members);
+    CopyVerifier keys = new CopyVerifier(store, limits.pageKeys(), comparison::compare);
+    return new Pass(keys, comparison, requests, source.head().getRevision());
   }
 
   /// Records a complete pass, and returns what it has recorded.
-  private StandbyStep.Verification.Builder finish(CopyVerifier keys, StepLog steps) {
+  private StandbyStep.Verification.Builder finish(Pass complete, StepLog steps) {
     StandbyRecord record = steps.record();
     pass = Optional.empty();
     passes.restartDelay();
     var result =
         StandbyStep.Verification.newBuilder()
-            .setRevision(Math.max(keys.startRevision(), record.getVerifiedRevision()))
+            .setRevision(Math.max(complete.keys().startRevision(), record.getVerifiedRevision()))
+            .setComparison(complete.members().result())
             .setRequests(record.getCompletedVerifications())
             .setError(record.getVerificationError());
     steps.propose(StandbyStep.newBuilder().setVerification(result));

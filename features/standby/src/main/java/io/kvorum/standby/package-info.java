@@ -4,7 +4,8 @@
 /// `io.kvorum.replica.standby`.
 ///
 /// - Following: [SourceWatch] → [RevisionBatcher] → [StepLog]. [SnapshotCopier] makes the first
-///   copy, and [CopyVerifier] compares it with the source.
+///   copy, [CopyVerifier] compares it with the source, and [MemberComparison] with each of the
+///   source's members.
 /// - Promotion: [StandbyService] proposes each step. The session then raises the [SourceFence], and
 ///   drains the source.
 @NullMarked

@@ -1,6 +1,7 @@
 package io.kvorum.standby;
 
 import static io.kvorum.server.RunningMember.eventually;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -474,17 +475,44 @@ class StandbyIT {
   }
 
   @Test
-  void standbyOfAStandby_askedToFence_refuses() throws Exception {
+  void standbyOfAStandby_started_copiesNothingUntilItsSourceIsPromoted() throws Exception {
     source = startStandby("middle");
     RpcClient middle = connect(source);
+    awaitPhase(middle, Phase.FOLLOWING);
+
     RpcClient last = connect(startStandby("last"));
+
+    awaitProblem(last, "itself a standby");
+    assertThat(status(last).getPhase()).isEqualTo(Phase.COPYING);
+    request(middle, Action.FORCE);
     awaitPhase(last, Phase.FOLLOWING);
-    assertThat(verify(last)).contains("itself a standby");
+  }
 
-    request(last, Action.FENCE);
+  @Test
+  @Tag("full")
+  void sourceOfThree_verified_needsAMajorityThatIsListedAndUp() throws Exception {
+    List<RunningMember> members =
+        RunningMember.cluster(directory.resolve("three"), 3, builder -> builder);
+    members.forEach(this::track);
+    source = members.getFirst();
+    RunningMember member = startStandby("standby");
+    RpcClient standby = connect(member);
+    awaitPhase(standby, Phase.FOLLOWING);
 
-    assertThat(verify(last)).contains("itself a standby");
-    assertThat(alarms(middle)).isEmpty();
+    assertThat(verify(standby)).contains("only 1 of the source's 3 voting members");
+
+    request(standby, Action.FENCE);
+    assertThat(verify(standby)).isNotEmpty();
+    assertThat(alarms(connect(source))).isEmpty();
+    member.stop();
+    source.becomeLeader();
+    members.getLast().stop();
+    String all = members.stream().map(RunningMember::endpoint).collect(joining(","));
+    member.launch(builder -> builder.set("standby-of", all));
+    member.server();
+    assertThat(verify(standby)).isEmpty();
+    assertThat(new AdminClient(standby).doctor().join().getFindingsList())
+        .anyMatch(finding -> finding.getMessage().contains("on 2 of its 3 voting members"));
   }
 
   @Test

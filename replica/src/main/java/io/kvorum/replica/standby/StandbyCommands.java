@@ -134,6 +134,7 @@ public final class StandbyCommands {
           next.setVerifiedRevision(step.getVerification().getRevision())
               .setVerifiedTimeMillis(context.command().getTimeMillis())
               .setCompletedVerifications(step.getVerification().getRequests())
+              .setComparison(step.getVerification().getComparison())
               .setVerificationError(step.getVerification().getError());
       case FENCE -> onFence(step.getFence(), next, context);
       case STOP -> stop(step.getStop(), next);
@@ -197,7 +198,7 @@ public final class StandbyCommands {
         next.setPhase(FENCING).setSourceFenced(true).clearRequestIndex();
       }
       case DRAINED -> next.setPhase(DRAINED);
-      case CONFIRMED -> promote(next, context);
+      case CONFIRMED -> promote(PromoteRequest.Action.COMMIT, next, context);
       case LOST -> abort(next);
       case LIFTED -> next.setSourceFenced(false);
       case LIFTED_WITH_CHANGED_USERS -> next.setSourceFenced(false).setUsersFrozen(true);
@@ -247,21 +248,30 @@ public final class StandbyCommands {
       case FENCE, COMMIT -> next.setRequestIndex(context.entry().index());
       case ACCEPT_USERS -> next.clearUsersFrozen();
       case ABORT -> abort(next);
-      case COMMIT_UNCONFIRMED -> promote(next, context);
-      case FORCE -> {
-        StoreRebase rebase = context.batch().rebase();
-        rebase.begin(context.batch().currentRevision() + request.getRevisionBump());
-        rebase.finish();
-        promote(next, context);
+      case COMMIT_UNCONFIRMED, FORCE -> {
+        promote(action, next, context);
+        bumpRevision(request.getRevisionBump(), context);
       }
       case UNRECOGNIZED -> throw unknown(context);
     }
     return store(next, context);
   }
 
-  private static void promote(StandbyRecord.Builder next, ApplyContext context) {
+  private static void promote(
+      PromoteRequest.Action action, StandbyRecord.Builder next, ApplyContext context) {
     new StagedEvents(context.batch(), next.getStagedChunks()).discard();
     next.setPhase(PROMOTED).clearStagedChunks();
+    next.getPromotionBuilder()
+        .setAction(action)
+        .setSourceRevision(context.batch().currentRevision());
+  }
+
+  /// Skips the revisions that the source may have given to writes that the standby lacks, and
+  /// compacts the history, so that a client that has seen such a write must relist.
+  private static void bumpRevision(long amount, ApplyContext context) {
+    StoreRebase rebase = context.batch().rebase();
+    rebase.begin(context.batch().currentRevision() + amount);
+    rebase.finish();
   }
 
   private ApplyResult store(StandbyRecord.Builder next, ApplyContext context) {

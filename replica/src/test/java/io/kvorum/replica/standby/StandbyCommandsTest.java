@@ -219,6 +219,19 @@ class StandbyCommandsTest {
   }
 
   @Test
+  void drainedStandby_commitsUnconfirmed_bumpsAndCompactsTheRevision() {
+    followEmptySource();
+    run(revisions(put("a", 2, 2, 1)));
+    drain();
+
+    run(request(Action.COMMIT_UNCONFIRMED, 0));
+
+    assertThat(member.store.compactedRevision()).isEqualTo(102);
+    assertThat(member.put("k", "v")).isEqualTo(103);
+    assertThat(record().getPromotion().getSourceRevision()).isEqualTo(2);
+  }
+
+  @Test
   void committedPromotion_abort_isRejected() {
     followEmptySource();
     drain();

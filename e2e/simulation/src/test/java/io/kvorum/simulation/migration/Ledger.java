@@ -27,6 +27,10 @@ final class Ledger {
   /// Each forced promotion adds another multiple of this to the revision.
   static final long FORCE_BUMP = 1_000_000_000;
 
+  /// Each unconfirmed commit adds another multiple of this. Together, they stay below
+  /// [#FORCE_BUMP], because they excuse less than a forced promotion does.
+  static final long UNCONFIRMED_BUMP = 10_000;
+
   /// How long a standby may take to notice that another has taken its source's place.
   private static final long SUPERSEDED_MILLIS = 15_000;
 
@@ -228,12 +232,13 @@ final class Ledger {
     if (write.revision / FORCE_BUMP != revision / FORCE_BUMP) {
       return Optional.of(Excuse.FORCED_PROMOTION);
     }
+    boolean isBumped = write.revision / UNCONFIRMED_BUMP != revision / UNCONFIRMED_BUMP;
     return promotions.stream()
         .filter(
             it ->
                 write.site.lineage().anyMatch(it.standby()::equals)
                     != site.lineage().anyMatch(it.standby()::equals))
-        .flatMap(promotion -> findExcuse(promotion).stream())
+        .flatMap(promotion -> findExcuse(promotion, isBumped).stream())
         .findFirst()
         .or(() -> findDivergence(write.site))
         .or(() -> findDivergence(site));
@@ -244,9 +249,13 @@ final class Ledger {
   }
 
   /// Returns why both a promoted standby and its source may have taken writes.
-  private Optional<Excuse> findExcuse(Promotion promotion) {
+  ///
+  /// @param isBumped whether a bump separates their revisions, without which no flag is an excuse
+  private Optional<Excuse> findExcuse(Promotion promotion, boolean isBumped) {
     String output = promotion.command().output();
-    if (output.contains("discarding any changes") && isUnfencedSince(promotion.standby(), 0)) {
+    if (isBumped
+        && output.contains("discarding any changes")
+        && isUnfencedSince(promotion.standby(), 0)) {
       return Optional.of(Excuse.LATE_CHANGES_DISCARDED);
     }
     return Optional.of(Excuse.FENCE_REMOVED_AFTER_CONFIRMATION)

@@ -77,7 +77,12 @@ final class Procedures {
           }
           return result.join();
         };
-    Job command = startPromote(Optional.of(prompt), flags);
+    long bump = Ledger.UNCONFIRMED_BUMP * platform.random().nextInt(1, 30_000);
+    Job command =
+        startPromote(
+            Optional.of(prompt),
+            Stream.concat(Stream.of(flags), Stream.of("--bump-revision=" + bump))
+                .toArray(String[]::new));
     ledger.onPromotion(new Ledger.Promotion(site, command, cutoverMillis));
     if (platform.chance(0.2)) { // the next action then races with the fence
       awaitProgress(command, () -> command.output().contains("fencing the source"));
