@@ -118,6 +118,27 @@
         </dependency>
         <dependency>
           <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-backup</artifactId>
+          <scope>test</scope>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-common</artifactId>
+          <scope>test</scope>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-replica</artifactId>
+          <scope>test</scope>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
           <artifactId>kvorum-server</artifactId>
           <scope>test</scope>
           <version>${project.version}</version>

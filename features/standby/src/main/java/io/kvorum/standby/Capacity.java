@@ -12,6 +12,9 @@ record Capacity(int maxKeyBytes, int maxRequestBytes, OptionalLong quotaBytes, H
   /// Users and roles take several times their encoded size on the heap.
   private static final int AUTH_EXPANSION = 8;
 
+  /// What a permission takes on the heap for each user who has it.
+  private static final int GRANT_BYTES = 96;
+
   static Capacity of(MemberConfig config) {
     return new Capacity(
         config.get(Settings.MAX_KEY_BYTES),
@@ -37,6 +40,15 @@ record Capacity(int maxKeyBytes, int maxRequestBytes, OptionalLong quotaBytes, H
 
   void checkLeases(long count) {
     check(count, heap.maxLeases(), "%d leases", "the heap size");
+  }
+
+  /// @param bytes what the `apply` thread has to remember of the puts of one revision
+  void checkRevision(long bytes) {
+    check(bytes, heap.heapBytes() / 8, "%d bytes of keys in one revision", "the heap size");
+  }
+
+  void checkGrants(long count) {
+    check(count, heap.heapBytes() / 4 / GRANT_BYTES, "%d permissions of users", "the heap size");
   }
 
   void checkAuth(long bytes) {

@@ -143,6 +143,7 @@ final class FollowSession {
         new RevisionBatcher(
             store.currentRevision() + 1,
             environment.limits().chunkBytes(),
+            environment.capacity(),
             RevisionBatcher.Origin.WATCH,
             steps::propose);
     DutyCycle occasionally = new DutyCycle(Duration.ofSeconds(10), environment.nanoClock());

@@ -97,7 +97,7 @@ record LeaseReconciler(
     Changes changes = new Changes(source.steps());
     remote.forEach(
         (id, ttlSeconds) -> {
-          if (ttlSeconds > 0 && !ttlSeconds.equals(local.get(id))) {
+          if (id != 0 && ttlSeconds > 0 && !ttlSeconds.equals(local.get(id))) {
             changes.grant(id, ttlSeconds);
           } else if (ttlSeconds <= 0 && local.containsKey(id)) {
             changes.revoke(id);

@@ -9,6 +9,13 @@ import java.util.function.Consumer;
 /// Turns a sequence of events into steps of bounded size. Small revisions share a step, and a large
 /// one is staged in chunks before a last step applies it.
 final class RevisionBatcher {
+  /// What replaying a put keeps on the heap, besides its key, until its revision ends.
+  private static final int PUT_BYTES = 128;
+
+  /// What replaying a put can add if the standby has to recreate its lease.
+  private static final int LEASE_BYTES = 300;
+
+  private final Capacity capacity;
   private final Consumer<StandbyStep.Builder> steps;
   private final int chunkBytes;
   private final Origin origin;
@@ -16,7 +23,9 @@ final class RevisionBatcher {
   private final List<Event> partial = new ArrayList<>();
   private long wholeBytes;
   private long partialBytes;
+  private long replayBytes;
   private long nextRevision;
+  private long lastLease;
   private boolean isStaged;
 
   enum Origin {
@@ -25,9 +34,14 @@ final class RevisionBatcher {
   }
 
   RevisionBatcher(
-      long nextRevision, int chunkBytes, Origin origin, Consumer<StandbyStep.Builder> steps) {
+      long nextRevision,
+      int chunkBytes,
+      Capacity capacity,
+      Origin origin,
+      Consumer<StandbyStep.Builder> steps) {
     this.nextRevision = nextRevision;
     this.chunkBytes = chunkBytes;
+    this.capacity = capacity;
     this.origin = origin;
     this.steps = steps;
   }
@@ -41,6 +55,7 @@ final class RevisionBatcher {
       throw new StallException(
           "the source has sent revision %d instead of %d".formatted(revision, nextRevision));
     }
+    charge(event);
     partial.add(event);
     partialBytes += event.getSerializedSize();
     if (partialBytes >= chunkBytes) {
@@ -50,6 +65,20 @@ final class RevisionBatcher {
       isStaged = true;
       clearPartial();
     }
+  }
+
+  /// A real source limits a revision's puts by the size of a request. Without a limit here, a
+  /// source could stage one that exhausts the heap of every member, again after each restart.
+  private void charge(Event event) {
+    if (event.getType() != Event.EventType.DELETE) {
+      replayBytes += PUT_BYTES + (long) event.getKv().getKey().size();
+    }
+    long lease = event.getKv().getLease();
+    if (lease != 0 && lease != lastLease) {
+      replayBytes += LEASE_BYTES;
+      lastLease = lease;
+    }
+    capacity.checkRevision(replayBytes);
   }
 
   /// Declares that the events so far end with a whole revision.
@@ -64,6 +93,7 @@ final class RevisionBatcher {
       wholeBytes += partialBytes;
     }
     nextRevision++;
+    replayBytes = 0;
     clearPartial();
     if (wholeBytes >= chunkBytes) {
       flush();

@@ -11,6 +11,8 @@ import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.proto.storage.SourceSnapshot;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /// Reads a whole snapshot of the source, to decide whether it may replace the standby's copy: it
@@ -22,8 +24,8 @@ final class SnapshotCheck {
   private final MvccStore store;
   private final Capacity capacity;
   private final StepLog steps;
+  private final Set<Long> leases = new HashSet<>();
   private long bytes;
-  private long leases;
   private boolean hasSurvivor;
 
   SnapshotCheck(MvccStore store, Capacity capacity, StepLog steps) {
@@ -49,6 +51,9 @@ final class SnapshotCheck {
           capacity.check(kv);
           if (event.getType() == Event.EventType.PUT) {
             bytes += VERSION_OVERHEAD_BYTES + (long) kv.getKey().size() + kv.getValue().size();
+            if (kv.getLease() != 0 && kv.getModRevision() <= compacted) {
+              addLease(kv.getLease()); // loading the key recreates it if it has been revoked
+            }
             if (replacesCopy && kv.getModRevision() <= compacted) {
               checkDescendsFromCopy(kv);
             }
@@ -60,9 +65,13 @@ final class SnapshotCheck {
         && hasKeyWithoutLease()) {
       throw new SourceMismatchException("the source has none of the standby's keys any more");
     }
-    contents.forEachLease(0, lease -> leases++);
+    contents.forEachLease(0, lease -> addLease(lease.id()));
     capacity.checkSize(bytes);
-    capacity.checkLeases(leases);
+  }
+
+  private void addLease(long id) {
+    leases.add(id);
+    capacity.checkLeases(leases.size());
   }
 
   /// Keys with leases can all expire during an ordinary outage.

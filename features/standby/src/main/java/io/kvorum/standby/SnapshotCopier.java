@@ -95,7 +95,9 @@ final class SnapshotCopier {
     if (steps.record().getUsersFrozen()) {
       return;
     }
+    environment.capacity().checkAuth(contents.authBytes());
     var records = contents.authRecords();
+    environment.capacity().checkGrants(AuthState.countGrants(records));
     if (steps.record().hasSnapshot()
         && AuthState.of(records).revision() < environment.store().auth(AuthState::of).revision()) {
       throw new StallException("the source's snapshot has older users than the standby");
@@ -174,6 +176,7 @@ final class SnapshotCopier {
           new RevisionBatcher(
               baseRevision + 1,
               environment.limits().chunkBytes(),
+              environment.capacity(),
               RevisionBatcher.Origin.SNAPSHOT,
               this::replay);
     }

@@ -22,6 +22,9 @@ import java.util.concurrent.TimeUnit;
 final class SourceWatch implements AutoCloseable {
   private static final int BUFFER_BYTES = 4 << 20;
 
+  /// What a decoded response or event takes even if it is empty.
+  private static final int MESSAGE_OVERHEAD_BYTES = 64;
+
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
   private final Semaphore capacity = new Semaphore(BUFFER_BYTES);
   private final CompletableFuture<Boolean> created = new CompletableFuture<>();
@@ -66,7 +69,8 @@ final class SourceWatch implements AutoCloseable {
   }
 
   private static int cost(WatchResponse response) {
-    return Math.min(BUFFER_BYTES, response.getSerializedSize());
+    long overhead = (1L + response.getEventsCount()) * MESSAGE_OVERHEAD_BYTES;
+    return (int) Math.min(BUFFER_BYTES, response.getSerializedSize() + overhead);
   }
 
   /// Returns the responses that have arrived, after waiting briefly for the first if `mayWait`.

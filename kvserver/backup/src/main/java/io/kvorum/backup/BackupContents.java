@@ -79,6 +79,15 @@ public record BackupContents(BackupFile file) {
     return values.isEmpty() ? 0 : values.getLast();
   }
 
+  /// Returns the encoded size of the users and roles, without keeping them in memory.
+  public long authBytes() throws CorruptBackupException {
+    long[] bytes = {0};
+    for (Bucket bucket : List.of(Bucket.AUTH_USERS, Bucket.AUTH_ROLES)) {
+      file.forEach(bucket, (key, value) -> bytes[0] += value.length);
+    }
+    return bytes[0];
+  }
+
   /// Returns the users, the roles and the auth status, as the input of [AuthState#of].
   public NavigableMap<ByteString, ByteString> authRecords() throws CorruptBackupException {
     NavigableMap<ByteString, ByteString> records = new TreeMap<>(KEY_ORDER);

@@ -42,7 +42,8 @@ record StoredChange(Revision revision, boolean isDelete, StoredKeyValue kv) {
     return kv.modRevision() == mainRevision
         && kv.createRevision() > 0
         && kv.createRevision() <= mainRevision
-        && kv.version() > 0;
+        && kv.version() > 0
+        && kv.version() < MAX_REVISION; // or else later puts could overflow it
   }
 
   /// Decodes the revision at the start of a row.

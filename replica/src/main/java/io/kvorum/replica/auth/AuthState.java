@@ -117,6 +117,25 @@ public final class AuthState {
     return new AuthState(status, accounts, roles);
   }
 
+  /// Returns the number of permissions, counted once for each user who has them. The cost of [#of]
+  /// grows with it, and it can be quadratic in the size of the records.
+  public static long countGrants(NavigableMap<ByteString, ByteString> records) {
+    NavigableMap<String, Integer> permissions = new TreeMap<>(BY_NAME);
+    records.forEach(
+        (key, bytes) -> {
+          if (key.startsWith(ROLE_PREFIX)) {
+            permissions.put(
+                key.substring(1).toStringUtf8(),
+                parse(bytes, Role.parser()).getKeyPermissionCount());
+          }
+        });
+    return records.entrySet().stream()
+        .filter(record -> record.getKey().startsWith(USER_PREFIX))
+        .flatMap(record -> parse(record.getValue(), User.parser()).getRolesList().stream())
+        .mapToLong(role -> permissions.getOrDefault(role, 0))
+        .sum();
+  }
+
   private static <T> T parse(ByteString bytes, Parser<T> parser) {
     try {
       return parser.parseFrom(bytes);

@@ -91,6 +91,9 @@ public final class ApplyFixture implements AutoCloseable {
   private int applied;
   private long lastIndex;
 
+  /// Whether each proposal is applied as it is made, for callers that wait for the result.
+  public boolean appliesAtOnce;
+
   /// The token of the latest proposal.
   long lastToken;
 
@@ -105,7 +108,12 @@ public final class ApplyFixture implements AutoCloseable {
 
   /// Opens the store in this directory, or creates one for a new cluster.
   public ApplyFixture(Path directory) {
-    store = openBootstrapped(directory);
+    this(openBootstrapped(directory));
+  }
+
+  /// Resumes from an open store, as a member does after a restart.
+  public ApplyFixture(MvccStore store) {
+    this.store = store;
     lastIndex = store.appliedIndex();
     proposalTracker =
         new ProposalTracker(
@@ -128,7 +136,7 @@ public final class ApplyFixture implements AutoCloseable {
   /// Opens a store for a cluster whose initial member is [#INITIAL_MEMBER]. A store is confined to
   /// the first thread that writes to it, so the initial data is written through a separate,
   /// temporary store instance.
-  static MvccStore openBootstrapped(Path directory) {
+  public static MvccStore openBootstrapped(Path directory) {
     try (MvccStore store = MvccStore.open(directory, StoreOptions.defaults())) {
       if (store.meta(ClusterMetaKey.MEMBERSHIP.key()).isEmpty()) {
         ApplyBatch batch = store.newBatch();
@@ -307,6 +315,9 @@ public final class ApplyFixture implements AutoCloseable {
   private boolean append(long token, EntryKind kind, ByteString payload) {
     lastToken = token;
     log.add(new Entry(new EntryId(term, ++lastIndex), kind, payload));
+    if (appliesAtOnce) {
+      applyAll();
+    }
     return true;
   }
 
