@@ -237,8 +237,9 @@ class SourceFuzzTest implements FuzzTarget {
     member.appliesAtOnce = true;
     steps = 0;
     StepLog log = stepLog(member, this::isLeader);
+    var members = new SourceMembers(List.of("source"), _ -> client);
     try {
-      var _ = new FollowSession(environment(store), new SourceCluster(client, log)).run();
+      var _ = new FollowSession(environment(store), new SourceCluster(client, log), members).run();
     } catch (StallException e) {
       stall = String.valueOf(e.getMessage());
     } catch (SourceMismatchException | CancellationException | RpcException _) {
