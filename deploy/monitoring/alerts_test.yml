@@ -230,7 +230,7 @@ tests:
           - {labels: '{alertname="KvorumStandbyPromotionBlocked", severity="warning", instance="superseded"}', value: 1}
           - {labels: '{alertname="KvorumStandbyLagging", severity="warning", instance="old-standby"}', value: 1}
           - {labels: '{alertname="KvorumStandbyUnverified", severity="warning", instance="old-standby"}', value: 1}
-          - {labels: '{alertname="KvorumFeatureFailing", severity="warning", instance="buggy", feature="archive"}', value: 1}
+          - {labels: '{alertname="KvorumFeatureFailing", severity="warning", instance="buggy"}', value: 1}
           - {labels: '{alertname="KvorumAuditRecordsDropped", severity="warning", instance="dropping"}', value: 1}
           - {labels: '{alertname="KvorumCertificateExpires", severity="warning", instance="expires-soon"}', value: 1}
           - {labels: '{alertname="KvorumCertificateUnusable", severity="warning", instance="broken-files"}', value: 1}
