@@ -1,155 +1,192 @@
 package io.kvorum.mvcc.rocks;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The current batch's puts and deletes for one column family, in key order. Confined to the
 /// `apply` thread.
 ///
-/// Implemented as a gap buffer, because inserts are usually sequential, as in a range delete. A
-/// sequential insert takes two comparisons, versus about fifteen (and as many cache misses) in a
-/// tree.
+/// Inserts are usually in ascending order, as in a range delete, for which a sorted array is ideal:
+/// an append takes two comparisons, versus about fifteen (and as many cache misses) in a tree. But
+/// a transaction can write 100,000 keys in any order, and an insert in the middle of one large
+/// array would move half of them. The array is therefore divided into pages, and an insert moves
+/// only the rows of its page, which is split when it is full.
 ///
 /// ```
-/// keys    a  b  c  ·  ·  ·  ·  x  y
-///                  gap         gapEnd
+/// keys      a  b  c  │  f  g  │  p  x  y
+/// firstRow  0        │  3     │  5
 /// ```
+///
+/// An insert changes the row numbers of all later pages. They are updated when they are next used.
 final class PendingRows {
-  private static final int INITIAL_CAPACITY = 1 << 10;
+  /// Larger pages make an insert move more rows, and smaller ones leave more pages to renumber.
+  private static final int PAGE_ROWS = 128;
 
-  private byte[] @Nullable [] keys = new byte[INITIAL_CAPACITY][];
-  private byte[] @Nullable [] values = new byte[INITIAL_CAPACITY][];
-  private int gap;
-  private int gapEnd = INITIAL_CAPACITY;
+  private final List<Page> pages = new ArrayList<>(); // none is empty
+  private int numberedPages; // how many pages, from the first, have a valid `firstRow`
+  private int lastUsedPage; // makes iterating by row number take constant time per row
+  private int size;
+
+  private static final class Page {
+    final List<byte[]> keys = new ArrayList<>();
+    final List<byte[]> values = new ArrayList<>();
+    int firstRow;
+
+    /// Returns the index of `key`, or else the complement of the index at which it belongs.
+    int search(byte[] key) {
+      return Arrays.compareUnsigned(keys.getLast(), key) < 0
+          ? ~keys.size()
+          : Collections.binarySearch(keys, key, Arrays::compareUnsigned);
+    }
+
+    /// Removes the rows from `index` on, and returns them as a new page.
+    Page splitAt(int index) {
+      Page tail = new Page();
+      tail.keys.addAll(keys.subList(index, keys.size()));
+      tail.values.addAll(values.subList(index, keys.size()));
+      remove(index, keys.size());
+      return tail;
+    }
+
+    void remove(int from, int end) {
+      keys.subList(from, end).clear();
+      values.subList(from, end).clear();
+    }
+  }
 
   int size() {
-    return keys.length - (gapEnd - gap);
+    return size;
   }
 
   boolean isEmpty() {
-    return size() == 0;
+    return size == 0;
   }
 
   /// Returns the key of a row. Rows are indexed from 0 in key order.
   byte[] key(int row) {
-    return elementAt(keys, row);
+    Page page = pages.get(pageOfRow(row));
+    return page.keys.get(row - page.firstRow);
   }
 
   byte[] value(int row) {
-    return elementAt(values, row);
-  }
-
-  private byte[] elementAt(byte[] @Nullable [] rows, int row) {
-    byte[] element = rows[row < gap ? row : row + gapEnd - gap];
-    if (element == null) {
-      throw new IndexOutOfBoundsException(row);
-    }
-    return element;
+    Page page = pages.get(pageOfRow(row));
+    return page.values.get(row - page.firstRow);
   }
 
   /// Returns the first row at or after `key`, or [#size()] if there is none.
   int ceiling(byte[] key) {
-    int low = 0;
-    int high = size();
-    if (gap > 0) {
-      if (Arrays.compareUnsigned(key(gap - 1), key) >= 0) {
-        high = gap - 1;
-      } else if (gap == high || Arrays.compareUnsigned(key(gap), key) >= 0) {
-        return gap;
-      } else {
-        low = gap + 1;
-      }
+    if (isEmpty()) {
+      return 0;
     }
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(key(middle), key) < 0) {
-        low = middle + 1;
+    renumber();
+    Page page = pages.get(pageOfKey(key));
+    int index = page.search(key);
+    return page.firstRow + (index < 0 ? ~index : index);
+  }
+
+  byte @Nullable [] get(byte[] key) {
+    if (isEmpty()) {
+      return null;
+    }
+    Page page = pages.get(pageOfKey(key));
+    int index = page.search(key);
+    return index < 0 ? null : page.values.get(index);
+  }
+
+  /// Inserts or replaces a row. Returns whether the key was already present.
+  boolean put(byte[] key, byte[] value) {
+    if (isEmpty()) {
+      pages.add(new Page());
+      insert(0, 0, key, value);
+      return false;
+    }
+    int pageIndex = pageOfKey(key);
+    int index = pages.get(pageIndex).search(key);
+    if (index < 0) {
+      insert(pageIndex, ~index, key, value);
+    } else {
+      pages.get(pageIndex).values.set(index, value);
+    }
+    return index >= 0;
+  }
+
+  private void insert(int pageIndex, int index, byte[] key, byte[] value) {
+    Page page = pages.get(pageIndex);
+    page.keys.add(index, key);
+    page.values.add(index, value);
+    if (page.keys.size() == PAGE_ROWS) {
+      pages.add(pageIndex + 1, page.splitAt(PAGE_ROWS / 2));
+    }
+    numberedPages = Math.min(numberedPages, pageIndex + 1);
+    size++;
+  }
+
+  /// Removes the rows `[from, end)`.
+  void removeRange(int from, int end) {
+    if (from == end) {
+      return;
+    }
+    int firstPage = pageOfRow(from);
+    List<Page> affected = pages.subList(firstPage, pageOfRow(end - 1) + 1);
+    for (Page page : affected) {
+      page.remove(
+          Math.max(0, from - page.firstRow), Math.min(page.keys.size(), end - page.firstRow));
+    }
+    affected.removeIf(page -> page.keys.isEmpty());
+    numberedPages = firstPage;
+    size -= end - from;
+  }
+
+  void clear() {
+    pages.clear();
+    numberedPages = 0;
+    size = 0;
+  }
+
+  /// Returns the last page that starts at or before `key`, or the first page if none does.
+  private int pageOfKey(byte[] key) {
+    return lastPageThat(page -> Arrays.compareUnsigned(page.keys.getFirst(), key) <= 0);
+  }
+
+  private int pageOfRow(int row) {
+    Objects.checkIndex(row, size);
+    renumber();
+    if (lastUsedPage >= pages.size() || !contains(pages.get(lastUsedPage), row)) {
+      lastUsedPage = lastPageThat(page -> page.firstRow <= row);
+    }
+    return lastUsedPage;
+  }
+
+  private static boolean contains(Page page, int row) {
+    return page.firstRow <= row && row < page.firstRow + page.keys.size();
+  }
+
+  /// Bisects the pages, after trying the last one.
+  ///
+  /// @param startsInTime true for all pages up to some point, and false for the rest
+  private int lastPageThat(Predicate<Page> startsInTime) {
+    int low = 0;
+    int high = pages.size() - 1;
+    for (int middle = high; low < high; middle = (low + high + 1) >>> 1) {
+      if (startsInTime.test(pages.get(middle))) {
+        low = middle;
       } else {
-        high = middle;
+        high = middle - 1;
       }
     }
     return low;
   }
 
-  byte @Nullable [] get(byte[] key) {
-    int row = ceiling(key);
-    return keyEquals(row, key) ? value(row) : null;
-  }
-
-  private boolean keyEquals(int row, byte[] key) {
-    return row < size() && Arrays.equals(key(row), key);
-  }
-
-  /// Inserts or replaces a row. Returns whether the key was already present.
-  boolean put(byte[] key, byte[] value) {
-    int row = ceiling(key);
-    if (keyEquals(row, key)) {
-      values[row < gap ? row : row + gapEnd - gap] = value;
-      return true;
-    }
-    if (gap == gapEnd) {
-      grow();
-    }
-    moveGap(row);
-    keys[gap] = key;
-    values[gap] = value;
-    gap++;
-    return false;
-  }
-
-  private void grow() {
-    int capacity = 2 * keys.length;
-    keys = expand(keys, capacity);
-    values = expand(values, capacity);
-    gapEnd += capacity / 2;
-  }
-
-  private byte[] @Nullable [] expand(byte[] @Nullable [] rows, int capacity) {
-    byte[] @Nullable [] expanded = Arrays.copyOf(rows, capacity);
-    int tailLength = rows.length - gapEnd;
-    System.arraycopy(rows, gapEnd, expanded, capacity - tailLength, tailLength);
-    Arrays.fill(expanded, gapEnd, capacity - tailLength, null);
-    return expanded;
-  }
-
-  /// Moves the gap to just before `row`.
-  private void moveGap(int row) {
-    if (row != gap) {
-      int count = Math.abs(row - gap);
-      int from = row < gap ? row : gapEnd;
-      int to = row < gap ? gapEnd - count : gap;
-      move(keys, from, to, count);
-      move(values, from, to, count);
-      gapEnd += row - gap;
-      gap = row;
-    }
-  }
-
-  private static void move(byte[] @Nullable [] rows, int from, int to, int count) {
-    System.arraycopy(rows, from, rows, to, count);
-    if (from < to) {
-      Arrays.fill(rows, from, Math.min(from + count, to), null);
-    } else {
-      Arrays.fill(rows, Math.max(from, to + count), from + count, null);
-    }
-  }
-
-  /// Removes the rows `[from, end)` from this buffer.
-  void removeRange(int from, int end) {
-    moveGap(end);
-    Arrays.fill(keys, from, end, null);
-    Arrays.fill(values, from, end, null);
-    gap = from;
-  }
-
-  void clear() {
-    if (keys.length > INITIAL_CAPACITY) {
-      keys = new byte[INITIAL_CAPACITY][];
-      values = new byte[INITIAL_CAPACITY][];
-      gap = 0;
-      gapEnd = INITIAL_CAPACITY;
-    } else {
-      removeRange(0, size());
+  private void renumber() {
+    for (; numberedPages < pages.size(); numberedPages++) {
+      Page previous = numberedPages == 0 ? null : pages.get(numberedPages - 1);
+      pages.get(numberedPages).firstRow =
+          previous == null ? 0 : previous.firstRow + previous.keys.size();
     }
   }
 }

@@ -26,6 +26,9 @@ class PendingRowsTest {
       for (int step = 0; step < STEPS; step++) {
         next = random.nextInt(8) == 0 ? random.nextInt(1 << 16) : next + random.nextInt(3);
         change(key(next), random);
+        if (random.nextInt(500) == 0) {
+          assertFound(random);
+        }
       }
       assertRows();
       assertFound(random);
@@ -35,7 +38,7 @@ class PendingRowsTest {
   private void change(byte[] key, SplittableRandom random) {
     if (random.nextInt(200) == 0 && !rows.isEmpty()) {
       int from = random.nextInt(rows.size());
-      int end = Math.min(rows.size(), from + random.nextInt(100));
+      int end = Math.min(rows.size(), from + random.nextInt(300));
       for (int row = from; row < end; row++) {
         expected.remove(rows.key(row));
       }
