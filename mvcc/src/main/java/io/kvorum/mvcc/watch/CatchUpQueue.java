@@ -9,7 +9,7 @@ import java.util.SequencedMap;
 /// of each tenant. The wait for a turn therefore depends on the number of busy tenants, but not on
 /// how much any of them has queued.
 final class CatchUpQueue {
-  private final SequencedMap<Object, Turn> turns = new LinkedHashMap<>();
+  private final SequencedMap<String, Turn> turns = new LinkedHashMap<>();
 
   /// A tenant's groups by connection, and since when it has been waiting.
   private record Turn(SequencedMap<Long, Queue<WatcherGroup>> connections, long sinceNanos) {}
@@ -28,7 +28,7 @@ final class CatchUpQueue {
   }
 
   /// Returns the tenant whose turn is next. The queue must not be empty.
-  Object nextTenant() {
+  String nextTenant() {
     return turns.firstEntry().getKey();
   }
 

@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
 
@@ -28,9 +29,9 @@ final class LargeRevisionHandler {
   private final WatchLimits.LargeRevision limits;
   private final Executor loop;
   private final CatchUpScheduler catchUpScheduler;
-  private final List<WatcherGroup> sizingQueue = new ArrayList<>();
+  private final SequencedSet<WatcherGroup> sizingQueue = new LinkedHashSet<>();
   private final Set<WatcherGroup> deliveryQueue = new LinkedHashSet<>();
-  private final List<Object> deliveryTenants = new ArrayList<>(); // one for each delivery
+  private final List<String> deliveryTenants = new ArrayList<>(); // one for each delivery
   private boolean sizingInProgress;
   private long lastLargeRevision = NO_REVISION;
 
@@ -77,8 +78,11 @@ final class LargeRevisionHandler {
 
   /// Starts a sizing pass for all groups waiting at the same revision, unless one is in progress.
   void startSizingPass() {
+    if (sizingInProgress) {
+      return;
+    }
     sizingQueue.removeIf(group -> group.state() == State.REMOVED);
-    if (sizingInProgress || sizingQueue.isEmpty()) {
+    if (sizingQueue.isEmpty()) {
       return;
     }
     sizingInProgress = true;
@@ -90,7 +94,7 @@ final class LargeRevisionHandler {
         group.watchersAtPosition().forEach(pass::add);
       }
     }
-    sizingQueue.removeAll(groups);
+    groups.forEach(sizingQueue::remove);
     history.runSizingPass(
         pass, loop, compactRevision -> onSizingComplete(pass, groups, compactRevision));
   }
@@ -126,7 +130,7 @@ final class LargeRevisionHandler {
   }
 
   private void deliver(WatcherGroup group, Result.Streamed sizingResult) {
-    Object tenant = group.stream().owner().tenant();
+    String tenant = group.stream().owner().tenant();
     if (deliveryTenants.size() == limits.maxDeliveries()
         || 2 * Collections.frequency(deliveryTenants, tenant) >= limits.maxDeliveries()) {
       deliveryQueue.add(group);

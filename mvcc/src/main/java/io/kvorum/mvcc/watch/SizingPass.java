@@ -24,10 +24,11 @@ final class SizingPass {
 
   private final long revision;
   private final WatchLimits.LargeRevision limits;
+  private final List<Watcher> watchers = new ArrayList<>();
   private final WatcherIndex index = new WatcherIndex();
   // In insertion order.
   private final Map<Watcher, Accumulator> accumulators = new LinkedHashMap<>();
-  private final Map<Object, TenantMatches> matches = new HashMap<>();
+  private final Map<String, TenantMatches> matches = new HashMap<>();
   private final List<Accumulator> excess = new ArrayList<>();
   private long eventNumber;
   private PrevKvMode prevKvMode = PrevKvMode.OMIT;
@@ -63,7 +64,7 @@ final class SizingPass {
 
   /// Adds a watcher that has caught up to this revision. Must be called before the pass.
   void add(Watcher watcher) {
-    accumulators.put(watcher, new Accumulator(watcher));
+    watchers.add(watcher);
     if (watcher.recipientAt(revision).withPrevKv()) {
       prevKvMode = PrevKvMode.INCLUDE;
     }
@@ -76,7 +77,11 @@ final class SizingPass {
 
   /// Processes the revision's next event.
   void add(EncodedEvent event) {
-    eventNumber++;
+    if (eventNumber++ == 0) {
+      // Indexing the watchers is left to the worker, because deferred ones are added to many
+      // passes.
+      watchers.forEach(watcher -> accumulators.put(watcher, new Accumulator(watcher)));
+    }
     index.find(
         event.key(),
         watcher -> {

@@ -18,7 +18,7 @@ import java.util.Set;
 /// ```
 ///
 /// While the live group is synced it shares the position of [SyncedWatchers], so revisions that do
-/// not match cost the stream nothing.
+/// not match cost the stream nothing, unless the stream has been [detached][#detach].
 final class StreamWatcherGroups {
   /// Watchers that start far apart get separate groups, so that a nearly synced watcher does not
   /// wait for one that is far behind. Once this limit is reached, new watchers join the group that
@@ -33,6 +33,7 @@ final class StreamWatcherGroups {
   private final List<WatcherGroup> unsyncedGroups = new ArrayList<>(0);
   private final Set<Watcher> suspendedWatchers = new LinkedHashSet<>();
   private boolean liveGroupSynced = true;
+  private boolean isDetached;
 
   StreamWatcherGroups(
       WatchStream stream,
@@ -135,6 +136,12 @@ final class StreamWatcherGroups {
     suspendedWatchers.add(watcher);
   }
 
+  /// Keeps suspended watchers out of the synced index for good. From now on, the live group matches
+  /// every revision by itself, in its tenant's turns.
+  void detach() {
+    isDetached = true;
+  }
+
   /// Makes the live group catch up separately from `position`, unless it is already doing so.
   void markUnsynced(long position) {
     if (liveGroupSynced) {
@@ -159,11 +166,15 @@ final class StreamWatcherGroups {
   void onCaughtUp(WatcherGroup group) {
     if (group == liveGroup) {
       liveGroupSynced = true;
-      suspendedWatchers.forEach(syncedWatchers::add);
-      suspendedWatchers.clear();
+      if (isDetached) {
+        syncedWatchers.addDetached(this);
+      } else {
+        suspendedWatchers.forEach(syncedWatchers::add);
+        suspendedWatchers.clear();
+      }
       return;
     }
-    for (Watcher watcher : stream.watchersInGroup(group)) {
+    for (Watcher watcher : group.watchers()) {
       watcher.advanceMinRevision(group.position());
       group.remove(watcher);
       addToLiveGroup(watcher);
@@ -174,7 +185,7 @@ final class StreamWatcherGroups {
   /// Cancels the watchers in `group` that need history below `compactedRevision`. The other
   /// watchers are unaffected.
   void cancelCompacted(WatcherGroup group, long compactedRevision) {
-    for (Watcher watcher : stream.watchersInGroup(group)) {
+    for (Watcher watcher : group.watchers()) {
       if (Math.max(watcher.minRevision(), group.position()) < compactedRevision) {
         stream.onCompacted(watcher, compactedRevision);
       }
@@ -193,6 +204,7 @@ final class StreamWatcherGroups {
   }
 
   void close() {
+    syncedWatchers.removeDetached(this);
     catchUpScheduler.remove(liveGroup);
     List.copyOf(unsyncedGroups).forEach(this::removeGroup);
     liveGroupSynced = true;

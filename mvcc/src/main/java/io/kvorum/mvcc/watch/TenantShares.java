@@ -12,19 +12,19 @@ final class TenantShares {
   private static final long MATCH_COST_BYTES = 64;
 
   private final long shareBytes;
-  private final Map<Object, Long> costs = new HashMap<>();
+  private final Map<String, Long> costs = new HashMap<>();
   private long totalBytes;
 
   TenantShares(long shareBytes) {
     this.shareBytes = shareBytes;
   }
 
-  void charge(Object tenant, long eventBytes) {
+  void charge(String tenant, long eventBytes) {
     costs.merge(tenant, RESPONSE_COST_BYTES + eventBytes, Long::sum);
     totalBytes += eventBytes;
   }
 
-  void chargeMatches(Object tenant, long count) {
+  void chargeMatches(String tenant, long count) {
     costs.merge(tenant, count * MATCH_COST_BYTES, Long::sum);
   }
 
@@ -33,7 +33,7 @@ final class TenantShares {
     return Math.ceilDiv(shareBytes, MATCH_COST_BYTES);
   }
 
-  boolean isExhausted(Object tenant) {
+  boolean isExhausted(String tenant) {
     return costs.getOrDefault(tenant, 0L) >= shareBytes;
   }
 

@@ -5,7 +5,7 @@ public interface WatchSink {
   /// Whose share of the event loop a stream uses (decision 13).
   ///
   /// @param tenant equal for all connections of one user or address
-  record Owner(Object tenant, long connectionId) {}
+  record Owner(String tenant, long connectionId) {}
 
   /// Returns the owner, which by default is the member itself. Called once.
   default Owner owner() {

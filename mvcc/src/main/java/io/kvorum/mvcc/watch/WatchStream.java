@@ -29,6 +29,7 @@ public final class WatchStream {
   private final StreamWatcherGroups groups;
   // In creation order. A compacted watcher stays here until the client cancels it.
   private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
+  private final ProgressFloor progressFloor = new ProgressFloor();
   private final WatchStats.StreamStats streamStats;
   private long rangeBytes;
   private long nextId;
@@ -80,10 +81,11 @@ public final class WatchStream {
                   compacted);
         };
     watchers.put(watcher.id(), watcher);
+    progressFloor.add(watcher);
     rangeBytes += sizeOf(watcher.range());
     sink.send(new WatchMessage.Created(watcher.id(), currentRevision));
     if (request.start() instanceof Start.At(long start) && start < compacted) {
-      sink.send(new WatchMessage.Compacted(watcher.id(), compacted));
+      onCompacted(watcher, compacted);
     } else {
       groups.add(watcher);
     }
@@ -170,6 +172,7 @@ public final class WatchStream {
 
   private void remove(Watcher watcher) {
     watchers.remove(watcher.id());
+    progressFloor.remove(watcher);
     groups.remove(watcher);
     rangeBytes -= sizeOf(watcher.range());
   }
@@ -227,19 +230,10 @@ public final class WatchStream {
         () -> {
           loop.notifySyncedWatchers();
           long revision = loop.syncedRevision();
-          if (!watchers.isEmpty() && groups.allCaughtUp() && allWatchersAllowProgress(revision)) {
+          if (groups.allCaughtUp() && progressFloor.allows(revision)) {
             sink.send(new WatchMessage.StreamProgress(revision));
           }
         });
-  }
-
-  private boolean allWatchersAllowProgress(long revision) {
-    for (Watcher watcher : watchers.values()) {
-      if (watcher.group() == null || !watcher.allowsProgressAt(revision)) {
-        return false;
-      }
-    }
-    return true;
   }
 
   /// Called when the progress timer fires. Notifies each synced watcher that requested progress
@@ -255,7 +249,7 @@ public final class WatchStream {
             if (watcher.tick()
                 && isReady()
                 && groups.isCaughtUp(watcher)
-                && watcher.allowsProgressAt(revision)) {
+                && watcher.progressFloor() <= revision) {
               sink.send(new WatchMessage.Progress(watcher.id(), revision));
             }
           }
@@ -331,16 +325,6 @@ public final class WatchStream {
     return groups;
   }
 
-  List<Watcher> watchersInGroup(WatcherGroup group) {
-    List<Watcher> members = new ArrayList<>(group.size());
-    for (Watcher watcher : watchers.values()) {
-      if (watcher.group() == group) {
-        members.add(watcher);
-      }
-    }
-    return members;
-  }
-
   void deliver(WatchEventBatch batch, long headerRevision) {
     Watcher watcher = batch.watcher();
     watcher.onEventsSent(batch.lastRevision());
@@ -359,6 +343,9 @@ public final class WatchStream {
   /// Called when the watcher's next revision has been compacted.
   void onCompacted(Watcher watcher, long compacted) {
     groups.remove(watcher);
+    progressFloor.remove(watcher);
+    watcher.onCompacted();
+    progressFloor.add(watcher);
     sink.send(new WatchMessage.Compacted(watcher.id(), compacted));
   }
 

@@ -20,8 +20,8 @@ final class Watcher {
   private final WatchMessage.Recipient recipient;
   private final KeyRange range;
   private final Set<Option> options;
-  private final long minProgressRevision;
 
+  private long progressFloor;
   private long minRevision;
   private boolean notifiedSinceTick;
 
@@ -38,14 +38,14 @@ final class Watcher {
 
   /// Creates a watcher that starts at revision `minRevision`.
   ///
-  /// @param minProgressRevision the minimum revision for progress notifications
+  /// @param progressFloor see [#progressFloor()]
   /// @param compactedRevision the store's compacted revision
   Watcher(
       WatchStream stream,
       long id,
       CreateWatchRequest request,
       long minRevision,
-      long minProgressRevision,
+      long progressFloor,
       long compactedRevision) {
     this.stream = stream;
     this.range = request.range();
@@ -54,7 +54,7 @@ final class Watcher {
         new WatchMessage.Recipient(
             id, options.contains(Option.PREV_KV), options.contains(Option.FRAGMENT));
     this.minRevision = minRevision;
-    this.minProgressRevision = minProgressRevision;
+    this.progressFloor = progressFloor;
     this.revisionWithoutPrevKvs = minRevision == compactedRevision ? minRevision : 0;
   }
 
@@ -138,10 +138,15 @@ final class Watcher {
     notifiedSinceTick = true;
   }
 
-  /// Returns whether a progress notification at `revision` is consistent with the requested start
-  /// revision.
-  boolean allowsProgressAt(long revision) {
-    return revision >= minProgressRevision;
+  /// Returns the lowest revision for a progress notification. An earlier one would contradict the
+  /// requested start revision.
+  long progressFloor() {
+    return progressFloor;
+  }
+
+  /// Rules out all further progress notifications, because this watcher has missed events.
+  void onCompacted() {
+    progressFloor = Long.MAX_VALUE;
   }
 
   /// Called when the progress timer fires. Returns whether a progress notification is due, which is

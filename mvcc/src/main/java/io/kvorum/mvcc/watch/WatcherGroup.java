@@ -33,6 +33,7 @@ final class WatcherGroup {
   private final ArrayDeque<PendingBatch> pending = new ArrayDeque<>();
   private long position;
   private long replayFrom;
+  private long startPosition; // where the group was created, or last rewound to
   private long pendingBytes;
   private int pendingEvents;
   private State state = State.IDLE;
@@ -43,6 +44,7 @@ final class WatcherGroup {
     this.stream = stream;
     this.position = position;
     this.replayFrom = position;
+    this.startPosition = position;
   }
 
   WatchStream stream() {
@@ -63,6 +65,11 @@ final class WatcherGroup {
 
   int size() {
     return index.size();
+  }
+
+  /// Returns a copy of the group's watchers.
+  List<Watcher> watchers() {
+    return index.sample(index.size());
   }
 
   /// Returns up to `limit` of the watchers.
@@ -91,12 +98,17 @@ final class WatcherGroup {
 
   /// Rewinds to `revision` for a watcher that starts there. Existing watchers record their progress
   /// first, so that compacting revisions they have already seen does not cancel them.
+  ///
+  /// A client can create watchers that each start a little earlier. Unless the group has advanced
+  /// in between, there is no progress to record, so they cost one pass per step of the group
+  /// instead of one each.
   void rewindTo(long revision) {
     dropPending();
-    for (Watcher watcher : stream.watchersInGroup(this)) {
-      watcher.advanceMinRevision(position);
+    if (position > startPosition) {
+      watchers().forEach(watcher -> watcher.advanceMinRevision(position));
     }
     position = Math.min(position, revision);
+    startPosition = position;
   }
 
   /// Matches blocks until enough events are pending. The first block must be at the group's
@@ -163,9 +175,11 @@ final class WatcherGroup {
     unmatched.forEach(watcher -> watcher.advanceMinRevision(position + 1));
   }
 
-  /// Returns the watchers that have yet to receive the revision at the group's position.
+  /// Returns the watchers that have yet to receive the revision at the group's position. The search
+  /// counts toward the tenant's turn.
   List<Watcher> watchersAtPosition() {
-    List<Watcher> watchers = stream.watchersInGroup(this);
+    stream.shares().chargeMatches(stream.owner().tenant(), size());
+    List<Watcher> watchers = watchers();
     watchers.removeIf(watcher -> watcher.minRevision() > position);
     return watchers;
   }

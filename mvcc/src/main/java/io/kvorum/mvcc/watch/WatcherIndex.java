@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.watch;
 
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,16 +14,26 @@ import java.util.function.Consumer;
 /// down lookups of other keys.
 final class WatcherIndex {
   // Its iteration order never affects the delivery of events.
-  private final Map<ByteString, WatcherList> keys = new HashMap<>();
+  private final Map<Key, WatcherList> keys = new HashMap<>();
   private final IntervalTree ranges = new IntervalTree();
   private int size;
+
+  /// A client can choose any number of keys with the same hash code. If they are comparable, which
+  /// a [ByteString] is not, a [HashMap] keeps them in a tree, and finds one in logarithmic time.
+  private record Key(ByteString bytes) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      return KEY_ORDER.compare(bytes, other.bytes);
+    }
+  }
 
   /// Adds a watcher and returns the handle for removing it.
   WatcherList.Link add(Watcher watcher) {
     size++;
     WatcherList watchers =
         watcher.range().isSingleKey()
-            ? keys.computeIfAbsent(watcher.range().start(), key -> new WatcherList(watcher.range()))
+            ? keys.computeIfAbsent(
+                new Key(watcher.range().start()), key -> new WatcherList(watcher.range()))
             : ranges.getOrCreate(watcher.range());
     return watchers.add(watcher);
   }
@@ -34,7 +46,7 @@ final class WatcherIndex {
       return;
     }
     if (watchers.range().isSingleKey()) {
-      keys.remove(watchers.range().start());
+      keys.remove(new Key(watchers.range().start()));
     } else {
       ranges.remove(watchers.range());
     }
@@ -42,7 +54,7 @@ final class WatcherIndex {
 
   /// Passes each watcher of `key` to `action` exactly once, in deterministic order.
   void find(ByteString key, Consumer<Watcher> action) {
-    WatcherList exact = keys.get(key);
+    WatcherList exact = keys.get(new Key(key));
     if (exact != null) {
       exact.forEach(action);
     }
@@ -61,6 +73,11 @@ final class WatcherIndex {
 
   int size() {
     return size;
+  }
+
+  /// Returns the number of distinct ranges, other than single keys.
+  int rangeCount() {
+    return ranges.size();
   }
 
   boolean isEmpty() {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests slow consumers (spec/api.md §3.3 "slow consumer", spec/api.md §8 case 33).
@@ -354,6 +355,32 @@ class SlowConsumerTest {
     assertThat(sent + count(events(greedy)))
         .isEqualTo(filter == CreateWatchRequest.Option.NO_PUT ? 0 : 1_000_000);
     assertThat(member.hub.stats().slowWatchers()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"200, false", "1000, true"})
+  void distinctRangesAroundOneKey_exceedTheShare_manyAreMatchedInTurnsFromThenOn(
+      int ranges, boolean isDetached) {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
+    WatchStream stream = member.hub.open(sink, member.loop);
+    for (int i = 0; i < ranges; i++) {
+      stream.create(watch("k", "l" + i, new CreateWatchRequest.Start.Now()));
+    }
+    member.publish(IntStream.range(0, 400).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new));
+    member.settle();
+    assertThat(count(events(sink))).isEqualTo(400L * ranges);
+
+    member.put("k");
+    member.put("k");
+    stream.tick(); // notifies the synced watchers, but takes no catch-up step
+
+    assertThat(events(sink).isEmpty()).isEqualTo(isDetached);
+    member.settle();
+    member.put("k");
+    member.settle();
+    stream.requestProgress();
+    assertThat(sink.take()).last().isEqualTo(new WatchMessage.StreamProgress(5));
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
@@ -37,6 +38,11 @@ public final class ClientBudget {
   /// through even if they share a tenant with an attacker.
   private static final long MIN_SHARE_BYTES = 256 << 10;
 
+  /// A connection is refused memory only if it needs more than [#MIN_SHARE_BYTES], and at least
+  /// half as much as the heaviest. Whoever uses no more than this therefore cannot affect the
+  /// decision, which leaves a few hundred to compare at most, however many connections there are.
+  private static final long HEAVY_BYTES = 2 * MIN_SHARE_BYTES;
+
   /// 1/n of the memory and of the connection slots is reserved for anonymous clients.
   private static final int ANONYMOUS_RESERVE_DIVISOR = 8;
 
@@ -44,6 +50,8 @@ public final class ClientBudget {
   private final int maxConnections;
   private final AtomicLong usedBytes = new AtomicLong();
   private final AtomicLong closingBytes = new AtomicLong(); // about to be freed
+  private final AtomicLong anonymousBytes = new AtomicLong();
+  private final Set<Share> heavyShares = ConcurrentHashMap.newKeySet();
   private final AtomicLong rejections = new AtomicLong();
   private final AtomicLong evictions = new AtomicLong();
   private final Object lock = new Object();
@@ -65,6 +73,7 @@ public final class ClientBudget {
     private final boolean isAnonymous;
     private final AtomicLong bytes = new AtomicLong();
     private final Set<ConnectionAccount> connections = new HashSet<>(); // guarded by the lock
+    private final Set<ConnectionAccount> heavyConnections = ConcurrentHashMap.newKeySet();
 
     private Share(Tenant tenant) {
       this.isAnonymous = tenant instanceof Tenant.Anonymous;
@@ -180,11 +189,37 @@ public final class ClientBudget {
         "too many connections");
   }
 
-  void addUsage(Share share, long bytes, boolean isClosing) {
-    share.bytes.addAndGet(bytes);
+  /// Records that the charge of a connection has changed from `before` to `after` bytes. Called
+  /// with the account's lock held.
+  void onCharged(ConnectionAccount account, long before, long after) {
+    Share share = account.share();
+    long bytes = after - before;
+    long shareBytes = share.bytes.addAndGet(bytes);
     usedBytes.addAndGet(bytes);
-    if (isClosing) {
+    if (share.isAnonymous) {
+      anonymousBytes.addAndGet(bytes);
+    }
+    if (account.isClosed()) {
       closingBytes.addAndGet(bytes);
+    } else if (isHeavy(before) != isHeavy(after)) {
+      setMember(share.heavyConnections, account, isHeavy(after));
+    }
+    if (isHeavy(shareBytes - bytes) != isHeavy(shareBytes)) {
+      synchronized (share) { // another connection may be crossing the threshold the other way
+        setMember(heavyShares, share, isHeavy(share.bytes.get()));
+      }
+    }
+  }
+
+  private static boolean isHeavy(long bytes) {
+    return bytes > HEAVY_BYTES;
+  }
+
+  private static <T> void setMember(Set<T> set, T element, boolean isMember) {
+    if (isMember) {
+      set.add(element);
+    } else {
+      set.remove(element);
     }
   }
 
@@ -203,19 +238,33 @@ public final class ClientBudget {
       rejections.incrementAndGet();
       return false;
     }
-    synchronized (lock) {
-      Share share = account.share();
-      long heaviestBytes = selectVictim(share, candidate -> candidate.bytes.get()).bytes.get();
-      long largestBytes = share.largestConnection().map(ConnectionAccount::chargedBytes).orElse(0L);
-      boolean isOverShare =
-          share.isAnonymous == shouldShedAnonymous(share, candidate -> candidate.bytes.get())
-              && share.bytes.get() + bytes >= heaviestBytes / 2
-              && projectedBytes >= largestBytes / 2;
-      if (isOverShare) {
-        rejections.incrementAndGet();
-      }
-      return !isOverShare;
+    Share share = account.share();
+    boolean isOverShare =
+        (share.isAnonymous || !isAnonymousOverReserve())
+            && share.bytes.get() + bytes >= heaviestShareBytes(share.isAnonymous) / 2
+            && projectedBytes >= heaviestConnectionBytes(share) / 2;
+    if (isOverShare) {
+      rejections.incrementAndGet();
     }
+    return !isOverShare;
+  }
+
+  /// Returns the usage of the heaviest tenant of one kind, or 0 if none is [heavy][#HEAVY_BYTES].
+  private long heaviestShareBytes(boolean isAnonymous) {
+    long heaviest = 0;
+    for (Share share : heavyShares) {
+      heaviest =
+          share.isAnonymous == isAnonymous ? Math.max(heaviest, share.bytes.get()) : heaviest;
+    }
+    return heaviest;
+  }
+
+  /// Like [#heaviestShareBytes], for a tenant's open connections.
+  private static long heaviestConnectionBytes(Share share) {
+    return share.heavyConnections.stream()
+        .mapToLong(ConnectionAccount::chargedBytes)
+        .max()
+        .orElse(0);
   }
 
   /// Evicts connections until usage is within the limit. Called after `trigger` has been charged.
@@ -264,9 +313,12 @@ public final class ClientBudget {
 
   /// If authenticated users have exhausted the limit, anonymous clients still get their reserve.
   /// The excess is reclaimed from the authenticated users on their next allocation.
-  @GuardedBy("lock")
   private boolean isWithinReserve(Share requester) {
-    return requester.isAnonymous && !isAnonymousOverReserve(share -> share.bytes.get());
+    return requester.isAnonymous && !isAnonymousOverReserve();
+  }
+
+  private boolean isAnonymousOverReserve() {
+    return anonymousBytes.get() > limitBytes / ANONYMOUS_RESERVE_DIVISOR;
   }
 
   @GuardedBy("lock")

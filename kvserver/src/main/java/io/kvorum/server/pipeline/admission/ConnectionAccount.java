@@ -154,9 +154,8 @@ public final class ConnectionAccount {
 
   @GuardedBy("this")
   private void reportUsage(long chargedBefore) {
-    long delta = usage.chargedBytes() - chargedBefore;
-    if (delta != 0) {
-      budget.addUsage(share, delta, isClosed);
+    if (usage.chargedBytes() != chargedBefore) {
+      budget.onCharged(this, chargedBefore, usage.chargedBytes());
     }
   }
 
@@ -210,16 +209,16 @@ public final class ConnectionAccount {
   }
 
   synchronized void markClosed() {
-    budget.addUsage(share, -usage.chargedBytes(), false);
+    budget.onCharged(this, usage.chargedBytes(), 0);
     isClosed = true;
-    budget.addUsage(share, usage.chargedBytes(), true);
+    budget.onCharged(this, 0, usage.chargedBytes());
   }
 
   synchronized void moveTo(Tenant tenant, ClientBudget.Share target) {
-    budget.addUsage(share, -usage.chargedBytes(), false);
+    budget.onCharged(this, usage.chargedBytes(), 0);
     share = target;
     client = new ClientId(tenant, client.connectionId());
-    budget.addUsage(share, usage.chargedBytes(), false);
+    budget.onCharged(this, 0, usage.chargedBytes());
   }
 
   synchronized ClientBudget.Share share() {
@@ -244,6 +243,11 @@ public final class ConnectionAccount {
   /// Identifies the client that work is attributed to. Resources are shared equally among tenants,
   /// and then among the connections of each tenant.
   public record ClientId(Tenant tenant, long connectionId) {
+    /// Returns a name that is equal for the connections of one tenant, and for no others.
+    public String tenantName() {
+      return tenant.toString();
+    }
+
     /// Returns the user name or certificate common name, or an empty string if there is none.
     public String principal() {
       return tenant instanceof Tenant.Authenticated(String name) ? name : "";

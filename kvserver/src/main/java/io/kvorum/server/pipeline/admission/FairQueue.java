@@ -110,7 +110,10 @@ public final class FairQueue<T> {
   private final class Flow {
     private final @Nullable Flow parent;
     private final Object key;
+
+    @SuppressWarnings("HashCollisions") // tenants and connection IDs are comparable
     private final Map<Object, Flow> children = new HashMap<>();
+
     private final NavigableSet<Flow> byService = new TreeSet<>(BY_SERVICE);
     private final SequencedSet<Entry> entries = new LinkedHashSet<>();
     private long virtualTime; // the start tag of a newly active child

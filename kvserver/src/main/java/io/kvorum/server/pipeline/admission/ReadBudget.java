@@ -60,7 +60,7 @@ public final class ReadBudget {
   @GuardedBy("lock")
   private long reservedHeapBytes;
 
-  private final Map<Object, Long> tenantBytes = new HashMap<>(); // guarded by `lock`
+  private final Map<Tenant, Long> tenantBytes = new HashMap<>(); // guarded by `lock`
 
   @GuardedBy("lock")
   private final FairQueue<Reservation> queue = new FairQueue<>();
@@ -257,11 +257,12 @@ public final class ReadBudget {
     if (head().filter(entry -> entry.item().bytes > limits.budgetBytes() - slowBytes).isEmpty()) {
       return List.of();
     }
-    Set<ClientId> holders =
-        activeReservations.stream().map(each -> each.client).collect(toCollection(HashSet::new));
+    Set<Long> holders = connectionsWithReservations();
     List<Reservation> granted = new ArrayList<>();
     for (Reservation next : List.copyOf(waiting.keySet())) {
-      if (fits(next) && isBelowLimit(next.client.tenant()) && holders.add(next.client)) {
+      if (fits(next)
+          && isBelowLimit(next.client.tenant())
+          && holders.add(next.client.connectionId())) {
         dequeue(next);
         grant(next);
         granted.add(next);
@@ -275,24 +276,33 @@ public final class ReadBudget {
   /// by tenant, except within the starved client's tenant, where they are grouped by connection.
   @GuardedBy("lock")
   private Optional<Reservation> selectVictim(long now) {
-    Set<ClientId> holders = activeReservations.stream().map(each -> each.client).collect(toSet());
+    Set<Long> holders = connectionsWithReservations();
     Optional<Tenant> starvedTenant =
         waiting.keySet().stream()
             .takeWhile(oldest -> now - oldest.startNanos >= STARVATION_TIMEOUT_NANOS)
-            .filter(each -> !holders.contains(each.client))
+            .filter(each -> !holders.contains(each.client.connectionId()))
             .findFirst()
             .map(each -> each.client.tenant());
     if (starvedTenant.isEmpty()) {
       return Optional.empty();
     }
-    Function<Reservation, Object> owner =
+    Function<Reservation, String> owner =
         each ->
-            each.client.tenant().equals(starvedTenant.get()) ? each.client : each.client.tenant();
+            each.client.tenant().equals(starvedTenant.get())
+                ? "connection " + each.client.connectionId()
+                : each.client.tenantName();
     return activeReservations.stream().collect(groupingBy(owner)).values().stream()
         .filter(group -> group.size() > 1 || group.getFirst().bytes > limits.budgetBytes() / 2)
         .max(Comparator.comparingLong(group -> group.stream().mapToLong(each -> each.bytes).sum()))
         .map(List::getFirst)
         .filter(oldest -> now - oldest.startNanos >= STARVATION_TIMEOUT_NANOS);
+  }
+
+  @GuardedBy("lock")
+  private Set<Long> connectionsWithReservations() {
+    return activeReservations.stream()
+        .map(each -> each.client.connectionId())
+        .collect(toCollection(HashSet::new));
   }
 
   /// Returns the bytes reserved for responses that are being built or sent.

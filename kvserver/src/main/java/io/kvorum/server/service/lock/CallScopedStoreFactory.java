@@ -200,7 +200,9 @@ final class CallScopedStoreFactory {
     @Override
     public CompletableFuture<Long> awaitChange(List<WatchSpec> specs) {
       CompletableFuture<Long> firstEvent = new CompletableFuture<>();
-      WatchStream stream = watches.open(new FirstEventSink(firstEvent), loop);
+      var owner =
+          new WatchSink.Owner(account.client().tenantName(), account.client().connectionId());
+      WatchStream stream = watches.open(new FirstEventSink(owner, firstEvent), loop);
       specs.forEach(spec -> stream.create(WatchRequests.create(spec.request())));
       var unused = firstEvent.whenComplete((result, failure) -> stream.close());
       return firstEvent;
@@ -218,7 +220,10 @@ final class CallScopedStoreFactory {
   }
 
   /// Completes a future with the revision of the first event.
-  private record FirstEventSink(CompletableFuture<Long> revision) implements WatchSink {
+  ///
+  /// @param owner the caller, whose turn on the event loop the wait uses
+  private record FirstEventSink(Owner owner, CompletableFuture<Long> revision)
+      implements WatchSink {
     @Override
     public boolean isReady() {
       return true;

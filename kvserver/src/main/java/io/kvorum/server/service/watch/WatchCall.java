@@ -85,7 +85,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   @Override
   public Owner owner() {
-    return new Owner(account.client().tenant(), account.client().connectionId());
+    return new Owner(account.client().tenantName(), account.client().connectionId());
   }
 
   WatchStream stream() {
