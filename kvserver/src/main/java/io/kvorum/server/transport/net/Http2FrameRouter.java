@@ -54,6 +54,8 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private final ConnectionAdmitter admitter;
   private final ClientSendQueue sendQueue = new ClientSendQueue(System.nanoTime());
   private long lastStallCheckNanos = System.nanoTime();
+  private long frameWindowStartNanos = System.nanoTime();
+  private int allStreamsFrames; // since then
   private @Nullable Future<?> tickTask; // null until the first call
 
   Http2FrameRouter(
@@ -83,7 +85,33 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
       throws Http2Exception {
     admitter.clearPending(context.channel());
+    if (settings.initialWindowSize() != null) {
+      countAllStreamsFrame();
+    }
     super.onSettingsRead(context, settings);
+  }
+
+  @Override
+  public void onGoAwayRead(
+      ChannelHandlerContext context, int lastStreamId, long errorCode, ByteBuf debugData)
+      throws Http2Exception {
+    countAllStreamsFrame();
+    super.onGoAwayRead(context, lastStreamId, errorCode, debugData);
+  }
+
+  /// Closes the connection if it exceeds [PortLimits#MAX_ALL_STREAMS_FRAMES].
+  private void countAllStreamsFrame() throws Http2Exception {
+    long nowNanos = System.nanoTime();
+    if (nowNanos - frameWindowStartNanos
+        > TimeUnit.SECONDS.toNanos(PortLimits.RESET_WINDOW_SECONDS)) {
+      frameWindowStartNanos = nowNanos;
+      allStreamsFrames = 0;
+    }
+    if (connection.numActiveStreams() > PortLimits.FEW_STREAMS
+        && ++allStreamsFrames > PortLimits.MAX_ALL_STREAMS_FRAMES) {
+      throw Http2Exception.connectionError(
+          Http2Error.ENHANCE_YOUR_CALM, "too many SETTINGS or GOAWAY frames");
+    }
   }
 
   /// Hides pings on TLS connections from grpc-java's keepalive enforcement. etcd does not enforce

@@ -60,6 +60,14 @@ public record PortLimits(
 
   static final int RESET_WINDOW_SECONDS = 10;
 
+  /// The maximum number of frames per connection in [#RESET_WINDOW_SECONDS] that make Netty visit
+  /// every open stream: `GOAWAY`, and `SETTINGS` with a new window. A client that tunes its window
+  /// continuously sends at most ten per second.
+  static final int MAX_ALL_STREAMS_FRAMES = 200;
+
+  /// With up to this many open streams, such frames are cheap, and are not counted.
+  static final int FEW_STREAMS = 100;
+
   /// The fewest file descriptors reserved for the WAL, the database and peer connections. The
   /// database keeps all its files open, so a third of a higher limit is reserved.
   private static final long RESERVED_FILE_DESCRIPTORS = 150;
