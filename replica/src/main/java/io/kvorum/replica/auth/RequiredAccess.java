@@ -97,7 +97,12 @@ public sealed interface RequiredAccess {
   static RequiredAccess forRead(MessageLite request) {
     return switch (request) {
       case RangeRequest range -> forRange(KeyRange.of(range.getKey(), range.getRangeEnd()));
-      case TxnRequest txn -> of(txn);
+      case TxnRequest txn -> {
+        Keys keys = of(txn);
+        // Of the transactions without keys, etcd checks the token only for an empty one.
+        boolean isEmpty = txn.getSuccessCount() + txn.getFailureCount() == 0;
+        yield keys.accesses().isEmpty() && !isEmpty ? NONE : keys;
+      }
       default -> throw new IllegalArgumentException("not a read: " + request.getClass());
     };
   }

@@ -45,10 +45,10 @@ public final class TxnCompareEvaluator {
     this.yieldHook = yieldHook;
   }
 
-  /// Returns whether the compares of a read-only transaction succeed against a pinned read view.
+  /// Returns an evaluator for a read-only transaction on a pinned read view.
   ///
   /// @param yieldHook see the constructor
-  public static boolean evaluateAt(ReadView view, TxnRequest txn, Runnable yieldHook) {
+  public static TxnCompareEvaluator at(ReadView view, TxnRequest txn, Runnable yieldHook) {
     BiFunction<ByteString, Projection, Optional<StoredKeyValue>> lookup =
         (key, projection) ->
             view
@@ -56,8 +56,7 @@ public final class TxnCompareEvaluator {
                 .kvs()
                 .stream()
                 .findFirst();
-    return new TxnCompareEvaluator(txn, lookup, view::cursor, yieldHook)
-        .allMatch(txn.getCompareList());
+    return new TxnCompareEvaluator(txn, lookup, view::cursor, yieldHook);
   }
 
   /// Returns whether all compares succeed. They must belong to this transaction or a nested one.

@@ -30,7 +30,7 @@ public record TxnPath(boolean succeeded, List<Step> steps) {
   }
 
   /// An execution step.
-  sealed interface Step {
+  public sealed interface Step {
     /// Runs a put, delete or range.
     record Execute(RequestOp operation) implements Step {}
 
@@ -43,7 +43,7 @@ public record TxnPath(boolean succeeded, List<Step> steps) {
 
   /// Selects the branches. Uses an explicit stack rather than recursion because clients control the
   /// nesting depth.
-  static TxnPath select(TxnRequest txn, TxnCompareEvaluator compares) {
+  public static TxnPath select(TxnRequest txn, TxnCompareEvaluator compares) {
     boolean succeeded = compares.allMatch(txn.getCompareList());
     List<Step> steps = new ArrayList<>();
     Deque<Iterator<RequestOp>> stack = new ArrayDeque<>();

@@ -134,14 +134,42 @@ class ReadOnlyTxnHandlerIT {
   }
 
   @Test
-  void writesOrNestedTransactions_sent_goThroughTheLog() {
+  void writes_sentAtAnyDepth_goThroughTheLog() {
     fixture.commands.apply(TxnResponse.newBuilder().setSucceeded(true).build(), 5);
 
     TxnResponse response = kv.txn(TxnRequest.newBuilder().addFailure(put("a")).build());
-    kv.txn(TxnRequest.newBuilder().addSuccess(nested(range("a"))).build());
+    kv.txn(TxnRequest.newBuilder().addSuccess(nested(put("a"))).build());
 
     assertThat(fixture.commands.proposed()).hasSize(2);
     assertThat(response.getHeader()).isEqualTo(fixture.headers.at(5));
+  }
+
+  @Test
+  void nestedTransactionsWithoutWrites_served_useReadIndexAndBypassLog() {
+    TxnRequest.Builder failing =
+        TxnRequest.newBuilder()
+            .addCompare(version("a", CompareResult.EQUAL, 1))
+            .addSuccess(range("a"))
+            .addFailure(nested(range("b")));
+
+    TxnResponse response =
+        kv.txn(
+            TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(failing))
+                .addSuccess(range("a"))
+                .build());
+
+    assertThat(fixture.commands.proposed()).isEmpty();
+    assertThat(fixture.readIndexRequests).hasValue(1);
+    TxnResponse outer = response.getResponses(0).getResponseTxn();
+    assertThat(outer.getSucceeded()).isFalse();
+    assertThat(outer.hasHeader()).isTrue();
+    assertThat(outer.getHeader()).isEqualTo(ResponseHeader.getDefaultInstance());
+    TxnResponse inner = outer.getResponses(0).getResponseTxn();
+    assertThat(inner.getSucceeded()).isTrue();
+    assertThat(inner.getResponses(0).getResponseRange().getKvs(0).getKey()).isEqualTo(bytes("b"));
+    assertThat(response.getResponses(1).getResponseRange().getKvs(0).getKey())
+        .isEqualTo(bytes("a"));
   }
 
   /// Negative revisions are compared with the compacted revision unchanged. Only the executed
