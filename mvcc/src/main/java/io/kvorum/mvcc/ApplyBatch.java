@@ -193,6 +193,12 @@ public final class ApplyBatch {
     return LeaseTable.hasAttachedKeys(view.rows, leaseId, keys);
   }
 
+  /// Returns whether a key is attached to the lease.
+  public boolean isAttached(long leaseId, ByteString key) {
+    checkNoOpenTxn();
+    return LeaseTable.isAttached(view.rows, leaseId, key.toByteArray());
+  }
+
   /// Returns whether all keys attached to the lease match `condition`. Yields between chunks.
   public boolean allAttachedKeysMatch(long leaseId, Predicate<ByteString> condition) {
     checkNoOpenTxn();

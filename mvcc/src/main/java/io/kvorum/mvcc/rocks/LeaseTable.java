@@ -91,6 +91,10 @@ public final class LeaseTable {
     return KeyLayout.isBefore(rowKey, ATTACHMENTS_END);
   }
 
+  public static boolean isAttached(StateView view, long leaseId, byte[] userKey) {
+    return view.get(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey)) != null;
+  }
+
   public static void attach(StateBatch batch, long leaseId, byte[] userKey) {
     batch.put(ColumnFamily.LEASE, KeyLayout.attachmentKey(leaseId, userKey), ATTACHMENT_VALUE);
   }

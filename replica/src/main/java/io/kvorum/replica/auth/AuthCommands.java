@@ -43,6 +43,7 @@ import java.util.Optional;
 public final class AuthCommands {
   private final SimpleTokenProvider tokens;
   private final LeaseWriterCache leaseWriterCache = new LeaseWriterCache();
+  private final LeaseDenialCache leaseDenialCache = new LeaseDenialCache();
   private AuthState state; // as of the last command; may be ahead of what readers see
 
   public AuthCommands(AuthState state, SimpleTokenProvider tokens) {
@@ -57,11 +58,12 @@ public final class AuthCommands {
     }
     Principal principal = Principal.of(command);
     RequiredAccess access = RequiredAccess.of(command);
+    String user = principal instanceof Principal.User(var name, var authRevision) ? name : "";
     LeasedKeys leasedKeys =
-        (lease, condition) -> batch.allAttachedKeysMatch(lease.value(), condition);
+        (lease, isAllowed) -> leaseDenialCache.allKeysAllowed(lease, user, isAllowed, batch);
     Optional<AuthError> rejection =
         access instanceof RequiredAccess.Keys keys
-            ? checkAccess(principal, keys, leasedKeys)
+            ? checkAccess(principal, user, keys, leasedKeys)
             : state.authorize(principal, access, leasedKeys);
     return rejection.map(Rejection.Auth::new);
   }
@@ -69,8 +71,7 @@ public final class AuthCommands {
   /// Authorizes a key-value command. A lease is checked only when a key is attached to it, and
   /// [LeaseWriterCache] caches most of those checks.
   private Optional<AuthError> checkAccess(
-      Principal principal, RequiredAccess.Keys access, LeasedKeys leasedKeys) {
-    String user = principal instanceof Principal.User(var name, var authRevision) ? name : "";
+      Principal principal, String user, RequiredAccess.Keys access, LeasedKeys leasedKeys) {
     Optional<AuthError> rejection =
         state.authorize(
             principal,

@@ -272,6 +272,26 @@ class AuthCommandsTest {
   }
 
   @Test
+  void userDeniedALease_forbiddenKeyIsDetached_canRevokeIt() {
+    enableAuth();
+    fixture.executeSuccessfully(
+        LogCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
+    fixture.executeSuccessfully(put("a/1", 7));
+    fixture.executeSuccessfully(put("b/1", 7));
+    LogCommand.Builder revoke =
+        LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
+    fixture.principal = user("alice");
+    assertRejected(revoke.clone(), AuthError.PERMISSION_DENIED);
+    assertRejected(revoke.clone(), AuthError.PERMISSION_DENIED);
+
+    fixture.principal = Principal.MEMBER;
+    fixture.executeSuccessfully(put("b/1", 0));
+
+    fixture.principal = user("alice");
+    fixture.executeSuccessfully(revoke);
+  }
+
+  @Test
   void internalCommands_whileAuthEnabled_areExecuted() {
     enableAuth();
     LogCommand.Builder attributes =
