@@ -93,7 +93,7 @@ final class ClientApi {
         new LeaseService(
             context,
             metrics.requests().instrument(member.lessor),
-            kv::sendWithLeaseKeys,
+            kv.storedLeases(),
             grantPolicy(),
             config.requestTimeout());
     var members =

@@ -34,7 +34,7 @@ public final class LeaseDeadlines {
           .thenComparing(ActiveLease::id);
 
   private final LeaseLimits limits;
-  private final Map<LeaseId, ActiveLease> activeLeases = new HashMap<>(); // only list() iterates
+  private final Map<LeaseId, ActiveLease> activeLeases = new HashMap<>(); // never iterated
   private final LeaseTimerQueue expiries = new LeaseTimerQueue();
   private final LeaseTimerQueue checkpoints = new LeaseTimerQueue();
 
@@ -171,14 +171,6 @@ public final class LeaseDeadlines {
     return lease == null
         ? OptionalLong.empty()
         : OptionalLong.of(lease.remainingNanos(nowNanos) / NANOS_PER_SECOND);
-  }
-
-  /// Returns all leases, unordered. Sorting is far more expensive than this copy, so the caller
-  /// does it on another thread.
-  public List<ListedLease> list() {
-    return activeLeases.values().stream()
-        .map(lease -> new ListedLease(lease.id(), lease.deadlineNanos))
-        .toList();
   }
 
   private void add(ActiveLease lease) {

@@ -104,16 +104,6 @@ class LeaseDeadlinesTest {
   }
 
   @Test
-  void leases_listed_areOrderedByDeadline() {
-    grant(LEASE_7, 10, atSecond(0));
-    grant(LEASE_9, 60, atSecond(0));
-    grant(new LeaseId(8), 30, atSecond(0));
-
-    assertThat(deadlines.list().stream().sorted().map(ListedLease::id))
-        .containsExactly(LEASE_7, new LeaseId(8), LEASE_9);
-  }
-
-  @Test
   void leaseNeverRenewed_everyTenthOfItsTtl_remainingTtlIsProposed() {
     GrantedLease lease = grant(LEASE_7, 100, atSecond(0));
 

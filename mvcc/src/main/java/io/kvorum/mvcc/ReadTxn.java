@@ -12,6 +12,7 @@ import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.mvcc.rocks.ReverseHistoryIterator;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
@@ -291,6 +292,20 @@ public final class ReadTxn implements AutoCloseable {
   public List<LeaseRecord> leases() {
     return runReportingFailures(
         () -> LeaseTable.all(view()).stream().map(MvccStore::toLeaseRecord).toList());
+  }
+
+  /// Visits all leases without holding them in memory, and returns their number.
+  public long forEachLease(Consumer<LeaseRecord> visitor) {
+    return runReportingFailures(
+        () -> {
+          long count = 0;
+          try (RowCursor rows = LeaseTable.rows(view())) {
+            for (; rows.isValid(); rows.next(), count++) {
+              visitor.accept(MvccStore.toLeaseRecord(LeaseTable.decodeRow(rows)));
+            }
+          }
+          return count;
+        });
   }
 
   /// Returns all auth records, without decoding them.

@@ -251,7 +251,7 @@ public final class ApiServerFixture implements AutoCloseable {
         new LeaseService(
             context,
             lessor,
-            kv::sendWithLeaseKeys,
+            kv.storedLeases(),
             new LeaseService.GrantPolicy(MIN_TTL_SECONDS, new Random(7), () -> hasTooManyLeases),
             Duration.ofSeconds(7)),
         new ClusterService(

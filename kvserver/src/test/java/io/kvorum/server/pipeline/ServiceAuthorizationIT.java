@@ -12,8 +12,6 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.KeepAliveResult;
-import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.HashKVRequest;
@@ -36,7 +34,6 @@ import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.replica.command.Principal;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -230,29 +227,14 @@ class ServiceAuthorizationIT {
 
   @Test
   void leases_listed_needPermissionToReadAllTheirKeys() {
-    Future<Status> denied =
-        Calls.start(
-            () ->
-                Calls.failureOf(
-                    () ->
-                        fixture
-                            .as("alice", leases)
-                            .leaseLeases(LeaseLeasesRequest.getDefaultInstance())));
-    fixture.lessor.<List<ListedLease>>next().respond(List.of(new ListedLease(new LeaseId(7), 0)));
-    Future<Integer> allowed =
-        Calls.start(
-            () ->
-                fixture
-                    .as("alice", leases)
-                    .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
-                    .getLeasesCount());
-    fixture.lessor.<List<ListedLease>>next().respond(List.of(new ListedLease(new LeaseId(8), 0)));
+    LeaseLeasesRequest request = LeaseLeasesRequest.getDefaultInstance();
 
-    assertThat(denied)
-        .succeedsWithin(20, TimeUnit.SECONDS)
-        .extracting(Status::getCode)
+    fixture.lease(8, "b");
+    assertThat(fixture.as("alice", leases).leaseLeases(request).getLeasesCount()).isEqualTo(1);
+
+    fixture.lease(7);
+    assertThat(Calls.failureOf(() -> fixture.as("alice", leases).leaseLeases(request)).getCode())
         .isEqualTo(DENIED);
-    assertThat(allowed).succeedsWithin(20, TimeUnit.SECONDS).isEqualTo(1);
   }
 
   @Test

@@ -3,7 +3,6 @@ package io.kvorum.replica.lease;
 import com.google.protobuf.MessageLite;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
@@ -18,7 +17,6 @@ import io.kvorum.replica.proto.peer.PeerKeepAliveResponse;
 import io.kvorum.replica.proto.peer.PeerTimeToLiveRequest;
 import io.kvorum.replica.proto.peer.PeerTimeToLiveResponse;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -189,13 +187,6 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
                 PeerTimeToLiveRequest.newBuilder().setLeaseId(lease.value()).build(),
                 request,
                 ForwardingLessor::decode));
-  }
-
-  /// Lists the leases known to this member. It does not query the leader, so recently granted
-  /// leases may be missing.
-  @Override
-  public void listLeases(Executor eventLoop, Callback<List<ListedLease>> callback) {
-    local.listLeases(eventLoop, callback);
   }
 
   private <ReqT extends MessageLite, RespT extends MessageLite, T> void forwardToLeader(

@@ -5,14 +5,12 @@ import io.kvorum.lease.GrantedLease;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseDeadlines;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.proposal.CallbackBatch;
 import io.kvorum.replica.proposal.ProposalTracker;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -85,19 +83,6 @@ public final class LeaseRequestHandler {
       long nowNanos) {
     serve(
         new LeaderRequest.GetTtl(lease, batchedCallback(eventLoop, callback), nowNanos), nowNanos);
-  }
-
-  /// Lists all leases, in no particular order.
-  public List<ListedLease> list() {
-    owner.check();
-    return leases
-        .leader()
-        .map(leader -> leader.deadlines().list())
-        .orElseGet(
-            () ->
-                leases.registry().all().stream()
-                    .map(lease -> new ListedLease(lease.id(), 0))
-                    .toList());
   }
 
   /// Handles a Raft status change. `appliedTerm` is the term of the last applied entry.

@@ -2,14 +2,12 @@ package io.kvorum.replica.lease;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Serves the lease requests that bypass the log (etcd API: Lease.LeaseKeepAlive, LeaseTimeToLive,
-/// LeaseLeases).
+/// Serves the lease requests that need the leader's deadlines, and bypass the log (etcd API:
+/// Lease.LeaseKeepAlive, LeaseTimeToLive).
 ///
 /// Thread-safe. Each callback is invoked once, on `loop`. Callbacks for different requests can run
 /// in any order.
@@ -20,9 +18,6 @@ public interface Lessor {
 
   /// Looks up the lease's remaining TTL.
   void timeToLive(LeaseId lease, Executor eventLoop, Callback<TimeToLiveResult> callback);
-
-  /// Lists the leases known to this member, in no particular order.
-  void listLeases(Executor eventLoop, Callback<List<ListedLease>> callback);
 
   /// Receives the outcome of a request, exactly once.
   interface Callback<T> {

@@ -2,12 +2,10 @@ package io.kvorum.replica.lease;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -70,11 +68,6 @@ public final class LocalLessor implements Lessor {
                 readCallback(callback, () -> submit(eventLoop, callback, lookup))));
   }
 
-  @Override
-  public void listLeases(Executor eventLoop, Callback<List<ListedLease>> callback) {
-    submit(eventLoop, callback, ignored -> respond(eventLoop, callback, leases.list()));
-  }
-
   private void runIfLeader(Executor eventLoop, Callback<?> callback, LongConsumer action) {
     leadershipVerifier
         .term()
@@ -89,10 +82,6 @@ public final class LocalLessor implements Lessor {
       case FULL -> eventLoop.execute(() -> callback.onFailure(LeaseFailure.TOO_MANY_REQUESTS));
       case CLOSED -> eventLoop.execute(() -> callback.onFailure(LeaseFailure.STOPPED));
     }
-  }
-
-  private static <T> void respond(Executor eventLoop, Callback<T> callback, T response) {
-    eventLoop.execute(() -> callback.onSuccess(response));
   }
 
   /// Returns a callback that runs `next` once the read is ready, and fails the request if the read

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
+import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
@@ -57,21 +57,25 @@ class InstalledSnapshotTest {
         .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(60));
   }
 
+  private static LogCommand.Builder revoke(long lease) {
+    return LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease));
+  }
+
   private static LogCommand.Builder put(String key) {
     return LogCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(ApplyFixture.bytes(key)));
   }
 
   @Test
   void snapshotInstalled_replacesLeases() {
-    ahead.execute(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(8)));
+    ahead.execute(revoke(8));
     ahead.execute(grant(7));
 
     install();
 
-    assertThat(behind.leases.list().stream().sorted().map(ListedLease::id))
-        .containsExactly(new LeaseId(7));
+    assertThat(behind.store.leases()).map(LeaseRecord::id).containsExactly(7L);
     assertThat(behind.keys()).isEmpty();
     assertThat(behind.executeRejected(grant(7))).isInstanceOf(Rejection.LeaseExists.class);
+    assertThat(behind.executeRejected(revoke(8))).isInstanceOf(Rejection.LeaseNotFound.class);
     assertThat(behind.put("new", "2", 7)).isEqualTo(ahead.store.currentRevision() + 1);
   }
 

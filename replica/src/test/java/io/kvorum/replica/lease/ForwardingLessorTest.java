@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
@@ -15,7 +14,6 @@ import io.kvorum.replica.peer.InMemoryPeerNetwork;
 import io.kvorum.replica.peer.ManualLocalLessor;
 import io.kvorum.replica.peer.PeerRpc;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -318,16 +316,6 @@ class ForwardingLessorTest {
     settle();
 
     assertThat(ttlResults.all).containsExactly(new TimeToLiveResult.NotFound());
-  }
-
-  @Test
-  void leases_areListedFromLocalState() {
-    RecordingLeaseCallback<List<ListedLease>> listed = new RecordingLeaseCallback<>();
-
-    lessor.listLeases(loop, listed);
-    loop.runAll();
-
-    assertThat(listed.all).containsExactly(List.of(new ListedLease(new LeaseId(99), 0)));
   }
 
   private static KeepAliveResult renewed(long ttlSeconds) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
@@ -268,18 +267,6 @@ class LeaseRequestHandlerTest {
     fixture.loop.runAll();
 
     assertThat(response.all).containsExactly(LeaseFailure.STOPPED);
-  }
-
-  @Test
-  void leases_listed_byRemainingTtlOnLeader_byIdElsewhere() {
-    grant(7, 100);
-    grant(8, 10);
-
-    assertThat(fixture.leases.list().stream().sorted().map(ListedLease::id))
-        .containsExactly(new LeaseId(8), LEASE_7);
-    fixture.becomeFollower(4);
-    assertThat(fixture.leases.list().stream().sorted().map(ListedLease::id))
-        .containsExactly(LEASE_7, new LeaseId(8));
   }
 
   private void restart() {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
@@ -18,7 +17,6 @@ import io.kvorum.replica.read.LinearizableReads.Requirement;
 import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -187,19 +185,18 @@ class LocalLessorTest {
 
   @Test
   void applyThreadFullOrStopped_requestFails() {
-    RecordingLeaseCallback<List<ListedLease>> listed = new RecordingLeaseCallback<>();
     for (int i = 0; i < ApplyFixture.INBOX_CAPACITY + 1; i++) {
-      lessor.listLeases(fixture.loop, listed);
+      keepAlive();
     }
     fixture.loop.runAll();
-    assertThat(listed.all).containsExactly(LeaseFailure.TOO_MANY_REQUESTS);
-    listed.all.clear();
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.TOO_MANY_REQUESTS);
+    keepAliveResults.all.clear();
 
     fixture.inbox.close();
-    lessor.listLeases(fixture.loop, listed);
+    keepAlive();
     fixture.loop.runAll();
 
-    assertThat(listed.all).containsExactly(LeaseFailure.STOPPED);
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.STOPPED);
   }
 
   private void grant(long ttlSeconds) {

@@ -2,12 +2,10 @@ package io.kvorum.replica.peer;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
@@ -35,10 +33,5 @@ public final class ManualLocalLessor implements Lessor {
   @Override
   public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
     ttlRequests.add(new PendingRequest<>(lease, loop, callback));
-  }
-
-  @Override
-  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
-    loop.execute(() -> callback.onSuccess(List.of(new ListedLease(new LeaseId(99), 0))));
   }
 }

@@ -2,7 +2,6 @@ package io.kvorum.server.health.metrics;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.CommandTraits;
@@ -17,7 +16,6 @@ import io.kvorum.server.pipeline.WriteExecutor;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -33,7 +31,10 @@ public final class RequestMetrics {
 
   private final Meters meters;
   private final LongSupplier nanoClock;
+
+  @SuppressWarnings("HashCollisions") // the member defines the types
   private final Map<DurationKey, Timer> durations = new ConcurrentHashMap<>();
+
   private final Counter failedProposals;
   private final Counter slowReads;
   private final Counter failedReads;
@@ -186,11 +187,6 @@ public final class RequestMetrics {
       @Override
       public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
         lessor.timeToLive(lease, loop, callback);
-      }
-
-      @Override
-      public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
-        lessor.listLeases(loop, callback);
       }
     };
   }

@@ -14,7 +14,6 @@ import io.kvorum.proto.etcd.CompactionResponse;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
 import io.kvorum.proto.etcd.KVGrpc;
-import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.PutResponse;
 import io.kvorum.proto.etcd.RangeRequest;
@@ -56,7 +55,7 @@ public final class KvService implements BindableService {
   private final WriteExecutor writeExecutor;
   private final KvReadHandler reads;
   private final CompactionHandler compactionHandler;
-  private final LeaseKeyReader leaseKeyReader;
+  private final StoredLeases storedLeases;
 
   /// @param maxTxnOperations see [RequestValidator]
   /// @param rangeCounter receives the number of ranges that each read looks up; may be called from
@@ -84,14 +83,13 @@ public final class KvService implements BindableService {
             context.headers(),
             context.loops(),
             () -> store.compactPhysically(store.compactedRevision()));
-    this.leaseKeyReader = new LeaseKeyReader(context.access(), readExecutor);
+    this.storedLeases = new StoredLeases(context.access(), readExecutor, context.headers());
   }
 
-  /// Completes a `LeaseTimeToLive` call that requests the attached keys. Listing them is an
-  /// ordinary read, so it shares this service's pools and memory budget.
-  public void sendWithLeaseKeys(
-      LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
-    leaseKeyReader.addKeys(response, reply);
+  /// Returns the listings of the lease service. They are ordinary reads, so they share this
+  /// service's pools and memory budget.
+  public StoredLeases storedLeases() {
+    return storedLeases;
   }
 
   @Override

@@ -2,14 +2,12 @@ package io.kvorum.server.service.lease;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.FairLimiter;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -36,14 +34,12 @@ final class FairLessor implements Lessor {
   private final Lessor lessor;
   private final FairLimiter keepAliveLimiter;
   private final FairLimiter timeToLiveLimiter;
-  private final FairLimiter listLimiter;
 
   FairLessor(Lessor lessor, Duration requestTimeout, LongSupplier nanoClock) {
     this.lessor = lessor;
     this.nanoClock = nanoClock;
     this.keepAliveLimiter = new FairLimiter(MAX_IN_FLIGHT, requestTimeout, nanoClock);
     this.timeToLiveLimiter = new FairLimiter(MAX_IN_FLIGHT, requestTimeout, nanoClock);
-    this.listLimiter = new FairLimiter(1, requestTimeout, nanoClock); // each copies all leases
   }
 
   @Override
@@ -62,11 +58,6 @@ final class FairLessor implements Lessor {
         loop,
         callback,
         wrappedCallback -> lessor.timeToLive(lease, loop, wrappedCallback));
-  }
-
-  @Override
-  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
-    admit(listLimiter, loop, callback, wrappedCallback -> lessor.listLeases(loop, wrappedCallback));
   }
 
   /// Releases the permits of slow keep-alives. Called a few times per second.

@@ -5,7 +5,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.common.Invariant;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
@@ -16,11 +15,8 @@ import io.kvorum.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.LeaseRevokeResponse;
-import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
-import io.kvorum.replica.auth.RequiredAccess;
-import io.kvorum.replica.auth.RequiredAccess.AccessType;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
 import io.kvorum.replica.maintenance.StorageQuota;
@@ -32,32 +28,23 @@ import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.WriteExecutor;
 import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.service.kv.StoredLeases;
 import io.kvorum.server.transport.net.EventLoops;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /// Serves etcd's Lease API (spec/api.md §3.4). Grants and revokes are proposed through
-/// [WriteExecutor]; keep-alives and queries go to the [Lessor].
+/// [WriteExecutor]; keep-alives and TTL queries go to the [Lessor], and listings to [StoredLeases].
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-  /// The memory per lease in a `LeaseLeases` response, counting both objects and encoded bytes.
-  private static final int LISTED_LEASE_BYTES = 96;
-
   private final WriteExecutor writeExecutor;
   private final FairLessor lessor;
   private final ResponseHeaders headers;
   private final AccessControl access;
   private final EventLoops loops;
   private final ServiceContext.Pools pools;
-  private final KeyLister keyLister;
+  private final StoredLeases storedLeases;
   private final GrantPolicy grantPolicy;
-
-  /// Adds the keys attached to a lease to a `LeaseTimeToLive` response, and sends it.
-  @FunctionalInterface
-  public interface KeyLister {
-    void sendWithKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply);
-  }
 
   /// Fills in defaults on grant requests before they are proposed.
   ///
@@ -77,7 +64,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public LeaseService(
       ServiceContext context,
       Lessor lessor,
-      KeyLister keyLister,
+      StoredLeases storedLeases,
       GrantPolicy grantPolicy,
       Duration requestTimeout) {
     this.writeExecutor = context.writes();
@@ -86,7 +73,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     this.access = context.access();
     this.loops = context.loops();
     this.pools = context.pools();
-    this.keyLister = keyLister;
+    this.storedLeases = storedLeases;
     this.grantPolicy = grantPolicy;
   }
 
@@ -166,7 +153,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseTimeToLiveRequest request, TimeToLiveResult ttl, Reply<LeaseTimeToLiveResponse> reply) {
     LeaseTimeToLiveResponse response = buildResponse(request.getID(), ttl);
     if (request.getKeys() && ttl instanceof TimeToLiveResult.Alive) {
-      keyLister.sendWithKeys(response, reply);
+      storedLeases.sendWithKeys(response, reply);
     } else {
       reply.send(response);
     }
@@ -187,48 +174,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseLeases(
       LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
-    Reply<LeaseLeasesResponse> reply = Reply.to(observer);
-    Context callContext = Context.current();
-    lessor.listLeases(
-        loops.current(),
-        new Lessor.Callback<>() {
-          @Override
-          public void onSuccess(List<ListedLease> result) {
-            callContext.run(() -> list(result, reply));
-          }
-
-          @Override
-          public void onFailure(LeaseFailure failure) {
-            reply.fail(GrpcErrors.toStatus(failure));
-          }
-        });
-  }
-
-  private void list(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
-    if (CallAccount.current().tryCharge((long) leases.size() * LISTED_LEASE_BYTES)) {
-      pools.bulkReads().execute(() -> sortAndSend(leases, reply));
-    } else {
-      reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
-    }
-  }
-
-  private void sortAndSend(List<ListedLease> leases, Reply<LeaseLeasesResponse> reply) {
-    if (!reply.isCancelled()) {
-      List<LeaseId> ids = leases.stream().sorted().map(ListedLease::id).toList();
-      access
-          .authorize(new RequiredAccess.Leases(AccessType.READ, ids))
-          .ifPresentOrElse(
-              reason -> reply.fail(GrpcErrors.toStatus(reason)),
-              () -> reply.send(buildResponse(ids)));
-    }
-  }
-
-  private LeaseLeasesResponse buildResponse(List<LeaseId> leases) {
-    LeaseLeasesResponse.Builder response =
-        LeaseLeasesResponse.newBuilder().setHeader(headers.at(access.currentRevision()));
-    for (LeaseId lease : leases) {
-      response.addLeases(LeaseStatus.newBuilder().setID(lease.value()));
-    }
-    return response.build();
+    storedLeases.sendAll(Reply.to(observer));
   }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
@@ -194,9 +193,6 @@ class ServerMetricsTest {
                   @Override
                   public void timeToLive(
                       LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {}
-
-                  @Override
-                  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {}
                 });
 
     lessor.keepAlive(new LeaseId(1), Runnable::run, new NoopCallback<>());

@@ -8,8 +8,8 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
+import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -31,7 +31,6 @@ import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
 import io.kvorum.server.service.lease.ScriptedLessor.PendingRequest;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -280,19 +279,16 @@ class LeaseServiceIT {
   }
 
   @Test
-  void leases_listed_areOrderedByDeadline() throws Exception {
-    Future<LeaseLeasesResponse> response =
-        Calls.start(() -> leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
-
-    PendingRequest<List<ListedLease>> pending = fixture.lessor.next();
+  void leases_listed_areInTheOrderOfTheirGrants() {
+    fixture.apply(batch -> batch.putLease(new LeaseRecord(-1, 60, 60_000, 70)));
+    fixture.apply(batch -> batch.putLease(new LeaseRecord(9, 60, 60_000, 30)));
+    fixture.apply(batch -> batch.putLease(new LeaseRecord(4, 60, 60_000, 50)));
     long revision = fixture.put("a", "1");
-    pending.respond(
-        List.of(new ListedLease(new LeaseId(-1), 70), new ListedLease(new LeaseId(9), 30)));
 
-    assertThat(response.get().getLeasesList())
-        .containsExactly(
-            LeaseStatus.newBuilder().setID(9).build(), LeaseStatus.newBuilder().setID(-1).build());
-    assertThat(response.get().getHeader()).isEqualTo(fixture.headers.at(revision));
+    LeaseLeasesResponse response = leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance());
+
+    assertThat(response.getLeasesList()).map(LeaseStatus::getID).containsExactly(9L, 4L, -1L);
+    assertThat(response.getHeader()).isEqualTo(fixture.headers.at(revision));
   }
 
   private LeaseKeepAliveResponse response(long id, long ttlSeconds, long revision) {

@@ -2,11 +2,9 @@ package io.kvorum.server.service.lease;
 
 import io.kvorum.lease.KeepAliveResult;
 import io.kvorum.lease.LeaseId;
-import io.kvorum.lease.ListedLease;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
-import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -35,11 +33,6 @@ public final class ScriptedLessor implements Lessor {
   @Override
   public void timeToLive(LeaseId lease, Executor loop, Callback<TimeToLiveResult> callback) {
     pending.add(new PendingRequest<>(lease, loop, callback));
-  }
-
-  @Override
-  public void listLeases(Executor loop, Callback<List<ListedLease>> callback) {
-    pending.add(new PendingRequest<>(List.of(), loop, callback));
   }
 
   int waitingCount() {
