@@ -290,6 +290,19 @@
         </dependency>
         <dependency>
           <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-server</artifactId>
+          <scope>test</scope>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
           <artifactId>kvorum-simulation</artifactId>
           <scope>test</scope>
           <version>${project.version}</version>

@@ -1,0 +1,69 @@
+package io.kvorum.e2e.scaling;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Checks that a client's work on the shared threads is proportional to what it sends and receives,
+/// no matter what it has stored in the member. [Sweep] explains the rule.
+@Tag("slow")
+class ProportionalWorkIT {
+  @TempDir Path directory;
+
+  /// Each loop is counted separately, so small sizes suffice, and a failure names the method.
+  @Test
+  void attackerWithFourTimesTheState_sendsEveryRequest_noLoopGrowsMoreThanEightfold()
+      throws Exception {
+    var scale = new Sweep.Scale(128, 128, 128, 20_000, 4);
+
+    assertThat(sweep(Meter.Unit.ITERATIONS, scale, 1, 16 << 20)).isEmpty();
+  }
+
+  /// A follower forwards requests to the leader, which is work for `peer` on both.
+  @Test
+  @Tag("full")
+  void attackerAtAFollower_sendsEveryRequest_noLoopGrowsMoreThanEightfold() throws Exception {
+    var scale = new Sweep.Scale(256, 1_024, 256, 100_000, 4);
+
+    assertThat(sweep(Meter.Unit.ITERATIONS, scale, 3, 64 << 20)).isEmpty();
+  }
+
+  /// This also covers RocksDB, array copies, and system calls.
+  @Test
+  @Tag("full")
+  void attackerWithFourTimesTheState_sendsEveryRequest_noCpuTimeGrowsMoreThanEightfold()
+      throws Exception {
+    var scale = new Sweep.Scale(256, 4_096, 500_000, 100_000_000, 20);
+
+    assertThat(sweep(Meter.Unit.CPU_NANOS, scale, 1, 128 << 20)).isEmpty();
+  }
+
+  private List<String> sweep(Meter.Unit unit, Sweep.Scale scale, int members, int memoryBytes)
+      throws Exception {
+    try (Meter meter = new Meter(unit);
+        Cluster cluster =
+            Cluster.builder(directory)
+                .command(meter.command(directory))
+                .size(members)
+                .stableLeader()
+                .flags(
+                    "--unsafe-no-fsync",
+                    "--bcrypt-cost=4",
+                    "--auth-token-ttl=86400",
+                    "--max-txn-ops=4096",
+                    "--kvorum-network-memory-bytes=" + memoryBytes)
+                .start()) {
+      meter.attach(members);
+      ClusterMember member = members == 1 ? cluster.leader() : cluster.followers().getFirst();
+      try (Target target = new Target(member.process())) {
+        return new Sweep(target, meter, scale).run();
+      }
+    }
+  }
+}
