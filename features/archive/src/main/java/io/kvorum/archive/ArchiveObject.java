@@ -7,7 +7,8 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A base or a segment, as its name describes it (spec/archive.md §1). Names sort by revision.
+/// A base or a segment, as its name describes it (spec/archive.md §1). Names sort by revision. Each
+/// kind is comparable, so that forged names with equal hash codes cannot slow down a hash table.
 public sealed interface ArchiveObject {
   String COMPRESSED_SUFFIX = ".zst";
 
@@ -75,7 +76,7 @@ public sealed interface ArchiveObject {
       String host,
       LogPosition position,
       Content content)
-      implements ArchiveObject {
+      implements ArchiveObject, Comparable<Base> {
     static final String DIRECTORY = "bases/";
     private static final Pattern NAME =
         Pattern.compile(
@@ -96,6 +97,11 @@ public sealed interface ArchiveObject {
           position,
           content.toSuffix(".db"));
     }
+
+    @Override
+    public int compareTo(Base other) {
+      return name().compareTo(other.name());
+    }
   }
 
   /// Where a segment begins.
@@ -110,7 +116,7 @@ public sealed interface ArchiveObject {
   /// @param timeMillis the latest time of its revisions, or, if it is
   ///   [metadata-only][#isMetadataOnly], when it was written
   record Segment(long revision, long timeMillis, Start start, LogPosition position, Content content)
-      implements ArchiveObject {
+      implements ArchiveObject, Comparable<Segment> {
     static final String DIRECTORY = "changes/";
     static final String NO_PARENT = "0".repeat(16);
     private static final Pattern NAME =
@@ -133,6 +139,11 @@ public sealed interface ArchiveObject {
           start.timeMillis(),
           position,
           content.toSuffix(".pb"));
+    }
+
+    @Override
+    public int compareTo(Segment other) {
+      return name().compareTo(other.name());
     }
 
     /// Returns what the names of the segments that end at `revision` start with.

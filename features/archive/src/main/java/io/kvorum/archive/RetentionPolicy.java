@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.archive.ArchiveObject.Base;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /// Decides which base supersedes the earlier objects. Ages are measured from when this process has
 /// first listed a base, so that no wrong clock can shorten them. Not thread-safe.
@@ -24,7 +24,7 @@ final class RetentionPolicy {
   ///
   /// @param bases all bases that are not truncated, in order
   Optional<Base> findOldestKept(List<Base> bases, long nowNanos) {
-    firstListedNanos.keySet().retainAll(Set.copyOf(bases));
+    firstListedNanos.keySet().retainAll(new HashSet<>(bases));
     bases.forEach(base -> firstListedNanos.putIfAbsent(base, nowNanos));
     return bases.reversed().stream()
         .skip(config.retainedBases() - 1L)

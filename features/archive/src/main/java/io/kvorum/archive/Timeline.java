@@ -159,11 +159,11 @@ public final class Timeline {
   private List<Timeline> branches(int maxObjects) throws ArchiveException {
     int objects = 0;
     List<Timeline> branches = new ArrayList<>();
-    Set<Listed> assigned = new HashSet<>();
+    Set<ArchiveObject> assigned = new HashSet<>();
     for (Listed tip : listing.reversed()) {
-      if (!assigned.contains(tip)) {
+      if (!assigned.contains(tip.object())) {
         List<Listed> history = historyOf(tip.object());
-        assigned.addAll(history);
+        history.forEach(listed -> assigned.add(listed.object()));
         objects += history.size();
         if (objects > maxObjects) {
           throw new ArchiveException(

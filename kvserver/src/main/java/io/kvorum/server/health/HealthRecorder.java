@@ -33,6 +33,7 @@ public final class HealthRecorder {
   /// The numbers of requests since the member started, by their bucket's upper bound in
   /// microseconds.
   public record Latencies(Map<Long, Long> reads, Map<Long, Long> writes) {
+    @SuppressWarnings("HashCollisions") // the member defines the buckets
     public Latencies {
       reads = Map.copyOf(reads);
       writes = Map.copyOf(writes);

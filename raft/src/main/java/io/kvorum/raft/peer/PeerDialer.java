@@ -34,7 +34,10 @@ final class PeerDialer {
   private final PeerLink link;
   private final MemberId peer;
   private final Backoff backoff;
+
+  @SuppressWarnings("HashCollisions") // one peer has few addresses
   private final Map<PeerAddress, String> lastErrors = new HashMap<>();
+
   private List<PeerAddress> addresses = List.of();
   private int failures; // failed attempts since the last connection to or from the peer
   private int refusedConnects; // consecutive refused connection attempts

@@ -102,6 +102,7 @@ final class PendingConnection extends ChannelInboundHandlerAdapter {
     }
 
     private PendingConnection selectForEviction() {
+      @SuppressWarnings("HashCollisions") // there are at most 65 connections
       Map<ByteString, Integer> counts = new HashMap<>();
       sources.values().forEach(source -> counts.merge(source, 1, Integer::sum));
       Integer maxCount = Collections.max(counts.values());

@@ -7,6 +7,7 @@ import java.util.Map;
 /// The latest entries that peers had applied when this process dialed them (raft-M17). They are
 /// kept by incarnation, because a member that has no ID yet can reach several. Not thread-safe.
 public final class PeerPositions {
+  @SuppressWarnings("HashCollisions") // only peers that were dialed add keys
   private final Map<Incarnation, EntryId> applied = new LinkedHashMap<>();
 
   public void record(Incarnation peer, EntryId entry) {

@@ -50,7 +50,10 @@ public final class SnapshotSender implements AutoCloseable {
 
   // Accessed from any thread.
   private final Map<MemberId, SnapshotRequest> pendingRequests = new ConcurrentHashMap<>();
+
+  @SuppressWarnings("HashCollisions") // connections are hashed by identity
   private final Set<SnapshotConnection> openConnections = ConcurrentHashMap.newKeySet();
+
   private volatile boolean isClosed;
 
   /// Receives results on behalf of the core. Methods must not block.

@@ -34,7 +34,10 @@ public final class SimpleTokenProvider implements TokenProvider {
 
   private final LongSupplier nanoClock;
   private final long ttlNanos;
+
+  @SuppressWarnings("HashCollisions") // the keys are digests of secrets that members choose
   private final Map<ByteString, IssuedToken> bySecretHash = new ConcurrentHashMap<>();
+
   private final Map<String, Deque<IssuedToken>> byUser = new TreeMap<>(); // in issue order
 
   private static final class IssuedToken {

@@ -45,7 +45,10 @@ final class CompareSweep {
       Comparator.comparing(end -> end.orElse(null), Comparator.nullsLast(KEY_ORDER));
 
   private final Set<Compare> failed = Collections.newSetFromMap(new IdentityHashMap<>());
+
+  @SuppressWarnings("HashCollisions") // a group is a pair of enum constants
   private final Map<Group, NavigableMap<Operand, Bucket>> active = new LinkedHashMap<>();
+
   private final Queue<RangeCompare> byEnd =
       new PriorityQueue<>(Comparator.comparing(entry -> entry.range().end(), END_ORDER));
 

@@ -86,6 +86,7 @@ public final class ReplacementValidator {
       Membership membership, MemberId target, Predicate<MemberId> isUp) {
     Configuration configuration = ClusterState.toConfiguration(membership.getMembersList());
     Set<MemberId> up = configuration.members().stream().filter(isUp).collect(Collectors.toSet());
+    @SuppressWarnings("HashCollisions") // a cluster has few members
     Set<MemberId> replacements = Set.copyOf(ClusterState.replacements(membership));
     return switch (ReplacementPolicy.decide(configuration, target, up, replacements)) {
       case ALLOWED -> Optional.empty();

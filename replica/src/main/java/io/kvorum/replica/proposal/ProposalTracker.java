@@ -69,8 +69,10 @@ public final class ProposalTracker implements AutoCloseable {
   /// Keyed by the token passed to the log with the proposal.
   private final Map<Long, PendingProposal> pending = new ConcurrentHashMap<>();
 
+  @SuppressWarnings("HashCollisions") // executors are hashed by identity
   private final Map<Executor, WakeupCoalescer> coalescers =
       new ConcurrentHashMap<>(); // by event loop
+
   private final AtomicLong lastSequence = new AtomicLong();
   private final AtomicLong pendingBytes = new AtomicLong();
   private volatile boolean closed;

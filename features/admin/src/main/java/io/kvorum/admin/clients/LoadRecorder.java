@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Each event loop has its own [LoadWindow], so counting takes no lock.
 public final class LoadRecorder extends ServerStreamTracer.Factory implements ServerInterceptor {
+  @SuppressWarnings("HashCollisions") // event loops are hashed by identity
   private final Map<Executor, LoadWindow> windows = new ConcurrentHashMap<>();
+
   private final LongSupplier nanoClock;
 
   public LoadRecorder(LongSupplier nanoClock) {

@@ -15,6 +15,8 @@ import java.util.function.BiConsumer;
 /// Not thread-safe.
 final class LoadSketch<K> {
   private final int capacity;
+
+  @SuppressWarnings("HashCollisions") // bounded by the capacity
   private final Map<K, Slot> slots = new HashMap<>();
 
   private static final class Slot {

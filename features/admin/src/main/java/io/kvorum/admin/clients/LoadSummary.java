@@ -1,13 +1,15 @@
 package io.kvorum.admin.clients;
 
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
 import com.google.protobuf.ByteString;
 import io.kvorum.proto.admin.ClientLoad;
 import io.kvorum.proto.admin.PrefixLoad;
 import io.kvorum.proto.health.Load;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// Adds up the load of several buckets, event loops or members, and ranks its sources. Not
@@ -18,8 +20,8 @@ final class LoadSummary {
           .thenComparingLong(load -> load.getReceivedBytes() + load.getSentBytes())
           .reversed();
 
-  private final Map<ClientKey, Load> clients = new LinkedHashMap<>();
-  private final Map<ByteString, Load> prefixes = new LinkedHashMap<>();
+  private final Map<ClientKey, Load> clients = new TreeMap<>();
+  private final Map<ByteString, Load> prefixes = new TreeMap<>(KEY_ORDER);
   private Load total = Load.getDefaultInstance();
 
   void addTotal(Load load) {

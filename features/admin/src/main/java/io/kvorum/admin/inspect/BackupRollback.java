@@ -1,5 +1,7 @@
 package io.kvorum.admin.inspect;
 
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.admin.client.AdminClient;
@@ -21,10 +23,10 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
@@ -88,7 +90,7 @@ final class BackupRollback {
   private Set<ByteString> deletedAfter(long base, List<Difference> page) {
     KeySelector.Builder absent = KeySelector.newBuilder();
     page.stream().filter(key -> key.current().isEmpty()).forEach(key -> absent.addKeys(key.key()));
-    Set<ByteString> deleted = new HashSet<>();
+    Set<ByteString> deleted = new TreeSet<>(KEY_ORDER);
     if (absent.getKeysCount() > 0 && keys.header().getRevision() > base) {
       DiffRequest diff =
           DiffRequest.newBuilder()

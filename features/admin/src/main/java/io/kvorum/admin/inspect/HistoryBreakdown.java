@@ -1,15 +1,18 @@
 package io.kvorum.admin.inspect;
 
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
+
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.HistorySample;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.proto.admin.HistoryUsageResponse;
 import io.kvorum.proto.admin.Usage;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 
 /// What the history under a prefix consists of, estimated from a sample (spec/admin.md §3.7).
@@ -63,7 +66,7 @@ public final class HistoryBreakdown {
       }
       largest = child;
     }
-    String writer = largest(within(largest.getKey()), HistorySample::user).getFirst().getKey();
+    String writer = largestWriters(within(largest.getKey())).getFirst().getKey();
     return Optional.of(new Source(largest.getKey(), (double) largest.getValue() / total, writer));
   }
 
@@ -77,7 +80,7 @@ public final class HistoryBreakdown {
           .setDirectory(directory.isSubdirectory(child.getKey()))
           .setUsage(Usage.newBuilder().setHistoryBytes(child.getValue()));
     }
-    for (Map.Entry<String, Long> writer : largest(samples, HistorySample::user)) {
+    for (Map.Entry<String, Long> writer : largestWriters(samples)) {
       response.addWritersBuilder().setPrincipal(writer.getKey()).setHistoryBytes(writer.getValue());
     }
     return response;
@@ -85,7 +88,13 @@ public final class HistoryBreakdown {
 
   private List<Map.Entry<ByteString, Long>> children(Directory directory) {
     return largest(
-        within(directory.prefix()), sample -> directory.childOf(prefix.concat(sample.key())));
+        within(directory.prefix()),
+        sample -> directory.childOf(prefix.concat(sample.key())),
+        KEY_ORDER);
+  }
+
+  private static List<Map.Entry<String, Long>> largestWriters(List<HistorySample> samples) {
+    return largest(samples, HistorySample::user, Comparator.naturalOrder());
   }
 
   private List<HistorySample> within(ByteString longerPrefix) {
@@ -94,8 +103,8 @@ public final class HistoryBreakdown {
   }
 
   private static <T> List<Map.Entry<T, Long>> largest(
-      List<HistorySample> samples, Function<HistorySample, T> group) {
-    Map<T, Long> sizes = new LinkedHashMap<>();
+      List<HistorySample> samples, Function<HistorySample, T> group, Comparator<T> order) {
+    Map<T, Long> sizes = new TreeMap<>(order);
     samples.forEach(sample -> sizes.merge(group.apply(sample), sample.bytes(), Long::sum));
     return sizes.entrySet().stream()
         .sorted(Map.Entry.<T, Long>comparingByValue().reversed())

@@ -14,7 +14,10 @@ import java.util.Optional;
 /// The totals of a rollback, and the actions that have yet to be sent.
 final class RollbackReport {
   private final long limit;
+
+  @SuppressWarnings("HashCollisions") // a group is a pair of enum constants
   private final Map<List<?>, Long> counts = new HashMap<>();
+
   private final RollbackResponse.Builder response = RollbackResponse.newBuilder();
   private final RollbackSummary.Builder summary = RollbackSummary.newBuilder();
 

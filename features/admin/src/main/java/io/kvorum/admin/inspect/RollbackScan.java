@@ -1,5 +1,6 @@
 package io.kvorum.admin.inspect;
 
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
@@ -29,10 +30,10 @@ import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.WriteExecutor.Outcome;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +59,7 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
   private final ServiceContext context;
   private final ChangedKeys keys = new ChangedKeys();
   private final RollbackQueue queue;
-  private final Map<ByteString, Selection.Interval> queuedChanges = new HashMap<>();
+  private final Map<ByteString, Selection.Interval> queuedChanges = new TreeMap<>(KEY_ORDER);
   private final RollbackReport report;
 
   private @Nullable RollbackPlanner planner; // null until the first step

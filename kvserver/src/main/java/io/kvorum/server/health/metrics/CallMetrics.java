@@ -53,7 +53,10 @@ final class CallMetrics implements CallRecorder {
   private final HealthRecorder health;
   private final Timer succeededRanges;
   private final Timer failedRanges;
+
+  @SuppressWarnings("HashCollisions") // bounded by MAX_CLIENT_VERSIONS
   private final Map<ClientKey, Counter> clientCounters = new ConcurrentHashMap<>();
+
   private final Map<String, LatencyRecorders> recordersByMethod = new TreeMap<>();
 
   /// Records the latency of one method, by outcome.

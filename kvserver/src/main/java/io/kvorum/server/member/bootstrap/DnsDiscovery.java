@@ -31,7 +31,10 @@ final class DnsDiscovery {
 
   private final String localName;
   private final SrvResolver resolver;
+
+  @SuppressWarnings("HashCollisions") // these are the member's own addresses
   private final Map<InetSocketAddress, ListenUrl> localUrls = new HashMap<>();
+
   private final NavigableMap<String, List<ListenUrl>> members = new TreeMap<>();
   private final List<String> errors = new ArrayList<>();
   private int nextNumber;

@@ -80,6 +80,7 @@ record ConfigResolver(SettingValues settings) {
     Listeners listeners = listeners(assignPort);
     MemberConfig.TlsSettings tls = new TlsResolver(settings).resolve(listeners, dataDir);
     Identity identity = new IdentityResolver(settings).resolve(dataDir, listeners, tls.clients());
+    @SuppressWarnings("HashCollisions") // the keys are the names of settings
     var config =
         new MemberConfig(Map.copyOf(values), identity, listeners, tls, tokens(), compaction());
     warnAboutSizes(config);

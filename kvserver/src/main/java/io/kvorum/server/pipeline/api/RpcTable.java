@@ -21,6 +21,7 @@ import static io.kvorum.server.pipeline.api.RpcTable.Trait.WITHOUT_USERS;
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import io.kvorum.server.pipeline.audit.AuditDetails;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -198,7 +199,7 @@ public final class RpcTable {
   }
 
   public Set<String> methods() {
-    return Set.copyOf(rows.keySet());
+    return Collections.unmodifiableSet(rows.keySet());
   }
 
   /// Collects the rows of one gRPC service.

@@ -316,6 +316,7 @@ public final class AutoReplace {
   }
 
   /// Returns the peer URLs of the other initial members, and of those last seen in the cluster.
+  @SuppressWarnings("HashCollisions") // a cluster has few members
   private List<List<String>> seeds(Identity identity) {
     List<String> own = peerUrls(identity);
     return Stream.concat(

@@ -39,7 +39,10 @@ final class ConnectionAdmitter {
   private final Duration prefaceTimeout;
   private final Consumer<Channel> hook;
   private final ChannelGroup openChannels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+
+  @SuppressWarnings("HashCollisions") // event loops are hashed by identity
   private final Map<EventLoop, ReadScheduler> schedulers = new ConcurrentHashMap<>();
+
   private final Object lock = new Object();
   private volatile boolean isAborted;
 

@@ -34,6 +34,7 @@ import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -66,7 +67,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
   private static final Duration SERVER_HELLO_GRACE_PERIOD = Duration.ofSeconds(1);
 
   public PeerHttpResponse {
-    headers = Map.copyOf(headers);
+    headers = Collections.unmodifiableMap(new HashMap<>(headers));
   }
 
   /// Sends a GET request to a peer URL. Returns empty if it fails or times out.

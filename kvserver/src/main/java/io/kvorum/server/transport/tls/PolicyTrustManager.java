@@ -10,6 +10,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +40,7 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
 
   /// Caches verified chains. Clients reconnect with the same certificates, and parsing and
   /// verifying them dominates the handshake.
+  @SuppressWarnings("HashCollisions") // bounded by MAX_CACHED_CHAINS, and only for verified chains
   private final Map<List<X509Certificate>, VerifiedChain> cache = new ConcurrentHashMap<>();
 
   /// The cache entry for a verified chain.
@@ -52,7 +54,7 @@ final class PolicyTrustManager extends X509ExtendedTrustManager
   PolicyTrustManager(
       X509ExtendedTrustManager delegate, Set<BigInteger> revokedSerials, TlsConfig.Trust trust) {
     this.delegate = delegate;
-    this.revokedSerials = Set.copyOf(revokedSerials);
+    this.revokedSerials = new HashSet<>(revokedSerials);
     this.trust = trust;
   }
 
