@@ -1,5 +1,7 @@
 package io.kvorum.simulation.machine;
 
+import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.server.feature.FeatureSupervisor;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
@@ -37,6 +39,18 @@ final class TimelineLogger extends LegacyAbstractLogger implements LoggingEventA
         event.getArgumentArray(),
         Objects.requireNonNullElse(event.getKeyValuePairs(), List.of()),
         event.getThrowable());
+    if (event.getThrowable() != null && FeatureSupervisor.class.getName().equals(name)) {
+      onFeatureFailure(event.getThrowable());
+    }
+  }
+
+  /// A member survives a bug in a feature, and only logs it. It must still fail the run.
+  private static void onFeatureFailure(Throwable cause) {
+    if (Thread.currentThread().isVirtual()
+        && SimulatedProcess.current().isAlive()
+        && StorageException.kindOf(cause) != StorageException.Kind.DISK_FULL) {
+      Scheduler.current().fail(cause);
+    }
   }
 
   @Override
