@@ -308,14 +308,22 @@ groups:
           summary: '{{ $labels.instance }} cannot use the archive, or finds no complete backup there.'
           description: 'A restore may be impossible. "kvorum ctl doctor" gives the reason.'
           runbook: docs/operate/runbooks.md#backups-fail
-      - alert: KvorumArchiveSettingsDiffer
-        expr: kvorum_archive_settings_mismatch == 1
-        for: 5m
+      - alert: KvorumSettingsDiffer
+        expr: kvorum_cluster_settings_mismatch > 0
+        for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} and its peers disagree about the archive.'
-          description: 'Under some leaders, nothing is archived. "kvorum ctl doctor" shows what each member has.'
-          runbook: docs/operate/runbooks.md#backups-fail
+          summary: '{{ $labels.instance }} and its peers disagree about a setting that can delete or expose data.'
+          description: '"kvorum ctl doctor" names the setting, and the value that each member has.'
+          runbook: docs/operate/runbooks.md#the-members-settings-differ
+      - alert: KvorumArchivePruningSuspended
+        expr: kvorum_archive_pruning_suspended == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} does not prune the archive, which keeps growing.'
+          description: 'The settings of the members differ, or a member has never started. "kvorum ctl doctor" says which.'
+          runbook: docs/operate/runbooks.md#the-members-settings-differ
       - alert: KvorumArchiveGap
         expr: increase(kvorum_archive_gaps_total[1h]) > 0
         labels: {severity: warning}

@@ -134,8 +134,10 @@ tests:
       - {series: 'kvorum_archive_interval_seconds{instance="not-the-writer"}', values: '1x90'}
       - {series: 'kvorum_archive_failing{instance="emptied"}', values: '1x90'}
       - {series: 'kvorum_archive_failing{instance="late-archive"}', values: '0x88 1x2'}
-      - {series: 'kvorum_archive_settings_mismatch{instance="misconfigured"}', values: '1x90'}
-      - {series: 'kvorum_archive_settings_mismatch{instance="late-archive"}', values: '0x90'}
+      - {series: 'kvorum_cluster_settings_mismatch{instance="misconfigured"}', values: '2x90'}
+      - {series: 'kvorum_archive_pruning_suspended{instance="misconfigured"}', values: '1x90'}
+      - {series: 'kvorum_archive_pruning_suspended{instance="late-archive"}', values: '0x90'}
+      - {series: 'kvorum_cluster_settings_mismatch{instance="late-archive"}', values: '0x90'}
       - {series: 'kvorum_feature_failing{instance="buggy", feature="archive"}', values: '0x60 1x30'}
       - {series: 'kvorum_feature_failing{instance="buggy", feature="admin"}', values: '1x10 0x80'}
       - {series: 'kvorum_archive_gaps_total{instance="recent-gap"}', values: '0x60 1x30'}
@@ -222,7 +224,8 @@ tests:
           - {labels: '{alertname="KvorumFilesLarge", severity="warning", instance="fragmented"}', value: 1}
           - {labels: '{alertname="KvorumArchiveBehind", severity="warning", instance="archive-behind"}', value: 1}
           - {labels: '{alertname="KvorumArchiveFailing", severity="warning", instance="emptied"}', value: 1}
-          - {labels: '{alertname="KvorumArchiveSettingsDiffer", severity="warning", instance="misconfigured"}', value: 1}
+          - {labels: '{alertname="KvorumSettingsDiffer", severity="warning", instance="misconfigured"}', value: 1}
+          - {labels: '{alertname="KvorumArchivePruningSuspended", severity="warning", instance="misconfigured"}', value: 1}
           - {labels: '{alertname="KvorumArchiveGap", severity="warning", instance="recent-gap"}', value: 1}
           - {labels: '{alertname="KvorumBackupOld", severity="warning", instance="without-backup"}', value: 1}
           - {labels: '{alertname="KvorumStandbyStopped", severity="critical", instance="abandoned"}', value: 1}

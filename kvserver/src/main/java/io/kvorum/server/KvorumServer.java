@@ -39,6 +39,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -73,6 +74,7 @@ public final class KvorumServer implements AutoCloseable {
   /// One for each of the features, in their order.
   final List<ServerExtension> extensions;
 
+  final NavigableMap<String, String> comparedSettings;
   final RpcTable rpcs;
   final Lifecycle lifecycle = new Lifecycle();
   final AutomaticActions actions = new AutomaticActions(CLOCK);
@@ -94,6 +96,7 @@ public final class KvorumServer implements AutoCloseable {
     this.hooks = builder.hooks;
     this.features = List.copyOf(builder.features);
     this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
+    this.comparedSettings = builder.settings.describeCompared(config);
     this.rpcs = new RpcTable(collect(builder.features, Feature::rpcs));
     logStart();
 

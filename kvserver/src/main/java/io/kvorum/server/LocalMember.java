@@ -45,7 +45,6 @@ import io.kvorum.replica.membership.ReconfigurationChecks;
 import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.replica.peer.PeerRpc;
-import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.ServerExtension;
@@ -538,9 +537,8 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
               var unused =
                   threads.scheduler().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
             });
-    MemberAttributes.Builder attributes = MemberAttributes.newBuilder();
-    features.extensions().forEach(extension -> extension.addAttributes(attributes));
-    CompletableFuture<Void> published = resources.propagateFailureTo(publisher.publish(attributes));
+    CompletableFuture<Void> published =
+        resources.propagateFailureTo(publisher.publish(server.comparedSettings));
     StartupProgressLogger wait =
         StartupProgressLogger.begin("a leader, and for this member to catch up with it");
     try (wait) {

@@ -1,5 +1,6 @@
 package io.kvorum.cli.config;
 
+import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
 import static io.kvorum.server.member.config.SettingType.BOOL;
 import static io.kvorum.server.member.config.SettingType.LIST;
 import static io.kvorum.server.member.config.SettingType.TEXT;
@@ -11,7 +12,8 @@ import io.kvorum.server.member.config.SettingType;
 import io.kvorum.server.member.config.Settings;
 import java.util.List;
 
-/// The settings that concern the process, and that an embedded server therefore lacks.
+/// The settings that concern the process, and that an embedded server therefore lacks. They do not
+/// affect the data, so the members do not compare them.
 final class ProgramSettings {
   private static final String MEMBER = Settings.NAME.section();
   private static final String OBSERVABILITY = Settings.LISTEN_METRICS_URLS.section();
@@ -80,6 +82,7 @@ final class ProgramSettings {
 
   private static <T> Setting<T> define(
       String section, String name, SettingType<T> type, String defaultValue, String help) {
-    return new Setting<>(name, section, type, defaultValue, help, new Setting.Policy.Supported());
+    return new Setting<>(
+        name, section, type, defaultValue, NOT_COMPARED, help, new Setting.Policy.Supported());
   }
 }

@@ -74,7 +74,7 @@ class FlagTableTest {
     String initial = flag.defaultValue().isEmpty() ? "" : "`" + flag.defaultValue() + "`";
     String fate =
         switch (flag.policy()) {
-          case Policy.Supported _ -> "yes";
+          case Policy.Supported _ -> flag.comparison().isCompared() ? "yes; compared" : "yes";
           case Policy.Ignored(var why) -> "no effect: " + why;
           case Policy.Unsupported(var why) -> "unsupported: " + why;
           case Policy.RenamedTo(var name) -> "means `--" + name + "`";

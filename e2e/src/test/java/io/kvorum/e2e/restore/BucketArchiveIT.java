@@ -498,8 +498,8 @@ class BucketArchiveIT {
                     "doctor",
                     "-w",
                     "json")))
-        .contains(member.name() + " has no archive");
-    assertThat(member.process().metric("kvorum_archive_settings_mismatch")).isOne();
+        .contains("disagree about --archive: unset on " + member.name());
+    assertThat(member.process().metric("kvorum_cluster_settings_mismatch")).isPositive();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.kvorum.admin;
 
+import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
 import static io.kvorum.server.member.config.SettingType.BOOL;
 
 import io.grpc.BindableService;
@@ -23,7 +24,11 @@ import java.util.concurrent.Executor;
 public final class AdminFeature implements Feature {
   private static final Setting<Boolean> CONSOLE =
       Settings.forFeature(
-          "console", BOOL, "true", "Serve the web console at `/ui/`. Requires the JSON gateway.");
+          "console",
+          BOOL,
+          "true",
+          NOT_COMPARED,
+          "Serve the web console at `/ui/`. Requires the JSON gateway.");
 
   @Override
   public List<Setting<?>> settings() {

@@ -1,18 +1,18 @@
 package io.kvorum.archive;
 
 import io.kvorum.common.DiskBudget;
-import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.TaskScope;
+import io.kvorum.server.health.SettingsComparison;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs a member's [Archiver]. A member without an archive only reports whether its peers have one.
+/// Runs a member's [Archiver]. A member without an archive does nothing.
 final class ArchiveExtension implements MemberExtension {
   private static final Logger log = LoggerFactory.getLogger(ArchiveExtension.class);
   private static final long FLUSH_SECONDS = 5;
@@ -28,19 +28,12 @@ final class ArchiveExtension implements MemberExtension {
   }
 
   @Override
-  public void addAttributes(MemberAttributes.Builder attributes) {
-    config.ifPresent(
-        it -> attributes.setArchive(it.store().toString()).setArchiveKeyId(it.keyId()));
-  }
-
-  @Override
   public long reservedDiskBytes(long storeBytes) {
     return config.isPresent() ? DiskBudget.backupBytes(storeBytes) : 0;
   }
 
   @Override
   public void start() {
-    ArchiveMetrics.registerSettings(member.meters(), () -> settings().findMismatch().isPresent());
     config.ifPresent(
         archive -> {
           member.supervisor().start(scope -> startArchiver(archive, scope));
@@ -74,7 +67,8 @@ final class ArchiveExtension implements MemberExtension {
   }
 
   private ArchiveSettings settings() {
-    return new ArchiveSettings(member.log().clusterState().membership());
+    return new ArchiveSettings(
+        new SettingsComparison(member.log().clusterState().membership().getMembersList()));
   }
 
   @Override
@@ -85,7 +79,6 @@ final class ArchiveExtension implements MemberExtension {
             backups
                 .setBaseIntervalMillis(it.baseInterval().toMillis())
                 .setIntervalMillis(it.interval().toMillis()));
-    settings().findMismatch().ifPresent(backups::setSettingsMismatch);
     archiver.ifPresent(it -> describe(it, backups));
   }
 

@@ -1,5 +1,7 @@
 package io.kvorum.archive;
 
+import static io.kvorum.server.member.config.Comparison.BY_VALUE;
+import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
 import static io.kvorum.server.member.config.SettingType.BOOL;
 import static io.kvorum.server.member.config.SettingType.COUNT;
 import static io.kvorum.server.member.config.SettingType.DURATION;
@@ -13,6 +15,7 @@ import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.ServerExtension;
 import io.kvorum.server.health.DiagnosticCheck;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
+import io.kvorum.server.member.config.Comparison;
 import io.kvorum.server.member.config.ConfigException;
 import io.kvorum.server.member.config.Setting;
 import io.kvorum.server.member.config.SettingValues;
@@ -27,42 +30,72 @@ import java.util.Optional;
 /// @param provider determines the kinds of `--archive` that are supported
 public record ArchiveFeature(ArchiveProvider provider) implements Feature {
   // By mistake, the URL can contain credentials, and a recipient can be a private key.
-  private static final Setting<String> ARCHIVE =
+  static final Setting<String> ARCHIVE =
       Settings.forFeature(
           "archive",
           TEXT.secret(),
           "",
+          Comparison.by((setting, values, config) -> describeLocation(values)),
           "Directory or `s3://bucket/prefix` to back up to continuously.");
-  private static final Setting<List<String>> ARCHIVE_RECIPIENTS =
+  static final Setting<List<String>> ARCHIVE_RECIPIENTS =
       Settings.forFeature(
-          "archive-recipients", LIST.secret(), "", "Public age keys to encrypt the archive to.");
+          "archive-recipients",
+          LIST.secret(),
+          "",
+          Comparison.by((setting, values, config) -> describeRecipients(values)),
+          "Public age keys to encrypt the archive to.");
   private static final Setting<Duration> ARCHIVE_INTERVAL =
       Settings.forFeature(
           "archive-interval",
           DURATION.nonNegative(),
           "1s",
+          BY_VALUE,
           "Interval between uploads of changes. 0 archives only base backups.");
   private static final Setting<Duration> ARCHIVE_BASE_INTERVAL =
       Settings.forFeature(
-          "archive-base-interval", DURATION.positive(), "1h0m0s", "Interval between base backups.");
+          "archive-base-interval",
+          DURATION.positive(),
+          "1h0m0s",
+          BY_VALUE,
+          "Interval between base backups.");
   private static final Setting<Integer> ARCHIVE_KEEP =
       Settings.forFeature(
           "archive-keep",
           COUNT.positive(),
           "24",
+          BY_VALUE,
           "Number of base backups to retain, with the changes since the oldest.");
   private static final Setting<Duration> ARCHIVE_MIN_AGE =
       Settings.forFeature(
           "archive-min-age",
           DURATION.nonNegative(),
           "6h0m0s",
+          BY_VALUE,
           "Time for which a base backup must have existed before the objects that precede it are deleted.");
   private static final Setting<Boolean> FORCE_BOOTSTRAP =
       Settings.forFeature(
           "force-bootstrap",
           BOOL,
           "false",
+          NOT_COMPARED,
           "Let an empty data directory form a cluster although `--archive` has backups.");
+
+  /// Each member has its own copy in a directory, so their paths can differ.
+  private static String describeLocation(SettingValues values) {
+    String location = values.get(ARCHIVE);
+    if (location.contains("://")) {
+      return Comparison.withoutCredentials(location).replaceFirst("/$", "");
+    }
+    return location.isEmpty() ? "" : "a directory";
+  }
+
+  /// Without an archive, the recipients have no effect, and are not known to be public keys.
+  private static String describeRecipients(SettingValues values) {
+    List<String> recipients = values.get(ARCHIVE_RECIPIENTS);
+    return values.get(ARCHIVE).isEmpty() || recipients.isEmpty()
+        ? ""
+        : "the keys " + Encryption.keyIdOf(recipients);
+  }
 
   @Override
   public List<Setting<?>> settings() {

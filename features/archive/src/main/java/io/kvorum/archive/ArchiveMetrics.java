@@ -2,21 +2,12 @@ package io.kvorum.archive;
 
 import io.kvorum.server.health.metrics.Meters;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /// Declares the metrics of the archive.
 final class ArchiveMetrics {
   private ArchiveMetrics() {}
-
-  /// Registers the metric that even a member without an archive has.
-  static void registerSettings(Meters meters, BooleanSupplier isMismatched) {
-    meters.gauge(
-        "kvorum_archive_settings_mismatch",
-        "1 if the members disagree about the archive's location or recipients.",
-        () -> isMismatched.getAsBoolean() ? 1 : 0);
-  }
 
   /// Registers the metrics of the archive. Only its writer knows its contents.
   ///
@@ -32,6 +23,10 @@ final class ArchiveMetrics {
                     && status.get().map(Archiver.Status::isRestorable).orElse(true)
                 ? 0
                 : 1);
+    meters.gauge(
+        "kvorum_archive_pruning_suspended",
+        "1 if nothing is pruned, because the members' settings differ or are not all known.",
+        () -> archiver.get().filter(Archiver::isPruningSuspended).isPresent() ? 1 : 0);
     meters.gauge(
         "kvorum_archive_interval_seconds",
         "Interval between uploads of changes, or 0 if there are none.",

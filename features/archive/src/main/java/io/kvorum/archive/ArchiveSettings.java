@@ -1,46 +1,26 @@
 package io.kvorum.archive;
 
-import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.replica.proto.storage.Membership;
-import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import io.kvorum.server.health.SettingsComparison;
 
-/// The destinations and recipients that the members have published when they last started.
-record ArchiveSettings(Membership membership) {
+/// What the settings that the members have published allow a writer to do.
+record ArchiveSettings(SettingsComparison published) {
   /// Returns whether enough members have started that one with wrong settings would stand out.
   boolean isKnown() {
-    return 2 * started().count()
-        > membership.getMembersList().stream().filter(it -> !it.getLearner()).count();
+    long started = published.members().size() - published.unpublished().size();
+    return 2 * started > published.members().stream().filter(it -> !it.getLearner()).count();
+  }
+
+  boolean hasArchive() {
+    return published.isSetOnAny(ArchiveFeature.ARCHIVE);
   }
 
   boolean hasRecipients() {
-    return started().anyMatch(member -> !member.getArchiveKeyId().isEmpty());
+    return published.isSetOnAny(ArchiveFeature.ARCHIVE_RECIPIENTS);
   }
 
-  /// Says what each member has, if they disagree.
-  Optional<String> findMismatch() {
-    if (started().map(ArchiveSettings::describe).distinct().count() <= 1) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        started()
-            .map(it -> it.getName() + " has " + describe(it))
-            .sorted()
-            .collect(Collectors.joining("; ")));
-  }
-
-  private Stream<Member> started() {
-    return membership.getMembersList().stream().filter(member -> member.getClientUrlsCount() > 0);
-  }
-
-  private static String describe(Member member) {
-    if (member.getArchive().isEmpty()) {
-      return "no archive";
-    }
-    return member.getArchive()
-        + (member.getArchiveKeyId().isEmpty()
-            ? " without recipients"
-            : " with the recipients " + member.getArchiveKeyId());
+  /// Deleting cannot be undone, so it takes the agreement of every member. A majority would not do,
+  /// because the one member that has yet to start can be the one with the right settings.
+  boolean allowsPruning() {
+    return published.unpublished().isEmpty() && published.differences().isEmpty();
   }
 }

@@ -241,7 +241,7 @@ final class ArchiveWriter {
     current.base = newest;
     current.index = recent.lastIndex();
     Optional<Base> oldestKept = retention.findOldestKept(recent.bases(), now());
-    if (oldestKept.isPresent() && sources.settings().get().findMismatch().isEmpty()) {
+    if (oldestKept.isPresent() && sources.settings().get().allowsPruning()) {
       prune(current.timeline, recent, oldestKept.get());
     }
   }

@@ -240,6 +240,10 @@ final class Archiver {
     return snapshot.error();
   }
 
+  boolean isPruningSuspended() {
+    return !sources.settings().get().allowsPruning();
+  }
+
   /// Returns the number of attempts that have failed.
   long failures() {
     return snapshot.failures();

@@ -2,6 +2,7 @@ package io.kvorum.archive;
 
 import static io.kvorum.server.health.ClusterReport.name;
 import static io.kvorum.server.health.Phrases.duration;
+import static io.kvorum.server.health.Phrases.list;
 
 import io.kvorum.proto.health.Finding.Severity;
 import io.kvorum.replica.proto.peer.HealthReport;
@@ -37,13 +38,9 @@ final class BackupCheck {
         cluster.reports().stream()
             .filter(report -> report.getBackups().getBaseIntervalMillis() > 0)
             .toList();
-    String mismatch =
-        cluster.mostRecent().map(it -> it.getBackups().getSettingsMismatch()).orElse("");
-    if (!mismatch.isEmpty()) {
-      findings.add(
-          Severity.WARNING,
-          "The members disagree about the archive: %s.".formatted(mismatch),
-          "Restart them with the same --archive and --archive-recipients.");
+    var settings = new ArchiveSettings(cluster.settings());
+    if (settings.hasArchive() && !settings.allowsPruning()) {
+      explainSuspension(cluster, findings);
     } else if (archiving.isEmpty()) {
       checkDownloads(cluster, findings);
       return findings;
@@ -66,6 +63,27 @@ final class BackupCheck {
                     "No member that responds writes the archive.",
                     "Only the leader writes to a bucket, so check that there is one, and that it has --archive."));
     return findings;
+  }
+
+  private static void explainSuspension(ClusterReport cluster, Findings findings) {
+    List<String> flags =
+        cluster.settings().differences().stream().map(it -> "--" + it.setting()).toList();
+    if (!flags.isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "Nothing is pruned from the archive, because the members disagree about %s."
+              .formatted(list(flags)),
+          "Give all members the same values. Pruning then resumes, so first check that --archive-keep and --archive-min-age retain what you need.");
+    }
+    List<String> unknown =
+        cluster.settings().unpublished().stream().map(it -> cluster.name(it.getId())).toList();
+    if (!unknown.isEmpty()) {
+      findings.add(
+          Severity.WARNING,
+          "Nothing is pruned from the archive until the settings of %s are known."
+              .formatted(list(unknown)),
+          "A member publishes its settings when it starts. Start it, or remove it if it is not going to start.");
+    }
   }
 
   private static void checkArchive(HealthReport report, Findings findings) {

@@ -22,9 +22,12 @@ public record Encryption(String keyId, Cipher cipher) {
 
   /// Returns the encryption to these keys, whatever their order.
   public static Encryption to(List<String> publicKeys, Cipher cipher) {
+    return new Encryption(keyIdOf(publicKeys), cipher);
+  }
+
+  static String keyIdOf(List<String> publicKeys) {
     String keys =
         publicKeys.stream().map(String::strip).sorted().distinct().collect(Collectors.joining(","));
-    return new Encryption(
-        HexFormat.of().formatHex(Digests.sha256().digest(keys.getBytes(UTF_8)), 0, 4), cipher);
+    return HexFormat.of().formatHex(Digests.sha256().digest(keys.getBytes(UTF_8)), 0, 4);
   }
 }

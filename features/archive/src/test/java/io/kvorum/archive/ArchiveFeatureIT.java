@@ -4,9 +4,11 @@ import static io.kvorum.server.RunningMember.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.common.FileOperations;
 import io.kvorum.server.RunningMember;
 import io.kvorum.server.feature.Feature;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -34,6 +36,45 @@ class ArchiveFeatureIT {
       member.launch(builder -> builder.set("force-bootstrap", "true"));
       member.server();
     }
+  }
+
+  @Test
+  void oneMemberKeepsFewerBases_becomesTheLeader_prunesNothing() throws Exception {
+    Path backups = directory.resolve("backups");
+    List<RunningMember> cluster =
+        RunningMember.cluster(
+            directory,
+            2,
+            builder ->
+                builder
+                    .features(FEATURES)
+                    .set("archive", backups.toString())
+                    .set("archive-base-interval", "100ms")
+                    .set("archive-keep", "1000")
+                    .set("archive-min-age", "0"));
+    try (RunningMember changed = cluster.get(0);
+        RunningMember other = cluster.get(1)) {
+      Path copy = backups.resolve(changed.embedded().name());
+      eventually(() -> assertThat(bases(copy)).hasSizeGreaterThan(1));
+      changed.stop();
+      List<Base> before = bases(copy);
+
+      changed.launch(builder -> builder.set("archive-keep", "1"));
+      changed.becomeLeader();
+
+      eventually(
+          () ->
+              assertThat(bases(copy)).filteredOn(it -> !before.contains(it)).hasSizeGreaterThan(2));
+      assertThat(bases(copy)).containsAll(before);
+      eventually(() -> assertThat(other.metric("kvorum_cluster_settings_mismatch")).isOne());
+      assertThat(changed.metric("kvorum_archive_pruning_suspended")).isOne();
+    }
+  }
+
+  private static List<Base> bases(Path copy) throws IOException {
+    return Timeline.listAll(new DirectoryStore(copy)).stream()
+        .flatMap(timeline -> timeline.bases().stream())
+        .toList();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.kvorum.archive;
 
+import static io.kvorum.archive.ArchivedStore.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +20,7 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.replica.proto.storage.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -458,6 +460,25 @@ class ArchiveIT implements ArchiveReader.Listener {
     long oldest = timeline().bases().getFirst().revision();
     assertThat(timeline().segments()).allMatch(it -> it.revision() >= oldest);
     assertThat(keysAt(oldest + 1)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void thirdMemberDiffersOrIsUnknown_retention_waitsUntilItAgrees(boolean isKnown)
+      throws IOException {
+    ArchivedStore member = open(1, SECOND, 1);
+    Base first = timeline().bases().getFirst();
+    Member third = isKnown ? member("c", "100") : Member.getDefaultInstance();
+    member.members = List.of(member("a", "1"), member("b", "1"), third);
+    member.put("k", "v");
+
+    member.run(80);
+
+    assertThat(timeline().bases()).hasSize(2).contains(first);
+    assertThat(member.archiver.isPruningSuspended()).isTrue();
+    member.members = List.of(member("a", "1"), member("b", "1"), member("c", "1"));
+    member.run(20);
+    assertThat(timeline().bases()).doesNotContain(first);
   }
 
   @Test

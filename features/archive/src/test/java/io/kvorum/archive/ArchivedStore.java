@@ -16,7 +16,9 @@ import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
+import io.kvorum.replica.proto.storage.PublishedSetting;
 import io.kvorum.replica.state.ClusterMetaKey;
+import io.kvorum.server.health.SettingsComparison;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,9 +61,11 @@ final class ArchivedStore implements AutoCloseable {
   private final List<TermHistory.Position> terms =
       new ArrayList<>(List.of(new TermHistory.Position(new EntryId(5, 1), 7)));
   Duration proposerError = Duration.ZERO;
+  List<Member> members = List.of(member("a", "24"));
   boolean isLeader = true;
   boolean hasLeader = true;
   Duration elapsed = Duration.ZERO;
+  private long term = 5;
   private final Path temp;
 
   enum Fault {
@@ -156,7 +160,7 @@ final class ArchivedStore implements AutoCloseable {
             new MemberId(1),
             new Incarnation(0, incarnation),
             () -> new TermHistory(terms, store.appliedIndex()),
-            () -> new ArchiveSettings(membership),
+            () -> new ArchiveSettings(new SettingsComparison(members)),
             () -> isLeader,
             () -> hasLeader,
             (loop, requirement, callback) -> callback.onReadReady(),
@@ -177,13 +181,21 @@ final class ArchivedStore implements AutoCloseable {
             sources);
   }
 
+  /// Returns a member that has published a value for `--archive-keep`.
+  static Member member(String name, String keep) {
+    return Member.newBuilder()
+        .setName(name)
+        .addSettings(PublishedSetting.newBuilder().setName("archive-keep").setValue(keep))
+        .build();
+  }
+
   /// Starts another archiver, in a new term.
   ///
   /// @param key one letter that precedes each object in place of encryption, or empty
   void restart(String key, Duration baseInterval, Duration minAge) {
     terms.add(
         new TermHistory.Position(
-            new EntryId(terms.size() + 5, store.appliedIndex() + 1), temp.hashCode() | 1));
+            new EntryId(++term, store.appliedIndex() + 1), temp.hashCode() | 1));
     apply(batch -> {});
     Encryption encryption =
         Encryption.to(

@@ -1,5 +1,7 @@
 package io.kvorum.standby;
 
+import static io.kvorum.server.member.config.Comparison.BY_VALUE;
+import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
 import static io.kvorum.server.member.config.SettingType.BOOL;
 import static io.kvorum.server.member.config.SettingType.LIST;
 import static io.kvorum.server.member.config.SettingType.PATH;
@@ -38,28 +40,41 @@ public record StandbyFeature(Supplier<StandbyLimits> limits) implements Feature 
           "standby-of",
           LIST,
           "",
+          NOT_COMPARED,
           "Endpoints of the cluster that a new cluster follows as a standby.");
   private static final Setting<Optional<Path>> STANDBY_CACERT =
       Settings.forFeature(
-          "standby-cacert", PATH, "", "Path to the CA bundle for verifying `--standby-of`.");
+          "standby-cacert",
+          PATH,
+          "",
+          NOT_COMPARED,
+          "Path to the CA bundle for verifying `--standby-of`.");
   private static final Setting<Optional<Path>> STANDBY_CERT =
       Settings.forFeature(
-          "standby-cert", PATH, "", "Path to the client certificate for `--standby-of`.");
+          "standby-cert",
+          PATH,
+          "",
+          NOT_COMPARED,
+          "Path to the client certificate for `--standby-of`.");
   private static final Setting<Optional<Path>> STANDBY_KEY =
-      Settings.forFeature("standby-key", PATH, "", "Path to the key of `--standby-cert`.");
+      Settings.forFeature(
+          "standby-key", PATH, "", NOT_COMPARED, "Path to the key of `--standby-cert`.");
   private static final Setting<String> STANDBY_USER =
       Settings.forFeature(
           "standby-user",
           TEXT.secret(),
           "",
+          NOT_COMPARED,
           "User with the `root` role on `--standby-of`, as `name` or `name:password`.");
   private static final Setting<String> STANDBY_PASSWORD =
-      Settings.forFeature("standby-password", TEXT.secret(), "", "Password for `--standby-user`.");
+      Settings.forFeature(
+          "standby-password", TEXT.secret(), "", NOT_COMPARED, "Password for `--standby-user`.");
   static final Setting<Boolean> STANDBY_AUTO_RESYNC =
       Settings.forFeature(
           "standby-auto-resync",
           BOOL,
           "false",
+          BY_VALUE,
           "Let a standby replace its copy if the source has compacted revisions that it lacks. Any writes that the source has lost are then lost on the standby too.");
 
   /// Exceeds the time that a cluster needs to elect a leader.

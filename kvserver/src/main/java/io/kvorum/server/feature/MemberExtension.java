@@ -2,7 +2,6 @@ package io.kvorum.server.feature;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
-import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.member.StartupException;
 import java.util.List;
@@ -27,9 +26,6 @@ public interface MemberExtension {
   default List<ServerInterceptor> interceptors() {
     return List.of();
   }
-
-  /// Adds to the attributes that the member publishes when it starts.
-  default void addAttributes(MemberAttributes.Builder attributes) {}
 
   /// Adds to the member's health report, from state in memory.
   default void addHealth(HealthReport.Builder report) {}

@@ -44,6 +44,11 @@ public record ClusterReport(String observer, List<MemberResponse<HealthReport>> 
         observer, members.stream().filter(member -> !member.member().getLearner()).toList());
   }
 
+  /// Returns the settings of all members, including those that did not respond.
+  public SettingsComparison settings() {
+    return new SettingsComparison(members.stream().map(MemberResponse::member).toList());
+  }
+
   public QuorumStatus quorum() {
     return new QuorumStatus(voters());
   }

@@ -13,13 +13,14 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.member.config.MemberConfig;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
-/// Publishes a member's name and client URLs to the cluster, retrying until it succeeds. Once the
-/// member has applied its own attributes, it has also applied everything committed before it
-/// started. It must not serve clients before then, or they could see revisions go backward.
+/// Publishes a member's name, client URLs, and settings to the cluster, retrying until it succeeds.
+/// Once the member has applied its own attributes, it has also applied everything committed before
+/// it started. It must not serve clients before then, or they could see revisions go backward.
 ///
 /// A rejected proposal usually means that the cluster is overloaded, so retries use exponential
 /// backoff.
@@ -58,11 +59,15 @@ public final class AttributePublisher {
     void schedule(Runnable task, Duration delay);
   }
 
-  /// Starts publishing the member's own attributes, together with those already in `attributes`.
+  /// Starts publishing the member's attributes.
   ///
+  /// @param settings the descriptions of the settings that the members compare, by name
   /// @return a future that completes once this member has applied its attributes, or fails with
   ///   [StartupException] if the member stops first
-  public CompletableFuture<Void> publish(MemberAttributes.Builder attributes) {
+  public CompletableFuture<Void> publish(NavigableMap<String, String> settings) {
+    MemberAttributes.Builder attributes = MemberAttributes.newBuilder();
+    settings.forEach(
+        (name, value) -> attributes.addSettingsBuilder().setName(name).setValue(value));
     submit(
         LogCommand.newBuilder()
             .setMemberAttributes(

@@ -9,7 +9,6 @@ import io.kvorum.replica.command.ProposalId.Proposer;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalLimits;
 import io.kvorum.replica.proposal.ProposalTracker;
-import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.Alarms;
 import io.kvorum.replica.state.ClusterState;
@@ -21,6 +20,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,7 +66,7 @@ class AttributePublisherIT {
 
   @Test
   void everyAttemptRejected_backoffGrowsUpToMax() {
-    var _ = attributePublisher.publish(MemberAttributes.newBuilder());
+    var _ = attributePublisher.publish(new TreeMap<>());
     while (backoffs.size() < 9) {
       loop.runNext();
     }
@@ -78,7 +78,7 @@ class AttributePublisherIT {
 
   @Test
   void memberStops_noFurtherAttempt() {
-    CompletableFuture<Void> joined = attributePublisher.publish(MemberAttributes.newBuilder());
+    CompletableFuture<Void> joined = attributePublisher.publish(new TreeMap<>());
     isStopping = true;
 
     loop.runAll();

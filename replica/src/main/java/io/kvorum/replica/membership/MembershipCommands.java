@@ -49,8 +49,8 @@ public final class MembershipCommands {
     return version;
   }
 
-  /// Stores the name and client URLs published by a member, unless it has since been removed. The
-  /// first such command also gives the incarnation its ID.
+  /// Stores the name, client URLs, and settings published by a member, unless it has since been
+  /// removed. The first such command also gives the incarnation its ID.
   public ApplyResult execute(MemberAttributes attributes, ApplyContext applyContext) {
     if (membership.getIncarnationId() == 0) {
       store(
@@ -64,8 +64,8 @@ public final class MembershipCommands {
                     with(
                         member.toBuilder()
                             .setName(attributes.getName())
-                            .setArchive(attributes.getArchive())
-                            .setArchiveKeyId(attributes.getArchiveKeyId())
+                            .clearSettings()
+                            .addAllSettings(attributes.getSettingsList())
                             .clearClientUrls()
                             .addAllClientUrls(attributes.getClientUrlsList())
                             .build()),

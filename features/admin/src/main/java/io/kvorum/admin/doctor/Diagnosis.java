@@ -40,6 +40,7 @@ final class Diagnosis {
                 MemberChecks.leader(cluster),
                 MemberChecks.priority(cluster),
                 MemberChecks.lag(cluster),
+                MemberChecks.settings(cluster),
                 ClockCheck.clocks(cluster),
                 StorageChecks.alarms(cluster),
                 StorageChecks.quota(cluster),

@@ -17,11 +17,13 @@ import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.Phrases;
 import io.kvorum.server.health.ProgressSampler;
+import io.kvorum.server.health.SettingsComparison;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks that each member responds, has a working disk, follows a leader, and keeps up with it.
+/// Checks that each member responds, has a working disk, follows a leader, and keeps up with it,
+/// and that the members agree on their settings.
 final class MemberChecks {
   /// At this median, a client that waits for each write makes at most ten per second.
   private static final long SLOW_SYNC_MICROS = 100_000;
@@ -240,6 +242,25 @@ final class MemberChecks {
 
   private static int priorityOf(HealthReport report) {
     return report.getHealth().getLeaderPriority();
+  }
+
+  /// Says nothing unless at least two members have published their settings.
+  static Findings settings(ClusterReport cluster) {
+    Findings findings = new Findings("settings");
+    SettingsComparison settings = cluster.settings();
+    for (SettingsComparison.Difference difference : settings.differences()) {
+      findings.add(
+          Severity.WARNING,
+          "The members disagree about --%s: %s."
+              .formatted(difference.setting(), difference.describeValues()),
+          "Decide which value is right, and restart the other members with it, one at a time. A"
+              + " member that is down counts with the value that it last had.");
+    }
+    if (settings.members().size() - settings.unpublished().size() > 1) {
+      findings.addOkIfEmpty(
+          "The members that have started agree on the settings that can delete or expose data.");
+    }
+    return findings;
   }
 
   /// Measures lag in time, because a healthy member under load can be thousands of entries behind.

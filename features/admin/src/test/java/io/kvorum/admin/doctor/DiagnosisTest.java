@@ -4,6 +4,7 @@ import static io.kvorum.proto.health.Finding.Severity.CRITICAL;
 import static io.kvorum.proto.health.Finding.Severity.INFO;
 import static io.kvorum.proto.health.Finding.Severity.OK;
 import static io.kvorum.proto.health.Finding.Severity.WARNING;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
@@ -603,6 +604,55 @@ class DiagnosisTest {
     change(3, "backups { base_interval_millis: 3600000 }");
 
     assertOnlyProblem(WARNING, "backup", "No member that responds writes", "--archive");
+  }
+
+  @Test
+  void memberThatIsDownHadAnotherSetting_diagnosed_namesItAndTheMembers() {
+    change(2, archive(500, 1000, ""));
+    publish(1, "archive", "s3://b", "archive-keep", "100");
+    publish(2, "archive", "s3://b", "archive-keep", "100");
+    publish(3, "archive", "s3://b", "archive-keep", "24");
+    stop(3);
+
+    assertThat(problems()).contains("WARNING settings", "WARNING backup");
+    assertThat(diagnose().getFindingsList())
+        .extracting(Finding::getMessage)
+        .contains(
+            "The members disagree about --archive-keep: 100 on n1 and n2; 24 on n3.",
+            "Nothing is pruned from the archive, because the members disagree about --archive-keep.");
+  }
+
+  @Test
+  void settingsDifferWithoutAnArchive_diagnosed_saysNothingAboutPruning() {
+    publish(1, "archive", "", "cors", "*");
+    publish(2, "archive", "", "cors", "");
+
+    assertOnlyProblem(WARNING, "settings", "--cors: unset on n2; * on n1.", "one at a time");
+  }
+
+  @Test
+  void memberHasNotPublishedItsSettings_diagnosed_saysThatPruningWaitsForIt() {
+    change(2, archive(500, 1000, ""));
+    publish(1, "archive", "s3://b");
+    publish(2, "archive", "s3://b");
+
+    assertOnlyProblem(WARNING, "backup", "until the settings of n3 are known", "Start it");
+  }
+
+  @Test
+  void newerReleaseHasAnotherSetting_diagnosed_isNotADifference() {
+    publish(1, "cors", "");
+    publish(2, "cors", "");
+    publish(3, "cors", "", "new", "true");
+
+    assertThat(problems()).isEmpty();
+  }
+
+  private void publish(int id, String... namesAndValues) {
+    Member.Builder member = requireNonNull(members.get(id));
+    for (int i = 0; i < namesAndValues.length; i += 2) {
+      member.addSettingsBuilder().setName(namesAndValues[i]).setValue(namesAndValues[i + 1]);
+    }
   }
 
   private static String archive(long ageMillis, long baseAgeMillis, String fields) {

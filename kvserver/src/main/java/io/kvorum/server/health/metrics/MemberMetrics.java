@@ -15,6 +15,7 @@ import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.health.ClusterMonitor;
 import io.kvorum.server.health.DiskSpaceGuard;
+import io.kvorum.server.health.SettingsComparison;
 import io.kvorum.server.member.config.FeatureGates;
 import io.kvorum.server.pipeline.audit.AuditLog;
 import java.util.Map;
@@ -236,6 +237,13 @@ public final class MemberMetrics {
         "kvorum_cluster_pending_replacements",
         "Number of learners that have replaced a voting member and await their promotion.",
         () -> ClusterState.replacements(sources.cluster().get().membership()).size());
+    meters.gauge(
+        "kvorum_cluster_settings_mismatch",
+        "Number of settings that can delete or expose data, and on which the members disagree.",
+        () ->
+            new SettingsComparison(sources.cluster().get().membership().getMembersList())
+                .differences()
+                .size());
   }
 
   /// Registers the metrics for the failure tolerance and for disk space.

@@ -1,5 +1,6 @@
 package io.kvorum.server.member.config;
 
+import io.kvorum.common.Invariant;
 import io.kvorum.replica.membership.ListenUrl;
 import java.math.BigInteger;
 import java.util.Optional;
@@ -9,14 +10,23 @@ import java.util.Optional;
 /// @param <T> the type of the parsed value
 /// @param section the heading under which the help text lists it
 /// @param defaultValue the default, as it would be written on the command line
+/// @param comparison whether the members of a cluster have to agree on it
 /// @param help the description, with command-line literals in backticks
 public record Setting<T>(
     String name,
     String section,
     SettingType<T> type,
     String defaultValue,
+    Comparison comparison,
     String help,
     Policy policy) {
+  public Setting {
+    Invariant.check(
+        !type.isSecret() || !comparison.equals(Comparison.BY_VALUE),
+        "%s is secret, so its value must not be published",
+        name);
+  }
+
   /// How a value is written. Validation follows Go's `flag` package, so the server accepts exactly
   /// the values that etcd does.
   public enum Syntax {

@@ -95,6 +95,20 @@ public final class SettingValues {
     return setting.type().parser().apply(input);
   }
 
+  /// Returns what a member publishes about the settings that are [compared][Comparison], by name.
+  ///
+  /// @param config the result of validating these values
+  public NavigableMap<String, String> describeCompared(MemberConfig config) {
+    NavigableMap<String, String> descriptions = new TreeMap<>();
+    for (Setting<?> setting : table.all()) {
+      setting
+          .comparison()
+          .describe(setting, this, config)
+          .ifPresent(description -> descriptions.put(setting.name(), description));
+    }
+    return descriptions;
+  }
+
   /// Logs a warning for each setting that is ignored or deprecated.
   ///
   /// @throws ConfigException if a setting is unsupported

@@ -1,5 +1,8 @@
 package io.kvorum.server.member.config;
 
+import static io.kvorum.server.member.config.Comparison.BY_PRESENCE;
+import static io.kvorum.server.member.config.Comparison.BY_VALUE;
+import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
 import static io.kvorum.server.member.config.SettingType.BOOL;
 import static io.kvorum.server.member.config.SettingType.COUNT;
 import static io.kvorum.server.member.config.SettingType.DURATION;
@@ -18,6 +21,8 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.common.Invariant;
 import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.member.config.MemberConfig.AutoCompaction;
+import io.kvorum.server.member.config.MemberConfig.TokenKind;
 import io.kvorum.server.member.config.Setting.Policy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,11 +35,11 @@ import java.util.stream.Stream;
 
 /// The server's own settings: etcd's, Kvorum's, and the names of older etcd releases.
 ///
-/// Each row gives a name, a type with its validation, a default, and a description. The flags, the
-/// environment variables, the configuration file, `--help`, the tables in spec/operations.md §1 and
-/// the builders all derive from it. To add a setting, add a row, and read it with
-/// [MemberConfig#get] where it takes effect. Rules that involve several settings are in
-/// [ConfigResolver].
+/// Each row gives a name, a type with its validation, a default, whether the members
+/// [compare][Comparison] it, and a description. The flags, the environment variables, the
+/// configuration file, `--help`, the tables in spec/operations.md §1 and the builders all derive
+/// from it. To add a setting, add a row, and read it with [MemberConfig#get] where it takes effect.
+/// Rules that involve several settings are in [ConfigResolver].
 public final class Settings {
   private static final SequencedMap<String, Setting<?>> BY_NAME = new LinkedHashMap<>();
   private static final Section MEMBER = new Section("Member");
@@ -52,16 +57,23 @@ public final class Settings {
           "name",
           TEXT,
           "default",
+          NOT_COMPARED,
           "Human-readable name for this member. Using the default logs a warning.");
   public static final Setting<Optional<Path>> DATA_DIR =
-      MEMBER.add("data-dir", PATH, "", "Path to the data directory. Defaults to `<name>.etcd`.");
+      MEMBER.add(
+          "data-dir",
+          PATH,
+          "",
+          NOT_COMPARED,
+          "Path to the data directory. Defaults to `<name>.etcd`.");
   public static final Setting<Optional<Path>> WAL_DIR =
-      MEMBER.add("wal-dir", PATH, "", "Path to a dedicated WAL directory.");
+      MEMBER.add("wal-dir", PATH, "", NOT_COMPARED, "Path to a dedicated WAL directory.");
   public static final Setting<Long> SNAPSHOT_COUNT =
       MEMBER.add(
           "snapshot-count",
           UINT.ifZero(() -> 10_000L),
           "10000",
+          NOT_COMPARED,
           "Number of applied entries that triggers a flush of the state to disk. 0 means the"
               + " default.");
   public static final Setting<Long> SNAPSHOT_CATCHUP_ENTRIES =
@@ -69,34 +81,46 @@ public final class Settings {
           "snapshot-catchup-entries",
           UINT.ifZero(() -> 5_000L),
           "5000",
+          NOT_COMPARED,
           "Number of log entries retained for slow followers. 0 means the default.");
   public static final Setting<Duration> HEARTBEAT_INTERVAL =
-      MEMBER.add("heartbeat-interval", MILLIS, "100", "Heartbeat interval, in milliseconds.");
+      MEMBER.add(
+          "heartbeat-interval",
+          MILLIS,
+          "100",
+          NOT_COMPARED,
+          "Heartbeat interval, in milliseconds.");
   public static final Setting<Duration> ELECTION_TIMEOUT =
-      MEMBER.add("election-timeout", MILLIS, "1000", "Election timeout, in milliseconds.");
+      MEMBER.add(
+          "election-timeout", MILLIS, "1000", NOT_COMPARED, "Election timeout, in milliseconds.");
   public static final Setting<List<ListenUrl>> LISTEN_PEER_URLS =
       MEMBER.add(
           "listen-peer-urls",
           LISTEN_URLS.nonEmpty(),
           "http://localhost:2380",
+          NOT_COMPARED,
           "URLs to listen on for peer traffic. Hosts must be IP addresses or `localhost`.");
   public static final Setting<List<ListenUrl>> LISTEN_CLIENT_URLS =
       MEMBER.add(
           "listen-client-urls",
           LISTEN_URLS.nonEmpty(),
           "http://localhost:2379",
+          NOT_COMPARED,
           "URLs to listen on for client traffic, both gRPC and HTTP.");
   public static final Setting<List<ListenUrl>> LISTEN_CLIENT_HTTP_URLS =
       MEMBER.add(
           "listen-client-http-urls",
           LISTEN_URLS,
           "",
+          NOT_COMPARED,
           "URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.");
+  // The quota is compared because it limits the undo window.
   public static final Setting<Long> QUOTA_BACKEND_BYTES =
       MEMBER.add(
           "quota-backend-bytes",
           INT.ifZero(() -> 2L << 30),
           "0",
+          BY_VALUE,
           "Store size at which writes are rejected. 0 means 2 GiB, and a negative value"
               + " disables the quota. Values above 8 GiB log a warning.");
   public static final Setting<Integer> MAX_TXN_OPS =
@@ -104,24 +128,28 @@ public final class Settings {
           "max-txn-ops",
           COUNT,
           "128",
+          NOT_COMPARED,
           "Maximum number of operations in each list of a transaction.");
   public static final Setting<Integer> MAX_REQUEST_BYTES =
       MEMBER.add(
           "max-request-bytes",
           COUNT.positive(),
           "1572864",
+          NOT_COMPARED,
           "Maximum request size. Values above 10 MiB log a warning.");
   public static final Setting<Integer> MAX_CONCURRENT_STREAMS =
       MEMBER.add(
           "max-concurrent-streams",
           UINT32.ifZero(() -> Integer.MAX_VALUE),
           "4294967295",
+          NOT_COMPARED,
           "Maximum number of concurrent streams per connection.");
   public static final Setting<Duration> GRPC_KEEPALIVE_MIN_TIME =
       MEMBER.add(
           "grpc-keepalive-min-time",
           DURATION.nonNegative(),
           "5s",
+          NOT_COMPARED,
           "Minimum interval between client pings. Plaintext clients that ping more often are"
               + " disconnected.");
   public static final Setting<Duration> GRPC_KEEPALIVE_INTERVAL =
@@ -129,24 +157,37 @@ public final class Settings {
           "grpc-keepalive-interval",
           DURATION.nonNegative(),
           "2h0m0s",
+          NOT_COMPARED,
           "Idle time after which the server pings a client. 0 disables pings.");
   public static final Setting<Duration> GRPC_KEEPALIVE_TIMEOUT =
       MEMBER.add(
           "grpc-keepalive-timeout",
           DURATION.nonNegative(),
           "20s",
+          NOT_COMPARED,
           "Time to wait for a ping acknowledgment. 0 disables pings.");
   public static final Setting<Boolean> SOCKET_REUSE_PORT =
-      MEMBER.add("socket-reuse-port", BOOL, "false", "Set `SO_REUSEPORT` for all listeners.");
+      MEMBER.add(
+          "socket-reuse-port",
+          BOOL,
+          "false",
+          NOT_COMPARED,
+          "Set `SO_REUSEPORT` for all listeners.");
   public static final Setting<Boolean> SOCKET_REUSE_ADDRESS =
-      MEMBER.add("socket-reuse-address", BOOL, "false", "Set `SO_REUSEADDR` for all listeners.");
+      MEMBER.add(
+          "socket-reuse-address",
+          BOOL,
+          "false",
+          NOT_COMPARED,
+          "Set `SO_REUSEADDR` for all listeners.");
   public static final Setting<Boolean> ENABLE_GRPC_GATEWAY =
-      MEMBER.add("enable-grpc-gateway", BOOL, "true", "Enable the JSON gateway.");
+      MEMBER.add("enable-grpc-gateway", BOOL, "true", NOT_COMPARED, "Enable the JSON gateway.");
   public static final Setting<FeatureGates> FEATURE_GATES =
       MEMBER.add(
           "feature-gates",
           LIST.map(FeatureGates::parse),
           "",
+          NOT_COMPARED,
           "Feature gates to enable or disable, such as"
               + " `InitialCorruptCheck=true,LeaseCheckpoint=false`.");
   public static final Setting<List<ListenUrl>> INITIAL_ADVERTISE_PEER_URLS =
@@ -154,6 +195,7 @@ public final class Settings {
           "initial-advertise-peer-urls",
           URLS.nonEmpty(),
           "http://localhost:2380",
+          NOT_COMPARED,
           "Peer URLs to advertise to the cluster. Must match this member's entry in"
               + " `--initial-cluster`.");
   public static final Setting<String> INITIAL_CLUSTER =
@@ -161,6 +203,7 @@ public final class Settings {
           "initial-cluster",
           TEXT,
           "",
+          NOT_COMPARED,
           "Initial cluster members, such as `n1=url,n1=url2,n2=url3`. Defaults to this member"
               + " only.");
   public static final Setting<String> INITIAL_CLUSTER_STATE =
@@ -168,44 +211,52 @@ public final class Settings {
           "initial-cluster-state",
           SettingType.oneOf("new", "existing"),
           "new",
+          NOT_COMPARED,
           "Whether to bootstrap a new cluster or join an existing one.");
   public static final Setting<String> INITIAL_CLUSTER_TOKEN =
       CLUSTERING.add(
           "initial-cluster-token",
           TEXT,
           "etcd-cluster",
+          NOT_COMPARED,
           "Cluster token, used to derive the initial member IDs.");
   public static final Setting<List<ListenUrl>> ADVERTISE_CLIENT_URLS =
       CLUSTERING.add(
           "advertise-client-urls",
           URLS.nonEmpty(),
           "http://localhost:2379",
+          NOT_COMPARED,
           "URLs to advertise to clients. Required if `--listen-client-urls` is set.");
   public static final Setting<String> DISCOVERY_FALLBACK =
       CLUSTERING.add(
           "discovery-fallback",
           SettingType.oneOf("exit", "proxy"),
           "exit",
+          NOT_COMPARED,
           "Behavior if discovery fails. `proxy` is no longer supported.");
   public static final Setting<String> DISCOVERY_TOKEN =
       CLUSTERING.add(
           "discovery-token",
           TEXT,
           "",
+          NOT_COMPARED,
           "Token under which the initial members register with the discovery service.");
   public static final Setting<List<String>> DISCOVERY_ENDPOINTS =
-      CLUSTERING.add("discovery-endpoints", LIST, "", "Endpoints of the discovery service.");
+      CLUSTERING.add(
+          "discovery-endpoints", LIST, "", NOT_COMPARED, "Endpoints of the discovery service.");
   public static final Setting<Duration> DISCOVERY_REQUEST_TIMEOUT =
       CLUSTERING.add(
           "discovery-request-timeout",
           DURATION,
           "5s",
+          NOT_COMPARED,
           "Request timeout for the discovery service.");
   public static final Setting<Boolean> DISCOVERY_INSECURE_TRANSPORT =
       CLUSTERING.add(
           "discovery-insecure-transport",
           BOOL,
           "true",
+          NOT_COMPARED,
           "Connect to the discovery service without TLS, unless a URL or another flag"
               + " requires it.");
   public static final Setting<Boolean> DISCOVERY_INSECURE_SKIP_TLS_VERIFY =
@@ -213,276 +264,415 @@ public final class Settings {
           "discovery-insecure-skip-tls-verify",
           BOOL,
           "false",
+          NOT_COMPARED,
           "Skip verification of the discovery service's certificate. For testing only.");
   public static final Setting<Optional<Path>> DISCOVERY_CERT =
       CLUSTERING.add(
-          "discovery-cert", PATH, "", "Path to the client certificate for the discovery service.");
+          "discovery-cert",
+          PATH,
+          "",
+          NOT_COMPARED,
+          "Path to the client certificate for the discovery service.");
   public static final Setting<Optional<Path>> DISCOVERY_KEY =
-      CLUSTERING.add("discovery-key", PATH, "", "Path to the private key for `--discovery-cert`.");
+      CLUSTERING.add(
+          "discovery-key",
+          PATH,
+          "",
+          NOT_COMPARED,
+          "Path to the private key for `--discovery-cert`.");
   public static final Setting<Optional<Path>> DISCOVERY_CACERT =
       CLUSTERING.add(
           "discovery-cacert",
           PATH,
           "",
+          NOT_COMPARED,
           "Path to the CA bundle for verifying the discovery service.");
   public static final Setting<String> DISCOVERY_USER =
       CLUSTERING.add(
           "discovery-user",
           TEXT.secret(),
           "",
+          NOT_COMPARED,
           "User for the discovery service, as `name` or `name:password`.");
   public static final Setting<String> DISCOVERY_PASSWORD =
-      CLUSTERING.add("discovery-password", TEXT.secret(), "", "Password for `--discovery-user`.");
+      CLUSTERING.add(
+          "discovery-password",
+          TEXT.secret(),
+          "",
+          NOT_COMPARED,
+          "Password for `--discovery-user`.");
   public static final Setting<String> DISCOVERY_SRV =
       CLUSTERING.add(
-          "discovery-srv", TEXT, "", "DNS domain whose SRV records list the initial members.");
+          "discovery-srv",
+          TEXT,
+          "",
+          NOT_COMPARED,
+          "DNS domain whose SRV records list the initial members.");
   public static final Setting<String> DISCOVERY_SRV_NAME =
-      CLUSTERING.add("discovery-srv-name", TEXT, "", "Suffix for the SRV service name.");
+      CLUSTERING.add(
+          "discovery-srv-name", TEXT, "", NOT_COMPARED, "Suffix for the SRV service name.");
   public static final Setting<Boolean> STRICT_RECONFIG_CHECK =
       CLUSTERING.add(
           "strict-reconfig-check",
           BOOL,
           "true",
+          NOT_COMPARED,
           "Reject membership changes that could cause quorum loss.");
   public static final Setting<Boolean> PRE_VOTE =
       CLUSTERING.add(
           "pre-vote",
           BOOL,
           "true",
+          NOT_COMPARED,
           "Enable Raft pre-vote, which prevents a rejoining member from disrupting the leader.");
+  // The mode is compared as part of the retention.
   public static final Setting<String> AUTO_COMPACTION_MODE =
       CLUSTERING.add(
           "auto-compaction-mode",
           TEXT,
           "periodic",
+          NOT_COMPARED,
           "How to interpret `--auto-compaction-retention`: `periodic` or `revision`.");
   public static final Setting<String> AUTO_COMPACTION_RETENTION =
       CLUSTERING.add(
           "auto-compaction-retention",
           TEXT.map(text -> text.isEmpty() ? "0" : text),
           "0",
+          Comparison.by((setting, values, config) -> describe(config.compaction())),
           "History to retain: a duration such as `8h`, or a number of revisions. 0 disables"
               + " auto-compaction.");
   public static final Setting<Integer> MAX_LEARNERS =
-      CLUSTERING.add("max-learners", COUNT, "1", "Maximum number of learners in the cluster.");
+      CLUSTERING.add(
+          "max-learners", COUNT, "1", NOT_COMPARED, "Maximum number of learners in the cluster.");
   public static final Setting<Optional<Path>> CERT_FILE =
-      SECURITY.add("cert-file", PATH, "", "Path to the server certificate for client connections.");
+      SECURITY.add(
+          "cert-file",
+          PATH,
+          "",
+          BY_PRESENCE,
+          "Path to the server certificate for client connections.");
   public static final Setting<Optional<Path>> KEY_FILE =
-      SECURITY.add("key-file", PATH, "", "Path to the private key for `--cert-file`.");
+      SECURITY.add(
+          "key-file", PATH, "", NOT_COMPARED, "Path to the private key for `--cert-file`.");
   public static final Setting<Optional<Path>> CLIENT_CERT_FILE =
       SECURITY.add(
           "client-cert-file",
           PATH,
           "",
+          NOT_COMPARED,
           "Path to a separate certificate to use when the member acts as a client.");
   public static final Setting<Optional<Path>> CLIENT_KEY_FILE =
       SECURITY.add(
-          "client-key-file", PATH, "", "Path to the private key for `--client-cert-file`.");
+          "client-key-file",
+          PATH,
+          "",
+          NOT_COMPARED,
+          "Path to the private key for `--client-cert-file`.");
   public static final Setting<Boolean> CLIENT_CERT_AUTH =
-      SECURITY.add("client-cert-auth", BOOL, "false", "Require client certificates.");
+      SECURITY.add("client-cert-auth", BOOL, "false", BY_VALUE, "Require client certificates.");
   public static final Setting<Optional<Path>> TRUSTED_CA_FILE =
       SECURITY.add(
-          "trusted-ca-file", PATH, "", "Path to the CA bundle for verifying client certificates.");
+          "trusted-ca-file",
+          PATH,
+          "",
+          BY_PRESENCE,
+          "Path to the CA bundle for verifying client certificates.");
   public static final Setting<Optional<Path>> CLIENT_CRL_FILE =
       SECURITY.add(
-          "client-crl-file", PATH, "", "Path to the revocation list for client certificates.");
+          "client-crl-file",
+          PATH,
+          "",
+          BY_PRESENCE,
+          "Path to the revocation list for client certificates.");
   public static final Setting<List<String>> CLIENT_CERT_ALLOWED_HOSTNAME =
       SECURITY.add(
-          "client-cert-allowed-hostname", LIST, "", "Allowed host names for client certificates.");
+          "client-cert-allowed-hostname",
+          LIST,
+          "",
+          BY_VALUE,
+          "Allowed host names for client certificates.");
   public static final Setting<Boolean> AUTO_TLS =
       SECURITY.add(
-          "auto-tls", BOOL, "false", "Generate a self-signed certificate for client connections.");
+          "auto-tls",
+          BOOL,
+          "false",
+          BY_VALUE,
+          "Generate a self-signed certificate for client connections.");
   public static final Setting<Optional<Path>> PEER_CERT_FILE =
-      SECURITY.add("peer-cert-file", PATH, "", "Path to the certificate for peer connections.");
+      SECURITY.add(
+          "peer-cert-file", PATH, "", BY_PRESENCE, "Path to the certificate for peer connections.");
   public static final Setting<Optional<Path>> PEER_KEY_FILE =
-      SECURITY.add("peer-key-file", PATH, "", "Path to the private key for `--peer-cert-file`.");
+      SECURITY.add(
+          "peer-key-file",
+          PATH,
+          "",
+          NOT_COMPARED,
+          "Path to the private key for `--peer-cert-file`.");
   public static final Setting<Optional<Path>> PEER_CLIENT_CERT_FILE =
       SECURITY.add(
           "peer-client-cert-file",
           PATH,
           "",
+          NOT_COMPARED,
           "Path to a separate certificate for outbound peer connections.");
   public static final Setting<Optional<Path>> PEER_CLIENT_KEY_FILE =
       SECURITY.add(
           "peer-client-key-file",
           PATH,
           "",
+          NOT_COMPARED,
           "Path to the private key for `--peer-client-cert-file`.");
   public static final Setting<Boolean> PEER_CLIENT_CERT_AUTH =
       SECURITY.add(
-          "peer-client-cert-auth", BOOL, "false", "Require client certificates from peers.");
+          "peer-client-cert-auth",
+          BOOL,
+          "false",
+          BY_VALUE,
+          "Require client certificates from peers.");
   public static final Setting<Optional<Path>> PEER_TRUSTED_CA_FILE =
       SECURITY.add(
           "peer-trusted-ca-file",
           PATH,
           "",
+          BY_PRESENCE,
           "Path to the CA bundle for verifying peer certificates.");
   public static final Setting<Optional<Path>> PEER_CRL_FILE =
-      SECURITY.add("peer-crl-file", PATH, "", "Path to the revocation list for peer certificates.");
+      SECURITY.add(
+          "peer-crl-file",
+          PATH,
+          "",
+          BY_PRESENCE,
+          "Path to the revocation list for peer certificates.");
   public static final Setting<List<String>> PEER_CERT_ALLOWED_CN =
-      SECURITY.add("peer-cert-allowed-cn", LIST, "", "Allowed common names for peer certificates.");
+      SECURITY.add(
+          "peer-cert-allowed-cn",
+          LIST,
+          "",
+          BY_PRESENCE,
+          "Allowed common names for peer certificates.");
   public static final Setting<List<String>> PEER_CERT_ALLOWED_HOSTNAME =
       SECURITY.add(
-          "peer-cert-allowed-hostname", LIST, "", "Allowed host names for peer certificates.");
+          "peer-cert-allowed-hostname",
+          LIST,
+          "",
+          BY_PRESENCE,
+          "Allowed host names for peer certificates.");
   public static final Setting<Boolean> PEER_SKIP_CLIENT_SAN_VERIFICATION =
       SECURITY.add(
           "peer-skip-client-san-verification",
           BOOL,
           "false",
+          BY_VALUE,
           "Skip verifying a peer's address against the SANs in its certificate.");
   public static final Setting<Boolean> PEER_AUTO_TLS =
       SECURITY.add(
           "peer-auto-tls",
           BOOL,
           "false",
+          BY_VALUE,
           "Generate a self-signed certificate for peer connections.");
   public static final Setting<Integer> SELF_SIGNED_CERT_VALIDITY =
       SECURITY.add(
-          "self-signed-cert-validity", COUNT, "1", "Validity of generated certificates, in years.");
+          "self-signed-cert-validity",
+          COUNT,
+          "1",
+          NOT_COMPARED,
+          "Validity of generated certificates, in years.");
   public static final Setting<List<String>> CIPHER_SUITES =
       SECURITY.add(
           "cipher-suites",
           LIST.map(CipherSuites::validate),
           "",
+          BY_VALUE,
           "Allowed TLS 1.2 cipher suites. Defaults to all secure suites.");
   public static final Setting<String> TLS_MIN_VERSION =
-      SECURITY.add("tls-min-version", TEXT, "TLS1.2", "Minimum TLS version: `TLS1.2` or `TLS1.3`.");
+      SECURITY.add(
+          "tls-min-version",
+          TEXT,
+          "TLS1.2",
+          BY_VALUE,
+          "Minimum TLS version: `TLS1.2` or `TLS1.3`.");
   public static final Setting<String> TLS_MAX_VERSION =
-      SECURITY.add("tls-max-version", TEXT, "", "Maximum TLS version.");
+      SECURITY.add("tls-max-version", TEXT, "", NOT_COMPARED, "Maximum TLS version.");
   public static final Setting<List<String>> CORS =
       SECURITY.add(
           "cors",
           LIST,
           "",
+          BY_VALUE,
           "Origins whose web pages may call this member, besides its own. `*` allows all.");
   public static final Setting<List<String>> HOST_WHITELIST =
       SECURITY.add(
           "host-whitelist",
           LIST,
           "",
+          Comparison.by((setting, values, config) -> describeAllowedHosts(values)),
           "Allowed host names for plaintext HTTP requests. `*` allows all. If unset, only web"
               + " pages are restricted, to `localhost`, IP addresses and advertised hosts.");
   public static final Setting<String> AUTH_TOKEN =
       OBSERVABILITY.add(
-          "auth-token", TEXT, "simple", "Auth token type: `simple`, or `jwt` followed by options.");
+          "auth-token",
+          TEXT,
+          "simple",
+          Comparison.by((setting, values, config) -> describe(config.tokens())),
+          "Auth token type: `simple`, or `jwt` followed by options.");
   public static final Setting<Duration> AUTH_TOKEN_TTL =
       OBSERVABILITY.add(
           "auth-token-ttl",
           COUNT.ifZero(() -> 300).map(Duration::ofSeconds),
           "300",
+          BY_VALUE,
           "Idle lifetime of a simple token, in seconds.");
   public static final Setting<Integer> BCRYPT_COST =
       OBSERVABILITY.add(
-          "bcrypt-cost", COUNT, "10", "bcrypt cost factor for password hashes, from 4 to 31.");
+          "bcrypt-cost",
+          COUNT,
+          "10",
+          BY_VALUE,
+          "bcrypt cost factor for password hashes, from 4 to 31.");
   public static final Setting<String> METRICS =
       OBSERVABILITY.add(
           "metrics",
           TEXT.check(level -> level.matches("basic|extensive|"), "must be basic or extensive"),
           "basic",
+          NOT_COMPARED,
           "Metrics detail: `basic`, or `extensive` to add gRPC latency histograms.");
   public static final Setting<List<ListenUrl>> LISTEN_METRICS_URLS =
       OBSERVABILITY.add(
           "listen-metrics-urls",
           LISTEN_URLS,
           "",
+          NOT_COMPARED,
           "Additional URLs to listen on for the metrics and health endpoints.");
   public static final Setting<Duration> WARNING_UNARY_REQUEST_DURATION =
       OBSERVABILITY.add(
           "warning-unary-request-duration",
           DURATION.nonNegative(),
           "300ms",
+          NOT_COMPARED,
           "Slower calls are logged as `request stats`, unless the status is `ResourceExhausted`.");
   public static final Setting<Duration> WARNING_APPLY_DURATION =
       OBSERVABILITY.add(
           "warning-apply-duration",
           DURATION.nonNegative(),
           "100ms",
+          NOT_COMPARED,
           "Threshold above which a command is logged as `apply request took too long`.");
+  // Tracing is compared because spans contain keys, and are exported without TLS.
   public static final Setting<Boolean> ENABLE_DISTRIBUTED_TRACING =
       OBSERVABILITY.add(
           "enable-distributed-tracing",
           BOOL,
           "false",
+          BY_VALUE,
           "Export traces to an OpenTelemetry collector.");
   public static final Setting<String> DISTRIBUTED_TRACING_ADDRESS =
       OBSERVABILITY.add(
           "distributed-tracing-address",
           TEXT,
           "localhost:4317",
+          NOT_COMPARED,
           "Collector address (OTLP over plaintext gRPC).");
   public static final Setting<String> DISTRIBUTED_TRACING_SERVICE_NAME =
       OBSERVABILITY.add(
           "distributed-tracing-service-name",
           TEXT,
           "etcd",
+          NOT_COMPARED,
           "Service name that identifies the cluster in traces.");
   public static final Setting<String> DISTRIBUTED_TRACING_INSTANCE_ID =
       OBSERVABILITY.add(
           "distributed-tracing-instance-id",
           TEXT,
           "",
+          NOT_COMPARED,
           "Instance ID that identifies this member in traces.");
   public static final Setting<Long> DISTRIBUTED_TRACING_SAMPLING_RATE =
       OBSERVABILITY.add(
           "distributed-tracing-sampling-rate",
           INT,
           "0",
+          NOT_COMPARED,
           "Number of calls to sample per million. A client's sampling decision takes precedence.");
   public static final Setting<Duration> CORRUPT_CHECK_TIME =
       MAINTENANCE.add(
           "corrupt-check-time",
           DURATION.nonNegative(),
           "0s",
+          NOT_COMPARED,
           "Interval between the leader's corruption checks. 0 disables them.");
   public static final Setting<Duration> COMPACT_HASH_CHECK_TIME =
       MAINTENANCE.add(
           "compact-hash-check-time",
           DURATION.positive(),
           "1m0s",
+          NOT_COMPARED,
           "Interval between the leader's compaction hash checks.");
   public static final Setting<Duration> WATCH_PROGRESS_NOTIFY_INTERVAL =
       MAINTENANCE.add(
           "watch-progress-notify-interval",
           DURATION.ifZero(() -> Duration.ofMinutes(10)).raisedTo(Duration.ofMillis(100)),
           "10m0s",
+          NOT_COMPARED,
           "Interval between progress notifications to idle watchers. At least `100ms`.");
   public static final Setting<Boolean> FORCE_NEW_CLUSTER =
       MAINTENANCE.add(
           "force-new-cluster",
           BOOL,
           "false",
+          NOT_COMPARED,
           "Force a new single-member cluster by removing all other members.");
   public static final Setting<Boolean> UNSAFE_NO_FSYNC =
       MAINTENANCE.add(
-          "unsafe-no-fsync", BOOL, "false", "Disable fsync. Unsafe: a power failure loses data.");
+          "unsafe-no-fsync",
+          BOOL,
+          "false",
+          BY_VALUE,
+          "Disable fsync. Unsafe: a power failure loses data.");
   public static final Setting<List<String>> JOIN =
-      KVORUM.add("join", LIST, "", "Endpoints of a running cluster for a new member to join.");
+      KVORUM.add(
+          "join",
+          LIST,
+          "",
+          NOT_COMPARED,
+          "Endpoints of a running cluster for a new member to join.");
   public static final Setting<String> JOIN_USER =
       KVORUM.add(
           "join-user",
           TEXT.secret(),
           "",
+          NOT_COMPARED,
           "User with the `root` role, for `--join` and `--auto-replace`, as `name` or"
               + " `name:password`.");
   public static final Setting<String> JOIN_PASSWORD =
-      KVORUM.add("join-password", TEXT.secret(), "", "Password for `--join-user`.");
+      KVORUM.add("join-password", TEXT.secret(), "", NOT_COMPARED, "Password for `--join-user`.");
   public static final Setting<String> JOIN_AUTH_JWT_TOKEN =
       KVORUM.add(
-          "join-auth-jwt-token", TEXT.secret(), "", "Auth token to use instead of `--join-user`.");
+          "join-auth-jwt-token",
+          TEXT.secret(),
+          "",
+          NOT_COMPARED,
+          "Auth token to use instead of `--join-user`.");
   public static final Setting<List<String>> CLIENT_CERT_ALLOWED_CN =
       KVORUM.add(
-          "client-cert-allowed-cn", LIST, "", "Allowed common names for client certificates.");
+          "client-cert-allowed-cn",
+          LIST,
+          "",
+          BY_VALUE,
+          "Allowed common names for client certificates.");
   public static final Setting<Boolean> AUTO_REPLACE =
       KVORUM.add(
           "auto-replace",
           BOOL,
           "false",
+          NOT_COMPARED,
           "Replace this member in its cluster if its data directory is empty or stale.");
   public static final Setting<Optional<Path>> BOOTSTRAP_MARKER =
       KVORUM.add(
           "bootstrap-marker",
           PATH,
           "",
+          NOT_COMPARED,
           "File outside the data volume that records that the cluster has been formed. While it"
               + " exists, an empty data directory never forms a cluster.");
   public static final Setting<Boolean> AUTO_DISARM_NOSPACE =
@@ -490,24 +680,28 @@ public final class Settings {
           "auto-disarm-nospace",
           BOOL,
           "true",
+          NOT_COMPARED,
           "Clear the NOSPACE alarm once the store has been below 90% of the quota for a minute.");
   public static final Setting<Duration> UNDO_WINDOW =
       KVORUM.add(
           "undo-window",
           DURATION.nonNegative(),
           "24h0m0s",
+          BY_VALUE,
           "How long compacted history can still be read and undone. 0 disables that.");
   public static final Setting<Long> UNDO_WINDOW_BYTES =
       KVORUM.add(
           "undo-window-bytes",
           INT,
           "-1",
+          BY_VALUE,
           "Size limit of the undo window. A negative value means the size of the quota, and 0 disables the window.");
   public static final Setting<Duration> DIVERGENCE_CHECK_INTERVAL =
       KVORUM.add(
           "divergence-check-interval",
           DURATION.nonNegative(),
           "5s",
+          NOT_COMPARED,
           "Interval between comparisons of this member's state hash with those of its peers."
               + " 0 disables them.");
   public static final Setting<Duration> SCRUB_INTERVAL =
@@ -515,6 +709,7 @@ public final class Settings {
           "scrub-interval",
           DURATION.nonNegative(),
           "24h0m0s",
+          NOT_COMPARED,
           "Interval between verifications of this member's files and stored data. 0 disables"
               + " them.");
   public static final Setting<Boolean> AUTO_REPAIR =
@@ -522,12 +717,14 @@ public final class Settings {
           "auto-repair",
           BOOL,
           "true",
+          NOT_COMPARED,
           "Replace a damaged or diverged store with a snapshot from another member.");
   public static final Setting<Optional<Path>> AUDIT_LOG =
       KVORUM.add(
           "audit-log",
           PATH,
           "",
+          NOT_COMPARED,
           "File that records writes, administrative calls and denied requests. If unset, none"
               + " is written.");
   public static final Setting<Boolean> RESERVE_DISK_SPACE =
@@ -535,6 +732,7 @@ public final class Settings {
           "reserve-disk-space",
           BOOL,
           "true",
+          NOT_COMPARED,
           "Transfer leadership away from a nearly full disk, and reject puts unless a quorum"
               + " has disk space.");
   public static final Setting<Integer> LEADER_PRIORITY =
@@ -542,12 +740,14 @@ public final class Settings {
           "leader-priority",
           COUNT,
           "0",
+          NOT_COMPARED,
           "A leader transfers leadership to a healthy voting member with a higher priority.");
   public static final Setting<Integer> MAX_KEY_BYTES =
       KVORUM.add(
           "max-key-bytes",
           COUNT.positive(),
           "32768",
+          NOT_COMPARED,
           "Maximum size of a key that can be written. Longer keys that already exist can be"
               + " read and deleted.");
   public static final Setting<String> ETCD_VERSION =
@@ -555,12 +755,14 @@ public final class Settings {
           "kvorum-etcd-version",
           TEXT.check(version -> version.matches("3(\\.[0-9]{1,3}){2}"), "must look like 3.6.5"),
           "3.7.0",
+          NOT_COMPARED,
           "etcd version to report to clients.");
   public static final Setting<Long> STORAGE_MEMORY_BYTES =
       KVORUM.add(
           "kvorum-storage-memory-bytes",
           memoryBudget(MemoryDefaults::storageBytes),
           "0",
+          NOT_COMPARED,
           "Memory budget for the storage engine. 0 means 1/8 of machine or container memory,"
               + " up to 128 MiB on two cores and 512 MiB on eight or more.");
   public static final Setting<Long> READ_MEMORY_BYTES =
@@ -568,6 +770,7 @@ public final class Settings {
           "kvorum-read-memory-bytes",
           memoryBudget(MemoryDefaults::readBytes),
           "0",
+          NOT_COMPARED,
           "Memory budget for large in-flight responses. 0 means 1/8 of machine or container"
               + " memory up to 128 MiB, or 1/16 if that is larger.");
   public static final Setting<Long> NETWORK_MEMORY_BYTES =
@@ -575,6 +778,7 @@ public final class Settings {
           "kvorum-network-memory-bytes",
           memoryBudget(MemoryDefaults::networkBytes),
           "0",
+          NOT_COMPARED,
           "Memory budget for requests, watchers and small responses, capped at 1/4 of the"
               + " heap. 0 means 1/16 of machine or container memory, up to 128 MiB.");
   public static final Setting<Integer> MAX_CONNECTIONS =
@@ -582,6 +786,7 @@ public final class Settings {
           "kvorum-max-connections",
           UINT32,
           "0",
+          NOT_COMPARED,
           "Maximum number of client connections. 0 derives the limit from the heap size and"
               + " the open file limit.");
 
@@ -674,6 +879,7 @@ public final class Settings {
         "discovery",
         TEXT,
         "",
+        NOT_COMPARED,
         "URL of the legacy discovery service.",
         new Policy.Unsupported(
             "v2 discovery has been removed; use --discovery-token and --discovery-endpoints"));
@@ -714,8 +920,9 @@ public final class Settings {
 
   /// Returns a setting that a feature declares, and that is therefore not in this table.
   public static <T> Setting<T> forFeature(
-      String name, SettingType<T> type, String defaultValue, String help) {
-    return new Setting<>(name, KVORUM.title(), type, defaultValue, help, new Policy.Supported());
+      String name, SettingType<T> type, String defaultValue, Comparison comparison, String help) {
+    return new Setting<>(
+        name, KVORUM.title(), type, defaultValue, comparison, help, new Policy.Supported());
   }
 
   /// Returns the settings of a server without features.
@@ -744,6 +951,33 @@ public final class Settings {
         .check(bytes -> bytes >= min, "must be at least " + min);
   }
 
+  private static String describe(AutoCompaction compaction) {
+    return switch (compaction) {
+      case AutoCompaction.Off() -> "";
+      case AutoCompaction.Periodic(var retention) -> GoDuration.format(retention);
+      case AutoCompaction.Revisions(var revisions) -> revisions + " revisions";
+    };
+  }
+
+  /// Leaves out the paths of the keys, and any unknown options.
+  private static String describe(TokenKind tokens) {
+    return switch (tokens) {
+      case TokenKind.Simple simple -> "simple";
+      case TokenKind.Jwt jwt ->
+          "jwt,sign-method=%s,ttl=%s"
+              .formatted(jwt.algorithm(), GoDuration.format(jwt.timeToLive()));
+    };
+  }
+
+  /// Leaves out the names, which are usually the member's own.
+  private static String describeAllowedHosts(SettingValues values) {
+    List<String> hosts = values.get(HOST_WHITELIST);
+    if (hosts.isEmpty()) {
+      return "";
+    }
+    return hosts.contains("*") ? "*" : "set";
+  }
+
   /// Accepts each of the settings under its former name, which began with `experimental-`.
   private static void renamed(String names) {
     for (String name : names.split(" ", -1)) {
@@ -752,13 +986,14 @@ public final class Settings {
           "experimental-" + name,
           target.type(),
           target.defaultValue(),
+          NOT_COMPARED,
           "",
           new Policy.RenamedTo(name));
     }
   }
 
   private static void replacedByGate(String name, String gate) {
-    DEPRECATED.add(name, BOOL, "false", "", new Policy.ReplacedByGate(gate));
+    DEPRECATED.add(name, BOOL, "false", NOT_COMPARED, "", new Policy.ReplacedByGate(gate));
   }
 
   private static void obsolete(SettingType<?> type, String names) {
@@ -774,20 +1009,26 @@ public final class Settings {
 
   /// A heading of the help text, which adds rows to the table.
   private record Section(String title) {
-    <T> Setting<T> add(String name, SettingType<T> type, String defaultValue, String help) {
-      return add(name, type, defaultValue, help, new Policy.Supported());
+    <T> Setting<T> add(
+        String name, SettingType<T> type, String defaultValue, Comparison comparison, String help) {
+      return add(name, type, defaultValue, comparison, help, new Policy.Supported());
     }
 
     @CanIgnoreReturnValue
     <T> Setting<T> add(
-        String name, SettingType<T> type, String defaultValue, String help, Policy policy) {
-      Setting<T> setting = new Setting<>(name, title, type, defaultValue, help, policy);
+        String name,
+        SettingType<T> type,
+        String defaultValue,
+        Comparison comparison,
+        String help,
+        Policy policy) {
+      Setting<T> setting = new Setting<>(name, title, type, defaultValue, comparison, help, policy);
       Invariant.check(BY_NAME.put(name, setting) == null, "%s is defined twice", name);
       return setting;
     }
 
     void ignore(String name, SettingType<?> type, String defaultValue, String help, String reason) {
-      add(name, type, defaultValue, help, new Policy.Ignored(reason));
+      add(name, type, defaultValue, NOT_COMPARED, help, new Policy.Ignored(reason));
     }
 
     boolean contains(Setting<?> setting) {
