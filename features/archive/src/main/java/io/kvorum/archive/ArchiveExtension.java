@@ -58,6 +58,7 @@ final class ArchiveExtension implements MemberExtension {
             replica::hasLeader,
             replica.reads()::whenReady,
             member.storage().tempDirectory(),
+            member.storage().directory().archiveAgesFile(),
             scope.executor(),
             clock,
             member.pipeline().nanoClock());

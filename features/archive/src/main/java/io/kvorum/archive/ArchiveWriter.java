@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +32,7 @@ final class ArchiveWriter {
   private final Archiver.Config config;
   private final Archiver.Sources sources;
   private final TimelineSelector selector;
-  private final RetentionPolicy retention;
+  private final BaseAges ages;
   private final RetrySchedule listings = new RetrySchedule("list", Duration.ofSeconds(16));
   private final RetrySchedule uploads = new RetrySchedule("write to", Duration.ofSeconds(4));
   private final RetrySchedule bases = new RetrySchedule("write to", Duration.ofMinutes(5));
@@ -88,7 +89,7 @@ final class ArchiveWriter {
     this.config = config;
     this.sources = sources;
     this.selector = new TimelineSelector(config, sources);
-    this.retention = new RetentionPolicy(config);
+    this.ages = new BaseAges(config, sources.agesFile(), sources.nanoClock().getAsLong());
   }
 
   private static SegmentWriter after(TimelineWriter timeline, Timeline recent) {
@@ -97,6 +98,7 @@ final class ArchiveWriter {
 
   /// Does whatever is due, for the member that writes the archive.
   void write() {
+    ages.saveIfDue(now());
     finishBackgroundWork();
     runIfDue(listings, () -> session.isPresent() ? check(session.get()) : select());
     session.ifPresent(
@@ -117,6 +119,7 @@ final class ArchiveWriter {
 
   /// Finds bad credentials, and loads the libraries' classes, before this member has to take over.
   void idle() {
+    ages.saveIfDue(now());
     endSession();
     if (!hasProbed || !listings.error().isEmpty()) {
       runIfDue(
@@ -134,6 +137,7 @@ final class ArchiveWriter {
 
   /// Archives the changes that the archive lacks, even if this member is not the writer.
   void flush() {
+    ages.save(now());
     try {
       if (session.isEmpty()) {
         session =
@@ -240,18 +244,32 @@ final class ArchiveWriter {
     }
     current.base = newest;
     current.index = recent.lastIndex();
-    Optional<Base> oldestKept = retention.findOldestKept(recent.bases(), now());
+    ages.onListing(recent.bases(), now());
+    Optional<Base> oldestKept = findOldestKept(recent);
     if (oldestKept.isPresent() && sources.settings().get().allowsPruning()) {
       prune(current.timeline, recent, oldestKept.get());
     }
   }
 
+  /// Returns the base that supersedes the earlier objects, if any is old enough to.
+  private Optional<Base> findOldestKept(Timeline recent) {
+    return recent.bases().reversed().stream()
+        .skip(config.retainedBases() - 1L)
+        .filter(base -> ages.ageOf(base, now()).compareTo(config.minAge()) >= 0)
+        .findFirst();
+  }
+
+  /// Deletes only this cluster's objects. The history proves that for its latest terms. An older
+  /// object counts as its own if it is consistent with the history, and a complete listing of the
+  /// bases shows no sign that another cluster has written here.
   private void prune(TimelineWriter timeline, Timeline recent, Base oldestKept) {
     TermHistory history = sources.history().get();
+    boolean isLinear = recent.objects().size() < TimelineWriter.MAX_LISTED && recent.isLinear();
+    Predicate<LogPosition> isOwn = it -> it.isIn(history) || (isLinear && it.canPrecede(history));
     List<ArchiveObject> expired =
         recent.objects().stream()
             .takeWhile(it -> !it.equals(oldestKept))
-            .filter(it -> it instanceof Base && it.position().isIn(history))
+            .filter(it -> it instanceof Base && isOwn.test(it.position()))
             .toList();
     if (expired.isEmpty()) {
       prunes.onSuccess(now(), Duration.ZERO);
@@ -259,7 +277,7 @@ final class ArchiveWriter {
       startIfDue(
           prunes,
           () -> {
-            timeline.prune(expired, oldestKept);
+            timeline.prune(expired, oldestKept, isOwn);
             return () -> {};
           });
     }

@@ -101,6 +101,7 @@ final class Archiver {
   /// @param isWriter whether this member is to write the archive now
   /// @param hasLeader false if the member may be missing writes, because it is cut off
   /// @param tempDirectory a private directory that is emptied on every startup
+  /// @param agesFile where [BaseAges] are kept across restarts
   /// @param executor must be able to run two tasks at once
   record Sources(
       MvccStore store,
@@ -113,6 +114,7 @@ final class Archiver {
       BooleanSupplier hasLeader,
       LinearizableReads.Barrier readBarrier,
       Path tempDirectory,
+      Path agesFile,
       Executor executor,
       InstantSource clock,
       LongSupplier nanoClock) {}

@@ -1,5 +1,6 @@
 package io.kvorum.archive;
 
+import io.kvorum.raft.EntryId;
 import io.kvorum.raft.recovery.TermHistory;
 import java.util.HexFormat;
 import java.util.List;
@@ -33,6 +34,14 @@ public record LogPosition(long term, long termStart, int termChecksum, long inde
   /// Returns whether this entry's term began before `history` does, so the two cannot be compared.
   boolean isBefore(TermHistory history) {
     return termStart < history.starts().getFirst().entry().index();
+  }
+
+  /// Returns whether this entry can be from the part of `history` that is no longer recorded.
+  boolean canPrecede(TermHistory history) {
+    return isBefore(history)
+        && term <= history.starts().getFirst().entry().term()
+        && index <= history.lastIndex()
+        && !history.conflictsWith(new TermHistory.Position(new EntryId(term, index), termChecksum));
   }
 
   /// Returns whether no history can include both entries.

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BinaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// The objects of one history, and what can be restored from them. It knows only their names.
@@ -193,6 +194,13 @@ public final class Timeline {
       }
     }
     return history;
+  }
+
+  /// Returns whether each object can be from the same history as the one before it.
+  boolean isLinear() {
+    List<LogPosition> positions = listing.stream().map(it -> it.object().position()).toList();
+    return IntStream.range(1, positions.size())
+        .noneMatch(i -> positions.get(i).conflictsWith(positions.get(i - 1)));
   }
 
   /// Returns whether two members' copies of a timeline have come from different clusters.

@@ -25,6 +25,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 
 /// A member's access to the timeline that it writes: it adds objects, and deletes those that have
 /// expired. Thread-safe.
@@ -209,9 +210,11 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
   /// Deletes the bases first, so that an interruption leaves none that lacks its segments.
   ///
   /// @param oldestKept the base that supersedes them
-  void prune(List<ArchiveObject> expiredBases, Base oldestKept) throws IOException {
+  /// @param isOwn selects the segments that may be deleted
+  void prune(List<ArchiveObject> expiredBases, Base oldestKept, Predicate<LogPosition> isOwn)
+      throws IOException {
     for (ArchiveObject base : expiredBases) {
-      deleteIfOwn(base);
+      delete(base);
     }
     if (expiredBases.getFirst().revision() < oldestKept.revision()) {
       scan(
@@ -219,19 +222,17 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
           "",
           segment -> {
             boolean isExpired = segment.object().revision() < oldestKept.revision();
-            if (isExpired) {
-              deleteIfOwn(segment.object());
+            if (isExpired && isOwn.test(segment.object().position())) {
+              delete(segment.object());
             }
             return isExpired;
           });
     }
   }
 
-  private void deleteIfOwn(ArchiveObject object) throws IOException {
+  private void delete(ArchiveObject object) throws IOException {
     checkInterrupt();
-    if (object.position().isIn(sources.history().get())) {
-      config.store().delete(directory + "/" + object.name());
-    }
+    config.store().delete(directory + "/" + object.name());
   }
 
   private static void checkInterrupt() throws InterruptedIOException {

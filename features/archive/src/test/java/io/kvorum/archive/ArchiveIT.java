@@ -44,6 +44,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -479,6 +480,109 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.members = List.of(member("a", "1"), member("b", "1"), member("c", "1"));
     member.run(20);
     assertThat(timeline().bases()).doesNotContain(first);
+  }
+
+  @Test
+  void memberRestartsMoreOftenThanTheMinimumAge_retention_addsUpItsUptime() throws IOException {
+    ArchivedStore member = open(1, SECOND, 1);
+    Base first = timeline().bases().getFirst();
+    Duration minAge = Duration.ofMinutes(3);
+
+    for (int i = 0; i < 8; i++) {
+      member.restart("", ArchivedStore.BASE_INTERVAL, minAge);
+      member.put("k", "v");
+      member.run(50);
+    }
+
+    assertThat(timeline().bases()).doesNotContain(first);
+    assertThat(timeline().bases().getFirst().timeMillis())
+        .isLessThanOrEqualTo(member.now().minus(minAge).toEpochMilli());
+  }
+
+  @Test
+  void clockJumpsAheadAtEachRestart_retention_waitsForTheMinimumAge() throws IOException {
+    ArchivedStore member = open(1, SECOND, 1);
+    Base first = timeline().bases().getFirst();
+
+    for (int i = 0; i < 4; i++) {
+      member.clockError = member.clockError.plusDays(1);
+      member.restart("", ArchivedStore.BASE_INTERVAL, HOUR);
+      member.put("k", "v");
+      member.run(20);
+    }
+
+    assertThat(timeline().bases()).hasSize(5).contains(first);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void agesAreDamagedOrTheMinimumAgeIsLowered_retention_startsOver(boolean isDamaged)
+      throws IOException {
+    ArchivedStore member = open(1, SECOND, 1);
+    Base first = timeline().bases().getFirst();
+    Duration minAge = Duration.ofSeconds(50);
+    member.restart("", ArchivedStore.BASE_INTERVAL, isDamaged ? minAge : minAge.plusSeconds(1));
+    member.put("k", "v");
+    member.run(100);
+    if (isDamaged) {
+      Path ages = member.sources.agesFile();
+      Files.writeString(ages, Files.readString(ages).replace(" ", " 9"));
+    }
+
+    member.restart("", ArchivedStore.BASE_INTERVAL, minAge);
+    member.run(45);
+
+    assertThat(timeline().bases()).contains(first);
+    member.run(25);
+    assertThat(timeline().bases()).doesNotContain(first);
+  }
+
+  @Test
+  void objectsAreOlderThanTheTermHistory_retention_deletesThem() throws IOException {
+    ArchivedStore member = open(1, SECOND, 2);
+    Base first = timeline().bases().getFirst();
+    member.restart("", ArchivedStore.BASE_INTERVAL, Duration.ZERO);
+    member.put("k", "v");
+    member.run(3);
+    member.forgetEarlierTerms();
+
+    for (int i = 0; i < 3; i++) {
+      member.put("k", "v");
+      member.run(65);
+    }
+
+    assertThat(timeline().bases()).hasSize(2).doesNotContain(first);
+    long oldest = timeline().bases().getFirst().revision();
+    assertThat(timeline().segments()).allMatch(it -> it.revision() >= oldest);
+    assertThat(keysAt(timeline().lastRevision())).isEqualTo(keys(member));
+  }
+
+  /// The member's first term is 5, and its second begins at index 4.
+  @ParameterizedTest
+  @CsvSource({
+    "5, 1, 9, 1", // a clone's, which has used the same term number
+    "5, 1, 7, 4", // from before a rollback, when the term lasted longer
+    "9, 2, 7, 2" // from before a rollback, in a term that this cluster has not reached
+  })
+  void foreignBaseIsOlderThanTheTermHistory_retention_keepsIt(
+      long term, long termStart, int checksum, long index) throws IOException {
+    ArchivedStore member = open(1, SECOND, 1);
+    member.put("k", "v");
+    member.put("k", "v");
+    member.run(1);
+    Base own = timeline().bases().getFirst();
+    member.restart("", ArchivedStore.BASE_INTERVAL, Duration.ZERO);
+    member.put("k", "v");
+    member.run(3);
+    member.forgetEarlierTerms();
+    var position = new LogPosition(term, termStart, checksum, index);
+    String foreign = timeline().pathOf(new Base(2, 0, 2, "other", position, own.content()));
+    bucket.put(foreign, fileOf(own));
+
+    member.run(130);
+
+    assertThat(bucket.files.root().resolve(foreign)).exists();
+    assertThat(member.archiver.status().orElseThrow().timeline()).isEqualTo("0000000000000001");
   }
 
   @Test

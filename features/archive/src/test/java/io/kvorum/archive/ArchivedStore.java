@@ -165,6 +165,7 @@ final class ArchivedStore implements AutoCloseable {
             () -> hasLeader,
             (loop, requirement, callback) -> callback.onReadReady(),
             temp,
+            directory.resolve("ages"),
             Runnable::run,
             () -> now().plus(clockError),
             () -> elapsed.toNanos());
@@ -216,6 +217,11 @@ final class ArchivedStore implements AutoCloseable {
                 old.retainedBases(),
                 minAge),
             sources);
+  }
+
+  /// Has the effect of hundreds of elections: the history no longer covers the earlier terms.
+  void forgetEarlierTerms() {
+    terms.subList(0, terms.size() - 1).clear();
   }
 
   boolean isRestorable() {

@@ -133,6 +133,7 @@ class ListingFuzzTest implements FuzzTarget {
                 real.hasLeader(),
                 real.readBarrier(),
                 real.tempDirectory(),
+                real.agesFile(),
                 real.executor(),
                 real.clock(),
                 real.nanoClock()));

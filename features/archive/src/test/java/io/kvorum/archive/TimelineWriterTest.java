@@ -87,7 +87,7 @@ class TimelineWriterTest {
 
     try (var member = new ArchivedStore(directory, store, 1, Duration.ofSeconds(1), 1)) {
       new TimelineWriter(member.archiver.config(), member.sources, TIMELINE)
-          .prune(List.of(expired), kept);
+          .prune(List.of(expired), kept, position -> true);
     }
 
     assertThat(store.mostListed).isLessThanOrEqualTo(ObjectStore.PAGE_SIZE + 2);

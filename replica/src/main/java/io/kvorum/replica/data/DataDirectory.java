@@ -264,6 +264,11 @@ public final class DataDirectory implements AutoCloseable {
     Files.setLastModifiedTime(file, FileTime.fromMillis(unixMillis));
   }
 
+  /// Returns the file in which the member records how long the archive's bases have existed.
+  public Path archiveAgesFile() {
+    return memberDirectory.resolve("archive-ages");
+  }
+
   public Path tempDirectory() {
     return memberDirectory.resolve("tmp");
   }
