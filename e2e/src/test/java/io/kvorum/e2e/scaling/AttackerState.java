@@ -55,7 +55,7 @@ enum AttackerState {
   },
 
   /// Watch streams on the attacker's connection, which start at a large revision in the past.
-  STREAMS(true) {
+  STREAMS(false) {
     @Override
     AutoCloseable build(Target target, int size) {
       long revision = target.writeLargeRevision();

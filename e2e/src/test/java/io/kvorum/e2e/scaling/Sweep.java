@@ -95,6 +95,7 @@ final class Sweep {
       int size = factor * (state.isCheap ? scale.cheapSize() : scale.size());
       runOnce("building " + state, () -> removals.push(state.build(target, size)));
     }
+    target.awaitFreeMemory(); // or else the requests would be rejected before they do any work
     for (Probe probe : Probes.requests()) {
       run(probe, "", Kind.REQUEST, 0);
     }
@@ -108,6 +109,7 @@ final class Sweep {
         run(probe, " while memory is short", Kind.REQUEST, 0);
       }
     }
+    target.awaitFreeMemory();
     for (AttackerState state : List.of(AttackerState.values()).reversed()) {
       runOnce("removing " + state, removals.pop()::close);
     }

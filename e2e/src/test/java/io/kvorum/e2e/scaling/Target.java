@@ -171,6 +171,16 @@ final class Target implements AutoCloseable {
         .until(() -> member.metric("etcd_debugging_mvcc_slow_watcher_total") == 0);
   }
 
+  /// Waits until clients use less than two thirds of their memory. A closed connection's is freed
+  /// in the background.
+  void awaitFreeMemory() {
+    await("the clients' memory has been freed")
+        .until(
+            () ->
+                3 * member.metric("kvorum_client_memory_bytes")
+                    < 2 * member.metric("kvorum_client_memory_limit_bytes"));
+  }
+
   @Override
   public void close() {
     root.close();

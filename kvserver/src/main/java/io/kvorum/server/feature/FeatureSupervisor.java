@@ -167,6 +167,8 @@ public final class FeatureSupervisor {
     final List<LongConsumer> ticks = new CopyOnWriteArrayList<>();
     final List<ObjLongConsumer<ClusterReport>> listeners = new CopyOnWriteArrayList<>();
     final AtomicBoolean isClosed = new AtomicBoolean();
+
+    @SuppressWarnings("HashCollisions") // lambdas are hashed by identity
     private final Set<Consumer<TaskScope>> started = ConcurrentHashMap.newKeySet();
 
     void startWork() {
