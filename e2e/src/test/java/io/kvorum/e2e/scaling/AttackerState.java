@@ -54,6 +54,22 @@ enum AttackerState {
     }
   },
 
+  /// A few watchers whose ranges have very long ends that are nearly equal.
+  LONG_RANGES(false) {
+    @Override
+    AutoCloseable build(Target target, int size) {
+      Client.Call stream = target.attacker().start(WatchGrpc.getWatchMethod());
+      for (int i = 0; i < 16; i++) {
+        var watcher =
+            WatchCreateRequest.newBuilder()
+                .setKey(copyFromUtf8("b" + i))
+                .setRangeEnd(copyFromUtf8("z".repeat(512 * size) + i));
+        stream.send(WatchRequest.newBuilder().setCreateRequest(watcher)).next();
+      }
+      return stream::cancel;
+    }
+  },
+
   /// Watch streams on the attacker's connection, which start at a large revision in the past.
   STREAMS(false) {
     @Override

@@ -1,15 +1,16 @@
 package io.kvorum.e2e.scaling;
 
-/// Counts loop iterations on the threads that all clients share. [MeterAgent] inserts the calls.
+/// Counts loop iterations on the threads that all clients share, and on the read pools.
+/// [MeterAgent] inserts the calls.
 ///
 /// The JDK's collections call this class too, so it is on the boot class path, and must use none of
 /// them.
 public final class LoopCounter {
   /// The names of the threads that are metered. Each starts with one of these.
-  public static final String[] THREADS = {"client-", "peer", "apply"};
+  public static final String[] THREADS = {"client-", "peer", "apply", "small-read-", "bulk-read-"};
 
-  /// The iterations so far, by thread and method. Each row has one writer, provided that the member
-  /// has a single client event loop.
+  /// The iterations so far, by thread and method. The threads of a pool can lose some of each
+  /// other's updates, which only makes a test stricter.
   public static final long[][] COUNTS = new long[THREADS.length][1 << 15];
 
   private static final byte UNKNOWN = 0;

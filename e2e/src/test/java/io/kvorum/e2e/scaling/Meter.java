@@ -21,8 +21,8 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 
-/// Measures the work that members do on their client event loop, on `peer`, and on `apply`. All
-/// other threads are pools that clients share by running time, or do no work for clients.
+/// Measures the work that members do on their client event loop, on `peer`, and on `apply`, and for
+/// comparison on their read pools, which charge it to the client.
 final class Meter implements AutoCloseable {
   private final Unit unit;
   private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());

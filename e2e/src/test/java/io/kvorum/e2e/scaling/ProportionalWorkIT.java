@@ -22,7 +22,7 @@ class ProportionalWorkIT {
       throws Exception {
     var scale = new Sweep.Scale(128, 128, 128, 20_000, 4);
 
-    assertThat(sweep(Meter.Unit.ITERATIONS, scale, 1, 24 << 20)).isEmpty();
+    assertThat(sweep(Meter.Unit.ITERATIONS, scale, 1, 32 << 20)).isEmpty();
   }
 
   /// A follower forwards requests to the leader, which is work for `peer` on both.
@@ -31,7 +31,7 @@ class ProportionalWorkIT {
   void attackerAtAFollower_sendsEveryRequest_noLoopGrowsMoreThanEightfold() throws Exception {
     var scale = new Sweep.Scale(256, 1_024, 256, 100_000, 4);
 
-    assertThat(sweep(Meter.Unit.ITERATIONS, scale, 3, 64 << 20)).isEmpty();
+    assertThat(sweep(Meter.Unit.ITERATIONS, scale, 3, 128 << 20)).isEmpty();
   }
 
   /// This also covers RocksDB, array copies, and system calls.
@@ -41,7 +41,7 @@ class ProportionalWorkIT {
       throws Exception {
     var scale = new Sweep.Scale(256, 4_096, 500_000, 100_000_000, 20);
 
-    assertThat(sweep(Meter.Unit.CPU_NANOS, scale, 1, 96 << 20)).isEmpty();
+    assertThat(sweep(Meter.Unit.CPU_NANOS, scale, 1, 128 << 20)).isEmpty();
   }
 
   private List<String> sweep(Meter.Unit unit, Sweep.Scale scale, int members, int memoryBytes)

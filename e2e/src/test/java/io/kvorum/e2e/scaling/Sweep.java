@@ -23,12 +23,17 @@ import java.util.Map;
 /// For example, if each progress request visits all watchers, its loop runs 256 times at the first
 /// size, and 1,024 times at the second. The allowance is twice 256, plus the noise.
 ///
-/// A client pays for a response by reading it, so the event loop's allowance also grows with the
-/// responses. And since a member has background work, and may fill a cache or clean up after an
-/// earlier request, the work of a probe is the least of several runs.
+/// A client pays for a response by reading it, and for a long read with its share of a pool, so the
+/// event loop's allowance also grows with those. And since a member has background work, and may
+/// fill a cache or clean up after an earlier request, the work of a probe is the least of several
+/// runs.
 final class Sweep {
   private static final int RUNS_AT_FIRST_SIZE = 2;
   private static final int MAX_RUNS_AT_SECOND_SIZE = 5;
+
+  /// A long read returns to the event loop between its steps. That is paid for, as long as the
+  /// steps themselves, which the pools charge to the client, take this many times as much work.
+  private static final int POOL_WORK_PER_LOOP_WORK = 20;
 
   /// Netty's table of a connection's streams uses linear probing, so even a well-behaved client's
   /// lookups occasionally pass all its streams, at about a nanosecond each. `ReadScheduler` charges
@@ -53,6 +58,10 @@ final class Sweep {
   private record Work(Map<String, Long> byPlace, long responseBytes) {
     long at(String place) {
       return byPlace.getOrDefault(place, 0L);
+    }
+
+    long onPools() {
+      return byPlace.keySet().stream().filter(Sweep::isPool).mapToLong(this::at).sum();
     }
 
     Work min(Work other) {
@@ -147,7 +156,6 @@ final class Sweep {
       least = least.min(measure(step));
     }
     findings.addAll(excess(name, kind, first, least));
-    excess(name, kind, first, least).forEach(System.out::println); // T
   }
 
   private void runOnce(String name, Step step) throws Exception {
@@ -160,7 +168,6 @@ final class Sweep {
     Work first = atFirstSize.putIfAbsent(name, work);
     if (first != null) {
       findings.addAll(excess(name, Kind.BATCH, first, work));
-      excess(name, Kind.BATCH, first, work).forEach(System.out::println); // T
     }
   }
 
@@ -171,17 +178,25 @@ final class Sweep {
     return new Work(meter.read(), target.attacker().receivedBytes() - bytesBefore);
   }
 
+  private static boolean isPool(String place) {
+    return place.contains("-read-");
+  }
+
+  private static boolean isEventLoop(String place) {
+    return place.contains("client-");
+  }
+
   private List<String> excess(String name, Kind kind, Work first, Work second) {
     int growth = kind == Kind.REQUEST ? 2 : 8;
     long noise = kind == Kind.REQUEST ? scale.requestNoise() : scale.batchNoise();
     long paidBytes = Math.max(0, second.responseBytes() - growth * first.responseBytes());
+    long paid = paidBytes * scale.workPerByte() + second.onPools() / POOL_WORK_PER_LOOP_WORK;
     return second.byPlace().keySet().stream()
-        .filter(place -> !place.startsWith(STREAM_TABLE))
+        .filter(place -> !isPool(place) && !place.startsWith(STREAM_TABLE))
         .filter(
-            place -> {
-              long paid = place.endsWith("client-") ? paidBytes * scale.workPerByte() : 0;
-              return second.at(place) > growth * first.at(place) + paid + noise;
-            })
+            place ->
+                second.at(place)
+                    > growth * first.at(place) + noise + (isEventLoop(place) ? paid : 0))
         .sorted()
         .map(
             place -> "%s: %s: %,d -> %,d".formatted(name, place, first.at(place), second.at(place)))

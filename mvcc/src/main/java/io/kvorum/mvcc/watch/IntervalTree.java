@@ -15,7 +15,15 @@ import org.jspecify.annotations.Nullable;
 /// in its subtree so that searches can prune subtrees. For n ranges and k matches, insertion and
 /// removal take O(log n) and a search takes O(min(n, k log n)). The recursion depth is at most 1.45
 /// log n.
+///
+/// Maintaining the maxima compares the ends of ranges other than the one that is inserted. Those
+/// can be megabytes long, and differ only in their last byte. The maxima therefore have only the
+/// start of a long end, which makes a search visit a few more nodes for a key that is just as long.
 final class IntervalTree {
+  /// The default limit on the size of a key. A shorter cutoff would let a client write keys for
+  /// which a search cannot skip any node.
+  static final int MAX_BOUND_BYTES = 32 << 10;
+
   private @Nullable Node root;
   private int size;
 
@@ -67,7 +75,7 @@ final class IntervalTree {
   }
 
   private static void find(@Nullable Node node, ByteString key, Consumer<WatcherList> action) {
-    if (node == null || !endsAfter(node.maxEnd, key)) {
+    if (node == null || !mayEndAfter(node.maxEnd, key)) {
       return;
     }
     find(node.left, key, action);
@@ -81,6 +89,18 @@ final class IntervalTree {
 
   private static boolean endsAfter(Optional<ByteString> end, ByteString key) {
     return end.isEmpty() || KEY_ORDER.compare(key, end.get()) < 0;
+  }
+
+  /// Like [#endsAfter], for an end that may have been cut off.
+  private static boolean mayEndAfter(Optional<ByteString> bound, ByteString key) {
+    return endsAfter(bound, key)
+        || (bound.orElseThrow().size() == MAX_BOUND_BYTES && key.startsWith(bound.orElseThrow()));
+  }
+
+  private static Optional<ByteString> cutOff(Optional<ByteString> end) {
+    return end.isPresent() && end.get().size() > MAX_BOUND_BYTES
+        ? Optional.of(end.get().substring(0, MAX_BOUND_BYTES))
+        : end;
   }
 
   private static Node insert(@Nullable Node node, WatcherList watchers) {
@@ -191,12 +211,12 @@ final class IntervalTree {
 
     private Node(WatcherList watchers) {
       this.watchers = watchers;
-      this.maxEnd = watchers.range().end();
+      this.maxEnd = cutOff(watchers.range().end());
     }
 
     private void update() {
       height = 1 + Math.max(height(left), height(right));
-      maxEnd = watchers.range().end();
+      maxEnd = cutOff(watchers.range().end());
       updateMaxEnd(left);
       updateMaxEnd(right);
     }

@@ -1,6 +1,8 @@
 package io.kvorum.mvcc.watch;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.common.Invariant;
+import io.kvorum.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -99,11 +101,17 @@ final class SyncedWatchers {
       int rangeCount = index.rangeCount();
       stream.groups().suspend(watcher);
       if (index.rangeCount() < rangeCount
-          && removedRanges.merge(stream.owner().tenant(), 1, Integer::sum) > maxRangesPerTenant) {
+          && removedRanges.merge(stream.owner().tenant(), weightOf(watcher.range()), Integer::sum)
+              > maxRangesPerTenant) {
         stream.groups().detach();
       }
     }
     lagging.clear();
+  }
+
+  /// A range counts once more for each 4 KiB of its bounds, which the tree has to compare.
+  private static int weightOf(KeyRange range) {
+    return 1 + (range.start().size() + range.end().map(ByteString::size).orElse(0)) / (4 << 10);
   }
 
   private boolean staysSynced(Watcher watcher, TenantShares shares) {

@@ -11,14 +11,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class IntervalTreeTest {
-  private static ByteString key(int number) {
+  private int prefixBytes;
+
+  private ByteString key(int number) {
+    byte[] key = new byte[prefixBytes + 2];
     // Some bytes are above 0x7f, because keys are ordered as unsigned bytes.
-    return ByteString.copyFrom(new byte[] {(byte) (number * 5), (byte) (number % 3)});
+    key[prefixBytes] = (byte) (number * 5);
+    key[prefixBytes + 1] = (byte) (number % 3);
+    return ByteString.copyFrom(key);
   }
 
-  private static KeyRange randomRange(SplittableRandom random) {
+  private KeyRange randomRange(SplittableRandom random) {
     int start = random.nextInt(50);
     Optional<ByteString> end =
         random.nextInt(10) == 0
@@ -33,12 +40,14 @@ class IntervalTreeTest {
     return ranges;
   }
 
-  @Test
-  void randomRanges_addedAndRemoved_matchLinearSearch() {
+  @ParameterizedTest
+  @ValueSource(ints = {0, IntervalTree.MAX_BOUND_BYTES - 1, IntervalTree.MAX_BOUND_BYTES})
+  void randomRanges_addedAndRemoved_matchLinearSearch(int commonPrefixBytes) {
+    prefixBytes = commonPrefixBytes;
     SplittableRandom random = new SplittableRandom(11);
     IntervalTree index = new IntervalTree();
     Set<KeyRange> model = new LinkedHashSet<>();
-    for (int step = 0; step < 1_000; step++) {
+    for (int step = 0; step < (prefixBytes == 0 ? 1_000 : 60); step++) {
       if (model.isEmpty() || random.nextInt(5) > 1) {
         KeyRange range = randomRange(random);
         assertThat(index.getOrCreate(range)).isSameAs(index.getOrCreate(range));
