@@ -12,6 +12,7 @@ import io.kvorum.cli.ctl.Ctl;
 import io.kvorum.cli.snapshot.SnapshotCommand;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.Threads;
+import io.kvorum.server.member.config.Settings;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedDisk;
 import io.kvorum.simulation.machine.SimulatedHost;
@@ -105,9 +106,15 @@ final class SimulatedPlatform implements Platform {
   @Override
   public List<Machine> addMachines(String prefix, int count) {
     TinyLimits limits = new TinyLimits();
+    // Each node draws its own limits, but doctor is green only if the compared ones agree.
+    Map<String, String> shared = limits.settings();
+    shared
+        .keySet()
+        .removeIf(name -> !Settings.table().find(name).orElseThrow().comparison().isCompared());
     for (int i = 1; i <= count; i++) {
-      machines.add(
-          new SimulatedMachine(new Node(network.addHost(prefix + i, 1), limits, () -> _ -> {})));
+      Node node = new Node(network.addHost(prefix + i, 1), limits, () -> _ -> {});
+      node.settings().putAll(shared);
+      machines.add(new SimulatedMachine(node));
     }
     return List.copyOf(machines.subList(machines.size() - count, machines.size()));
   }
