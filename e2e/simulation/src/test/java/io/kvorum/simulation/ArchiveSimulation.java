@@ -3,6 +3,7 @@ package io.kvorum.simulation;
 import static io.kvorum.simulation.check.Violation.Guarantee.LIVENESS;
 
 import io.kvorum.archive.ArchiveException;
+import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.archive.ArchiveRestore;
 import io.kvorum.archive.Timeline;
 import io.kvorum.backup.BackupRestore;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +32,7 @@ import java.util.stream.Stream;
 final class ArchiveSimulation {
   private static final int ACTIONS = 7;
   private static final long RECOVERY_MILLIS = 180_000;
+  private static final int MAX_RESTARTS = 20;
 
   private final SimulatedPlatform platform;
   private final SimulatedArchive archive = new SimulatedArchive();
@@ -232,5 +235,27 @@ final class ArchiveSimulation {
     unchecked(this::heal);
     started.forEach(cluster -> reconfigure(cluster, cluster.servers(), "shared", "A"));
     awaitVerified();
+    if (platform.chance(0.25)) {
+      unchecked(() -> checkPruning(platform.anyOf(started)));
+    }
+  }
+
+  /// The existing bases must expire, although no member ever runs for the minimum age.
+  private void checkPruning(ArchivedCluster cluster) throws IOException {
+    List<Base> existing = basesOf(cluster);
+    for (int restarts = 0; !Collections.disjoint(existing, basesOf(cluster)); restarts++) {
+      LIVENESS.check(restarts < MAX_RESTARTS, "%s is not pruned", cluster.verifiedTimeline());
+      cluster.servers().forEach(Server::stop);
+      cluster.start();
+      platform.sleep(ArchiveChecker.MIN_AGE_MILLIS * 2 / 3);
+    }
+    platform.record("pruned despite restarts", cluster.verifiedTimeline());
+  }
+
+  private List<Base> basesOf(ArchivedCluster cluster) throws IOException {
+    return archive.timelines().stream()
+        .filter(timeline -> timeline.fullName().equals(cluster.verifiedTimeline()))
+        .flatMap(timeline -> timeline.bases().stream())
+        .toList();
   }
 }

@@ -36,6 +36,7 @@ final class ArchivedCluster {
   private boolean isQuiet;
   private long trueMillis; // when doctor was last not known to be wrong
   private long verifiedMillis;
+  private String verifiedTimeline = "";
 
   ArchivedCluster(
       SimulatedPlatform platform, int size, SimulatedArchive archive, ArchiveChecker checker) {
@@ -79,6 +80,11 @@ final class ArchivedCluster {
   /// Returns when a green `doctor` was last found to be right.
   long verifiedMillis() {
     return verifiedMillis;
+  }
+
+  /// Returns the timeline that `doctor` named when it was last found to be right.
+  String verifiedTimeline() {
+    return verifiedTimeline;
   }
 
   void start() {
@@ -191,6 +197,7 @@ final class ArchivedCluster {
     }
     platform.record("verified a green archive", name);
     verifiedMillis = askedMillis;
+    verifiedTimeline = name;
     if (platform.chance(0.3)) {
       platform.fork(
           () -> ArchiveSimulation.unchecked(() -> checker.checkSurvives(restored, askedMillis)));
