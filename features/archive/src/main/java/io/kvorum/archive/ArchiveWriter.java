@@ -49,6 +49,7 @@ final class ArchiveWriter {
   private Duration repairBackoff = Duration.ZERO;
 
   private long lastBaseNanos;
+  private boolean hasWrittenBase;
 
   /// What this member knows while it writes one timeline.
   private static final class Session {
@@ -317,7 +318,8 @@ final class ArchiveWriter {
   }
 
   /// The first base waits for the first segment, so that the chain covers its revision. A base that
-  /// is dated far in the future is replaced too, because the clock has been set back.
+  /// is dated far in the future is replaced too, because the clock has been set back. Since a base
+  /// with a wrong date can remain the newest, this member's own last one counts too.
   private boolean needsBase(Session current) {
     if (config.interval().isPositive() && current.segments.last().isEmpty()) {
       return false;
@@ -325,6 +327,9 @@ final class ArchiveWriter {
     if (current.needsRepair) {
       return repairBackoff.isZero()
           || Duration.ofNanos(now() - lastBaseNanos).compareTo(repairBackoff) >= 0;
+    }
+    if (hasWrittenBase && now() - lastBaseNanos < config.baseInterval().toNanos()) {
+      return false;
     }
     return current
         .base
@@ -346,6 +351,7 @@ final class ArchiveWriter {
             ? Collections.min(List.of(longer, config.baseInterval()))
             : Duration.ZERO;
     lastBaseNanos = now();
+    hasWrittenBase = true;
     current.needsRepair = false;
     current.base = Optional.of(base);
     current.index = Math.max(current.index, base.position().index());

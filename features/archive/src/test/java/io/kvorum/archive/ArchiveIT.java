@@ -779,6 +779,20 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   @Test
+  void idleCluster_newestBaseIsDatedInTheFuture_isReplacedOnce() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.clockError = Duration.ofDays(1);
+    member.run(75);
+    member.clockError = Duration.ZERO;
+    int bases = timeline().bases().size();
+
+    member.restart("", ArchivedStore.BASE_INTERVAL, HOUR);
+    member.run(20);
+
+    assertThat(timeline().bases()).hasSize(bases + 1);
+  }
+
+  @Test
   void writeThroughASlowClock_restoredToJustBefore_isAmbiguous() throws IOException {
     ArchivedStore member = archiveRevisionsUpTo(3);
     member.run(40);
