@@ -25,6 +25,11 @@ final class StreamWatcherGroups {
   /// is furthest behind.
   private static final int MAX_UNSYNCED_GROUPS = 4;
 
+  /// Leaving the synced index and rejoining it takes a watcher about as long as this many matches.
+  /// If that adds up to more than a turn, the suspended watchers stay out, as if
+  /// [detached][#detach].
+  private static final int MATCHES_PER_REJOIN = 16;
+
   private final WatchStream stream;
   private final SyncedWatchers syncedWatchers;
   private final CatchUpScheduler catchUpScheduler;
@@ -166,9 +171,11 @@ final class StreamWatcherGroups {
   void onCaughtUp(WatcherGroup group) {
     if (group == liveGroup) {
       liveGroupSynced = true;
-      if (isDetached) {
+      long rejoinMatches = (long) suspendedWatchers.size() * MATCHES_PER_REJOIN;
+      if (isDetached || rejoinMatches > stream.shares().maxMatches()) {
         syncedWatchers.addDetached(this);
       } else {
+        stream.shares().chargeMatches(stream.owner().tenant(), rejoinMatches);
         suspendedWatchers.forEach(syncedWatchers::add);
         suspendedWatchers.clear();
       }

@@ -358,18 +358,18 @@ class SlowConsumerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"200, false", "1000, true"})
-  void distinctRangesAroundOneKey_exceedTheShare_manyAreMatchedInTurnsFromThenOn(
-      int ranges, boolean isDetached) {
+  @CsvSource({"200, 200, false", "1000, 1000, true", "1000, 1, false", "5000, 1, true"})
+  void watchersOfOneKey_exceedTheShare_manyAreMatchedInTurnsFromThenOn(
+      int watchers, int ranges, boolean isDetached) {
     WatchHubFixture member = WatchHubFixture.withDefaults();
     RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
     WatchStream stream = member.hub.open(sink, member.loop);
-    for (int i = 0; i < ranges; i++) {
-      stream.create(watch("k", "l" + i, new CreateWatchRequest.Start.Now()));
+    for (int i = 0; i < watchers; i++) {
+      stream.create(watch("k", "l" + i % ranges, new CreateWatchRequest.Start.Now()));
     }
     member.publish(IntStream.range(0, 400).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new));
     member.settle();
-    assertThat(count(events(sink))).isEqualTo(400L * ranges);
+    assertThat(count(events(sink))).isEqualTo(400L * watchers);
 
     member.put("k");
     member.put("k");
