@@ -57,12 +57,14 @@ final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<D
 
   private void inflate(Supplier<Decoded<ReqT>> inflate) {
     isInflating = true;
-    Executor loop = Context.current().fixedContextExecutor(loops.current());
+    Executor loop = loops.current();
+    // A few compressed kilobytes can take as long to process as megabytes that were read.
+    Executor turns = Context.current().fixedContextExecutor(StreamResetTracer.currentTurns());
     executor.execute(
         () -> {
           if (!CallAccount.current().isFinished()) {
             Decoded<ReqT> message = inflate.get();
-            loop.execute(() -> deliver(message));
+            loop.execute(() -> turns.execute(() -> deliver(message)));
           }
         });
   }

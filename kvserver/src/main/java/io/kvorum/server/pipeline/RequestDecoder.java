@@ -39,9 +39,10 @@ import java.util.function.Supplier;
 /// rejects the message first, with a different error.
 final class RequestDecoder {
 
-  /// gRPC's reflection service retains a request, outside any budget, until the client reads the
-  /// response.
-  private static final int MAX_REFLECTION_REQUEST_BYTES = 2 << 10;
+  /// The limit for the services that gRPC's library implements. Reflection retains a request,
+  /// outside any budget, until the client reads the response. Health checks echo an unknown
+  /// service's name in the trailers, which flow control does not limit.
+  private static final int MAX_BUILT_IN_REQUEST_BYTES = 2 << 10;
 
   private final RpcTable rpcs;
   private final int maxRequestBytes;
@@ -105,8 +106,8 @@ final class RequestDecoder {
     if (!(prototypeMarshaller.getMessagePrototype() instanceof Message prototype)) {
       throw new IllegalArgumentException(method + " is not a protobuf method");
     }
-    boolean isReflection = method.getFullMethodName().startsWith("grpc.reflection.");
-    int maxBytes = isReflection ? MAX_REFLECTION_REQUEST_BYTES : maxRequestBytes;
+    boolean isBuiltIn = method.getFullMethodName().startsWith("grpc.");
+    int maxBytes = isBuiltIn ? MAX_BUILT_IN_REQUEST_BYTES : maxRequestBytes;
     return (MethodDescriptor.Marshaller<Decoded<ReqT>>)
         (MethodDescriptor.Marshaller<?>) new RequestMarshaller(prototype, maxBytes);
   }

@@ -6,6 +6,7 @@ import io.grpc.ServerStreamTracer;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.transport.net.CallStream;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +54,12 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
   /// Returns the current call's [CallStream].
   public static Optional<CallStream> currentStream() {
     return Optional.ofNullable(STREAM.get());
+  }
+
+  /// Returns an executor that [defers][CallStream#defer] tasks of the current call, or runs them at
+  /// once if the call has no stream. It must be used on the call's event loop.
+  public static Executor currentTurns() {
+    return currentStream().<Executor>map(stream -> stream::defer).orElse(Runnable::run);
   }
 
   /// Returns an action that resets the current call, on its event loop. The client treats this as a

@@ -68,6 +68,11 @@ class UnaryDeadlineTest {
 
   private final class FakeStream implements CallStream {
     @Override
+    public void defer(Runnable task) {
+      task.run();
+    }
+
+    @Override
     public CallAccount account() {
       return account;
     }

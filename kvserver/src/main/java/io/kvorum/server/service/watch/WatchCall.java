@@ -15,6 +15,7 @@ import io.kvorum.replica.kv.WatchRequests;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.ResponseMemoryLimiter;
 import io.kvorum.server.pipeline.StreamAuthorizer;
+import io.kvorum.server.pipeline.StreamResetTracer;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
 import java.util.ArrayDeque;
@@ -35,6 +36,10 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   /// The heap overhead of a watch stream, excluding its call and watchers.
   private static final int STREAM_OVERHEAD_BYTES = 1_536;
 
+  /// gRPC delivers all requests that it has buffered in one go, for as long as the next one is
+  /// asked for. After this many, which take about a millisecond, the call waits for its next turn.
+  private static final int MAX_REQUESTS_PER_TURN = 64;
+
   /// Only etcd's Go client sends this header.
   private static final Metadata.Key<String> CLIENT_API_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
@@ -45,6 +50,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final StreamAuthorizer authorizer;
   private final CallAccount account = CallAccount.current();
   private final Executor loop;
+  private final Executor turns = StreamResetTracer.currentTurns();
   private final WatchStream stream;
   private final ProgressNotifyScheduler.Ticker ticker;
   private final WatchEventWriter writer;
@@ -56,6 +62,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       reauthenticationStatus; // null unless the credentials have become invalid
   private @Nullable AuthState lastCheckedAuthState; // null until the first reauthorization
   private long chargedBytes;
+  private long requestCount;
   private boolean readWhenReady;
   private boolean closed;
 
@@ -104,6 +111,14 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       case REQUESTUNION_NOT_SET -> {}
     }
     chargeWatchers();
+    if (++requestCount % MAX_REQUESTS_PER_TURN == 0) {
+      turns.execute(this::readNext);
+    } else {
+      readNext();
+    }
+  }
+
+  private void readNext() {
     if (isReady()) {
       call.request(1);
     } else {

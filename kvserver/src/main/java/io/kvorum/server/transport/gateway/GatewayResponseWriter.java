@@ -231,6 +231,11 @@ final class GatewayResponseWriter implements CallStream {
   }
 
   @Override
+  public void defer(Runnable task) {
+    exchange.defer(account(), task);
+  }
+
+  @Override
   public Future<?> schedule(Duration delay, Runnable action) {
     return exchange.loop().schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
   }

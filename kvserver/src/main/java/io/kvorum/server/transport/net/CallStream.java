@@ -75,6 +75,11 @@ public interface CallStream {
   /// would report the bare reset as a failure of the server.
   default void sendStatusBeforeReset(Status status) {}
 
+  /// Runs `task` on the event loop in the connection's next turn, and charges its running time to
+  /// the connection, like that of a read. The task is dropped if the connection has been closed.
+  /// Must be called on the event loop.
+  void defer(Runnable task);
+
   /// Schedules `action` on the event loop after a delay.
   @CanIgnoreReturnValue
   Future<?> schedule(Duration delay, Runnable action);

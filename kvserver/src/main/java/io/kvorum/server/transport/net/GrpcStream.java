@@ -278,6 +278,11 @@ final class GrpcStream implements CallStream {
   }
 
   @Override
+  public void defer(Runnable task) {
+    ReadScheduler.defer(context.channel(), account, task);
+  }
+
+  @Override
   public Future<?> schedule(Duration delay, Runnable action) {
     return context.executor().schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
   }

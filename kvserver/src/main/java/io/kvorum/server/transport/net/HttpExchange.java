@@ -162,6 +162,11 @@ public final class HttpExchange {
     return transport.context().executor();
   }
 
+  /// See [CallStream#defer].
+  public void defer(CallAccount call, Runnable task) {
+    ReadScheduler.defer(transport.context().channel(), call, task);
+  }
+
   /// Returns whether the connection uses TLS.
   public boolean isEncrypted() {
     return listenerContext.tls().isPresent();

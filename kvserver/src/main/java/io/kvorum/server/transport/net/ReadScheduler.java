@@ -1,6 +1,8 @@
 package io.kvorum.server.transport.net;
 
+import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
 import io.kvorum.server.pipeline.admission.FairQueue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -22,6 +24,10 @@ import java.util.function.LongSupplier;
 /// decode, is suspended. Suspended connections resume in fair order, one per iteration, so together
 /// they delay the others by at most one read.
 ///
+/// Input that has been read is not always processed at once: it may have to be decompressed first,
+/// or wait until the client accepts responses again. Such work is [deferred][#defer] to the same
+/// queue, or it would escape the accounting.
+///
 /// Confined to the event loop.
 final class ReadScheduler {
   private static final long QUANTUM_NANOS = 1_000_000;
@@ -31,7 +37,14 @@ final class ReadScheduler {
 
   private final EventLoop loop;
   private final LongSupplier nanoClock;
-  private final FairQueue<Reader> suspendedReaders = new FairQueue<>();
+  private final FairQueue<Turn> turns = new FairQueue<>();
+  private boolean isScheduled;
+
+  /// Something that a connection waits to do.
+  private interface Turn {
+    /// Does it, and returns the time to charge for it.
+    long takeNanos();
+  }
 
   ReadScheduler(EventLoop loop, LongSupplier nanoClock) {
     this.loop = loop;
@@ -45,25 +58,45 @@ final class ReadScheduler {
     channel.pipeline().addFirst(reader);
   }
 
-  private void suspend(Reader reader) {
-    if (suspendedReaders.isEmpty()) {
-      resumeAfterPoll();
+  /// Runs a task of a call in its connection's next turn, unless the connection has been closed.
+  /// Must be called on the channel's event loop.
+  static void defer(Channel channel, CallAccount call, Runnable task) {
+    Reader reader = channel.pipeline().get(Reader.class);
+    if (reader != null) {
+      reader.defer(call, task);
     }
-    suspendedReaders.add(reader.account.client(), reader);
+  }
+
+  private void enqueue(ClientId client, Turn turn) {
+    turns.add(client, turn);
+    scheduleTurns();
   }
 
   /// Unlike a regular task, a scheduled task runs only after the loop has polled for I/O.
-  private void resumeAfterPoll() {
-    var unused = loop.schedule(this::resumeNext, 1, TimeUnit.NANOSECONDS);
+  private void scheduleTurns() {
+    if (!isScheduled && !turns.isEmpty()) {
+      isScheduled = true;
+      var unused = loop.schedule(this::takeTurns, 1, TimeUnit.NANOSECONDS);
+    }
   }
 
-  private void resumeNext() {
-    FairQueue<Reader>.Entry next = suspendedReaders.take();
-    suspendedReaders.complete(next, next.item().processingNanos);
-    if (!suspendedReaders.isEmpty()) {
-      resumeAfterPoll();
+  /// A suspended connection is charged for its last read, which always ends the round.
+  private void takeTurns() {
+    try {
+      for (long spentNanos = 0; spentNanos < QUANTUM_NANOS && !turns.isEmpty(); ) {
+        FairQueue<Turn>.Entry next = turns.take();
+        long nanos = 0;
+        try {
+          nanos = next.item().takeNanos();
+        } finally {
+          turns.complete(next, nanos);
+        }
+        spentNanos += nanos;
+      }
+    } finally {
+      isScheduled = false;
+      scheduleTurns();
     }
-    next.item().resume();
   }
 
   /// The first handler in the pipeline. Measures how long downstream handlers take to process each
@@ -100,7 +133,7 @@ final class ReadScheduler {
         isSuspended = true;
         wasAutoRead = channel.config().isAutoRead();
         channel.config().setAutoRead(false);
-        suspend(this);
+        enqueue(account.client(), this::resume);
       }
     }
 
@@ -128,7 +161,24 @@ final class ReadScheduler {
       }
     }
 
-    void resume() {
+    void defer(CallAccount call, Runnable task) {
+      call.retain(); // the task can hold a request
+      enqueue(
+          call.client(),
+          () -> {
+            long startNanos = nanoClock.getAsLong();
+            try {
+              task.run();
+            } finally {
+              call.release();
+            }
+            return nanoClock.getAsLong() - startNanos;
+          });
+    }
+
+    /// Returns the time that the last read took.
+    private long resume() {
+      long overrunNanos = processingNanos;
       isSuspended = false;
       processingNanos = 0;
       if (wasAutoRead) {
@@ -137,6 +187,7 @@ final class ReadScheduler {
         channel.read();
       }
       isReadPending = false;
+      return overrunNanos;
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.server.transport.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.ManualClock;
+import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.ClientBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -12,6 +13,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.Test;
 class ReadSchedulerTest {
   private final ManualClock clock = new ManualClock();
   private final EmbeddedChannel channel = new EmbeddedChannel();
+  private final ClientBudget budget = new ClientBudget(1 << 20, 10);
   private Duration readTime = Duration.ofMillis(20);
   private int reads;
 
@@ -26,7 +30,7 @@ class ReadSchedulerTest {
   void register() {
     channel.freezeTime();
     new ReadScheduler(channel.eventLoop(), clock)
-        .register(channel, new ClientBudget(1 << 20, 10).open("10.0.0.1", () -> {}));
+        .register(channel, budget.open("10.0.0.1", () -> {}));
     channel
         .pipeline()
         .addLast(
@@ -57,6 +61,30 @@ class ReadSchedulerTest {
     channel.runPendingTasks();
 
     assertThat(channel.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void expensiveDeferredTasks_anotherTenantDefersOne_itRunsAfterTheFirst() {
+    CallAccount greedy = budget.open("10.0.0.2", () -> {}).openCall();
+    CallAccount modest = budget.open("10.0.0.3", () -> {}).openCall();
+    List<CallAccount> served = new ArrayList<>();
+    for (CallAccount call : List.of(greedy, greedy, greedy, modest)) {
+      ReadScheduler.defer(
+          channel,
+          call,
+          () -> {
+            served.add(call);
+            clock.advance(readTime);
+          });
+    }
+
+    for (int iteration = 1; iteration <= 4; iteration++) {
+      channel.advanceTimeBy(1, TimeUnit.MILLISECONDS);
+      channel.runPendingTasks();
+      assertThat(served).hasSize(iteration);
+    }
+
+    assertThat(served).containsExactly(greedy, modest, greedy, greedy);
   }
 
   @Test
