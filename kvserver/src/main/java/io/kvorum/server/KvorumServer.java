@@ -108,7 +108,9 @@ public final class KvorumServer implements AutoCloseable {
         config.get(ENABLE_DISTRIBUTED_TRACING)
             ? Optional.of(resources.add(TracingInterceptor.create(config)))
             : Optional.empty();
-    this.peers = resources.add(new PeerEndpoint(config, hooks::onPeerChannel, metrics::register));
+    this.peers =
+        resources.add(
+            new PeerEndpoint(config, hooks::onPeerChannel, metrics::register, lifecycle::state));
     this.clients =
         resources.add(
             new ClientEndpoint(

@@ -52,6 +52,7 @@ import io.kvorum.server.health.ClusterMonitor;
 import io.kvorum.server.health.DiskSpaceGuard;
 import io.kvorum.server.health.HealthReporter;
 import io.kvorum.server.health.LeadershipGuard;
+import io.kvorum.server.health.StatusProber;
 import io.kvorum.server.health.metrics.MemberMetrics;
 import io.kvorum.server.member.AttributePublisher;
 import io.kvorum.server.member.MemberResources;
@@ -282,11 +283,17 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
             diskGuard::rejectsGrowth,
             report -> {
               report.getHistoryBuilder().setUndoWindow(trimmer.report());
+              report.addAllRejections(replica.peers().rejections());
               features.addHealth(report);
             },
             InstantSource.system());
     var reporter =
-        new HealthReporter(config, sources, server.metrics.health(), replica.broadcaster());
+        new HealthReporter(
+            config,
+            sources,
+            server.metrics.health(),
+            replica.broadcaster(),
+            new StatusProber(config.tls().peers(), threads.pools().background()));
     var cluster = new ClusterMonitor(reporter, nowNanos);
     if (config.get(RESERVE_DISK_SPACE)) {
       cluster.addListener((reports, now) -> diskGuard.onReports(reports));

@@ -145,7 +145,11 @@ final class DoctorCommand implements Callable<Integer> {
     String name = Humanize.member(member.getMember());
     String id = Long.toHexString(member.getMember().getId());
     if (member.getRole() == MemberHealth.Role.UNREACHABLE) {
-      table.add(name, id, "unreachable");
+      String state = member.getState().replace('_', ' ');
+      table.add(
+          name,
+          id,
+          state.isEmpty() ? "unreachable" : "not connected (" + Humanize.name(state) + ")");
       return;
     }
     table.add(

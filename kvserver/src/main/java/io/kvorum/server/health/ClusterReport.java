@@ -4,9 +4,11 @@ import io.kvorum.proto.health.MemberRef;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
@@ -14,9 +16,21 @@ import java.util.function.ToLongFunction;
 ///
 /// @param observer the name of that member
 /// @param members every member in its configuration
-public record ClusterReport(String observer, List<MemberResponse<HealthReport>> members) {
+/// @param statuses by member ID, what the members that sent no report have said at their peer URLs
+public record ClusterReport(
+    String observer, List<MemberResponse<HealthReport>> members, Map<Long, ServerStatus> statuses) {
   public ClusterReport {
     members = List.copyOf(members);
+    statuses = Map.copyOf(statuses);
+  }
+
+  public ClusterReport(String observer, List<MemberResponse<HealthReport>> members) {
+    this(observer, members, Map.of());
+  }
+
+  /// Returns the status of a member that is running, although it has sent no report.
+  public Optional<ServerStatus> statusOf(Member member) {
+    return Optional.ofNullable(statuses.get(member.getId()));
   }
 
   /// Returns the reports of the members that responded.
@@ -41,7 +55,9 @@ public record ClusterReport(String observer, List<MemberResponse<HealthReport>> 
   /// Returns the same report without the learners.
   public ClusterReport voters() {
     return new ClusterReport(
-        observer, members.stream().filter(member -> !member.member().getLearner()).toList());
+        observer,
+        members.stream().filter(member -> !member.member().getLearner()).toList(),
+        statuses);
   }
 
   /// Returns the settings of all members, including those that did not respond.

@@ -68,7 +68,11 @@ public final class HealthReporter {
       InstantSource clock) {}
 
   public HealthReporter(
-      MemberConfig config, Sources sources, HealthRecorder recorder, PeerBroadcaster broadcaster) {
+      MemberConfig config,
+      Sources sources,
+      HealthRecorder recorder,
+      PeerBroadcaster broadcaster,
+      StatusProber prober) {
     this.config = config;
     this.sources = sources;
     this.recorder = recorder;
@@ -79,7 +83,11 @@ public final class HealthReporter {
             HealthReportRequest.parser(),
             HealthReport.parser(),
             request -> completedFuture(request.getBrief() ? briefReport() : report()));
-    this.collection = new SingleFlight<>(() -> callAll(HealthReportRequest.getDefaultInstance()));
+    this.collection =
+        new SingleFlight<>(
+            () ->
+                callAll(HealthReportRequest.getDefaultInstance())
+                    .thenCompose(cluster -> addStatuses(cluster, prober)));
   }
 
   /// Called a few times per second, on the `clock` thread.
@@ -92,7 +100,8 @@ public final class HealthReporter {
     return recorder;
   }
 
-  /// Asks all members for their reports. Concurrent callers share one request to each peer.
+  /// Asks all members for their reports, and those that are not connected for their status.
+  /// Concurrent callers share one request to each peer.
   public CompletableFuture<ClusterReport> collect() {
     return collection.get();
   }
@@ -107,6 +116,17 @@ public final class HealthReporter {
     return method
         .callAll(request)
         .thenApply(members -> new ClusterReport(config.identity().name(), members));
+  }
+
+  /// A member that is connected but does not respond is frozen, and asking again would only delay
+  /// the result.
+  private CompletableFuture<ClusterReport> addStatuses(ClusterReport cluster, StatusProber prober) {
+    return prober
+        .probe(
+            cluster.unreachable().stream()
+                .filter(it -> sources.connections().uptime(new MemberId(it.getId())).isEmpty())
+                .toList())
+        .thenApply(statuses -> new ClusterReport(cluster.observer(), cluster.members(), statuses));
   }
 
   private HealthReport briefReport() {
@@ -171,7 +191,7 @@ public final class HealthReporter {
     ServerState state = sources.state().get();
     return MemberHealth.newBuilder()
         .setState(state.name())
-        .setStateDescription(state.description())
+        .setStateDescription(state.diagnosis())
         .setAppliedIndex(sources.store().appliedIndex())
         .setMember(
             MemberRef.newBuilder().setId(status.self().value()).setName(config.identity().name()))

@@ -35,7 +35,7 @@ final class Diagnosis {
         new ArrayList<>(
             List.of(
                 quorum.findings(),
-                MemberChecks.reachability(cluster),
+                PresenceCheck.members(cluster),
                 MemberChecks.disks(cluster),
                 MemberChecks.leader(cluster),
                 MemberChecks.priority(cluster),
@@ -88,10 +88,18 @@ final class Diagnosis {
     Member member = part.member();
     return part.response()
         .map(report -> report.getHealth().toBuilder().setLagEntries(cluster.lagEntries(report)))
-        .orElseGet(() -> MemberHealth.newBuilder().setMember(cluster.ref(member.getId())))
+        .orElseGet(() -> absentHealth(cluster, member))
         .setLearner(member.getLearner())
         .addAllClientUrls(member.getClientUrlsList())
         .build();
+  }
+
+  private static MemberHealth.Builder absentHealth(ClusterReport cluster, Member member) {
+    MemberHealth.Builder health = MemberHealth.newBuilder().setMember(cluster.ref(member.getId()));
+    cluster
+        .statusOf(member)
+        .ifPresent(it -> health.setState(it.getState()).setStateDescription(it.getDescription()));
+    return health;
   }
 
   /// Returns the leader's status, or else the most recent one, if the cluster is a standby.

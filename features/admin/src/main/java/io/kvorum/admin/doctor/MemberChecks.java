@@ -9,10 +9,7 @@ import static io.kvorum.server.health.Phrases.subjects;
 
 import io.kvorum.proto.health.Finding.Severity;
 import io.kvorum.proto.health.MemberHealth.Role;
-import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
-import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.Phrases;
@@ -22,8 +19,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks that each member responds, has a working disk, follows a leader, and keeps up with it,
-/// and that the members agree on their settings.
+/// Checks that each member has a working disk, follows a leader, and keeps up with it, and that the
+/// members agree on their settings.
 final class MemberChecks {
   /// At this median, a client that waits for each write makes at most ten per second.
   private static final long SLOW_SYNC_MICROS = 100_000;
@@ -35,65 +32,6 @@ final class MemberChecks {
   private static final int MAX_ELECTION_TIMEOUTS = 5;
 
   private MemberChecks() {}
-
-  static Findings reachability(ClusterReport cluster) {
-    Findings findings = new Findings("members");
-    for (HealthReport report : cluster.reports()) {
-      if (!List.of("", "serving").contains(report.getHealth().getState())) {
-        findings.add(
-            Severity.WARNING,
-            "Member %s does not serve clients, because it is %s."
-                .formatted(ClusterReport.name(report), report.getHealth().getStateDescription()),
-            "If this lasts, see the other findings and its log.");
-      }
-    }
-    for (Member member : cluster.unreachable()) {
-      String subject =
-          (member.getLearner() ? "Learner " : "Member ") + cluster.name(member.getId());
-      String urls = String.join(", ", member.getPeerUrlsList());
-      String removal = "`kvorum ctl member remove " + new MemberId(member.getId()) + "`";
-      if (cluster.isRepairing(member)) {
-        findings.add(
-            Severity.WARNING,
-            subject + " has a damaged store, and does not serve until it has been repaired.",
-            "It repairs itself with a snapshot. If that takes long, its log and its /readyz"
-                + " endpoint say what it is waiting for.");
-      } else if (member.getReplacement()) {
-        findings.add(
-            Severity.WARNING,
-            "%s has replaced a voting member, but does not respond to %s at %s."
-                .formatted(subject, cluster.observer(), urls),
-            "Check its process, its log, and the network. No other voting member can be replaced"
-                + " until it is promoted, or removed with "
-                + removal
-                + ".");
-      } else if (member.getName().isEmpty()) {
-        findings.add(
-            Severity.WARNING,
-            "%s was added with %s, but has never started.".formatted(subject, urls),
-            "Start it, or remove it with %s.".formatted(removal));
-      } else {
-        findings.add(
-            Severity.WARNING,
-            "%s does not respond to %s at %s.".formatted(subject, cluster.observer(), urls),
-            "Check its process, its log, and the network. If it has lost its data and the others have a"
-                + " quorum, remove it with "
-                + removal
-                + " and add a new member with `kvorum server --join URL`.");
-      }
-    }
-    for (MemberResponse<HealthReport> response : cluster.members()) {
-      Member member = response.member();
-      if (member.getReplacement() && !cluster.unreachable().contains(member)) {
-        findings.add(
-            Severity.INFO,
-            "Learner %s has replaced a voting member.".formatted(cluster.name(member.getId())),
-            "The leader promotes it once it has caught up and has been healthy for ten seconds.");
-      }
-    }
-    findings.addOkIfEmpty("Every member responds.");
-    return findings;
-  }
 
   static Findings disks(ClusterReport cluster) {
     Findings findings = new Findings("disk");

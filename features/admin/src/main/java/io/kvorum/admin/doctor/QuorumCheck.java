@@ -4,12 +4,14 @@ import static io.kvorum.server.health.Phrases.count;
 import static io.kvorum.server.health.Phrases.subjects;
 
 import io.kvorum.proto.health.Finding.Severity;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.QuorumStatus;
 import io.kvorum.server.member.lifecycle.Remedies;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /// Describes the [QuorumStatus].
 final class QuorumCheck {
@@ -20,15 +22,23 @@ final class QuorumCheck {
   private final int voters;
   private final QuorumStatus quorum;
   private final List<String> unreachable;
+  private final List<String> disconnected;
   private final List<String> stalled;
 
   QuorumCheck(ClusterReport cluster) {
     this.observer = cluster.observer();
     this.quorum = cluster.quorum();
     this.voters = quorum.voters();
-    this.unreachable =
-        quorum.voting().unreachable().stream().map(member -> cluster.name(member.getId())).toList();
+    this.unreachable = absentVoters(cluster, member -> cluster.statusOf(member).isEmpty());
+    this.disconnected = absentVoters(cluster, member -> cluster.statusOf(member).isPresent());
     this.stalled = quorum.stalled().stream().map(ClusterReport::name).toList();
+  }
+
+  private static List<String> absentVoters(ClusterReport cluster, Predicate<Member> condition) {
+    return cluster.voters().unreachable().stream()
+        .filter(condition)
+        .map(member -> cluster.name(member.getId()))
+        .toList();
   }
 
   private int available() {
@@ -115,6 +125,9 @@ final class QuorumCheck {
     List<String> causes = new ArrayList<>();
     if (!unreachable.isEmpty()) {
       causes.add(subjects(unreachable, "does", "do") + " not respond");
+    }
+    if (!disconnected.isEmpty()) {
+      causes.add(subjects(disconnected, "is", "are") + " running but not connected");
     }
     if (!stalled.isEmpty()) {
       causes.add(subjects(stalled, "has a stalled disk", "have stalled disks"));

@@ -16,6 +16,7 @@ import io.kvorum.proto.health.Finding.Severity;
 import io.kvorum.proto.health.MemberHealth;
 import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.DiagnosticCheck;
@@ -52,6 +53,8 @@ class DiagnosisTest {
 
   private final Map<Integer, Member.Builder> members = new TreeMap<>();
   private final Map<Integer, HealthReport.Builder> reports = new TreeMap<>();
+
+  private final Map<Long, ServerStatus> statuses = new TreeMap<>();
 
   DiagnosisTest() {
     add(1, 2, 3);
@@ -121,7 +124,8 @@ class DiagnosisTest {
                         member.getValue().build(),
                         Optional.ofNullable(reports.get(member.getKey()))
                             .map(HealthReport.Builder::build)))
-            .toList());
+            .toList(),
+        statuses);
   }
 
   /// Returns the findings that are not OK, as `SEVERITY check`.
@@ -231,6 +235,41 @@ class DiagnosisTest {
     assertThat(response.getMembers(2).getRole()).isEqualTo(MemberHealth.Role.UNREACHABLE);
     assertThat(response.getMembers(2).getMember().getName()).isEqualTo("n3");
     assertThat(response.getMembers(2).getClientUrlsList()).containsExactly("https://10.0.0.3:2379");
+  }
+
+  @Test
+  void memberWaitingWithAStaleDirectory_diagnosed_isShownWithItsStateAndKept() {
+    stop(3);
+    statuses.put(
+        3L,
+        ServerStatus.newBuilder().setState("replacing").setDescription("waiting for room").build());
+
+    DoctorResponse response = diagnose();
+
+    assertThat(response.getFindings(0).getMessage()).contains("n3 is running but not connected");
+    assertThat(response.getFindings(1).getMessage())
+        .isEqualTo("Member n3 is running, but is not connected to n1. It is waiting for room.");
+    assertThat(response.getFindings(1).getRemedy()).startsWith("Do not remove it");
+    assertThat(response.getMembers(2).getState()).isEqualTo("replacing");
+  }
+
+  @Test
+  void memberWithAForkedHistory_stopped_isStillKept() {
+    change(1, "rejections { member_id: 3 reason: 'forked history' }");
+    stop(3);
+
+    DoctorResponse response = diagnose();
+
+    assertThat(problems()).containsExactly("WARNING quorum", "WARNING members");
+    assertThat(response.getFindings(1).getMessage()).endsWith("rejected n1: forked history.");
+    assertThat(response.getFindings(1).getRemedy()).startsWith("Do not remove it");
+  }
+
+  @Test
+  void servingMember_rejectedByOnePeer_isReported() {
+    change(2, "rejections { member_id: 3 reason: 'stale epoch' }");
+
+    assertOnlyProblem(WARNING, "members", "It was rejected by n3: stale epoch", "Do not remove it");
   }
 
   @Test

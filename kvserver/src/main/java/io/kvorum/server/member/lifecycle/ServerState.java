@@ -188,6 +188,12 @@ public sealed interface ServerState {
     };
   }
 
+  /// Returns the [#description] without advice. It is meant for `doctor`, which sees all members
+  /// and gives its own.
+  default String diagnosis() {
+    return Remedies.removeFrom(description());
+  }
+
   private static String join(String summary, String detail) {
     return detail.isEmpty() ? summary : summary + ": " + detail;
   }

@@ -51,6 +51,7 @@ final class SnapshotFetcher implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
   private final DamagedStorage storage;
+  private final PeerEndpoint endpoint;
   private final List<Member> members;
   private final List<MemberId> peers;
   private final LongSupplier nanoClock;
@@ -79,6 +80,7 @@ final class SnapshotFetcher implements AutoCloseable {
       LongSupplier nanoClock) {
     MemberId self = storage.identity().member();
     this.storage = storage;
+    this.endpoint = endpoint;
     this.members = members;
     this.peers =
         members.stream()
@@ -121,7 +123,7 @@ final class SnapshotFetcher implements AutoCloseable {
                 member -> false,
                 raftMessage -> {},
                 rpc::onMessage,
-                this::serveHttp)
+                endpoint.withStatus(this::serveHttp, rejections))
             .withSnapshots(receiver));
     transport.links().update(PeerService.addresses(members));
   }

@@ -1,5 +1,6 @@
 package io.kvorum.server.transport.peer;
 
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.peer.PeerIdentity;
@@ -11,8 +12,10 @@ import io.kvorum.raft.peer.StartupPeerServer;
 import io.kvorum.raft.peer.TcpChannels;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.member.lifecycle.ServerState;
 import io.kvorum.server.transport.tls.PeerTls;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
@@ -21,11 +24,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A server's peer port and its TLS. They are opened once, and serve a waiting, running or
@@ -37,15 +42,20 @@ public final class PeerEndpoint implements AutoCloseable {
   private final MemberConfig config;
   private final PeerTransport.ChannelHook hook;
   private final PeerTls tls;
+  private final Supplier<ServerState> state;
   private volatile @Nullable PeerPort port;
 
   /// @param tlsObserver called once, when the certificates have been loaded
   /// @throws IOException if the certificates are invalid
   public PeerEndpoint(
-      MemberConfig config, PeerTransport.ChannelHook hook, Consumer<Tls> tlsObserver)
+      MemberConfig config,
+      PeerTransport.ChannelHook hook,
+      Consumer<Tls> tlsObserver,
+      Supplier<ServerState> state)
       throws IOException {
     this.config = config;
     this.hook = hook;
+    this.state = state;
     this.tls = PeerTls.start(config.tls().peers(), tlsObserver);
   }
 
@@ -61,10 +71,30 @@ public final class PeerEndpoint implements AutoCloseable {
         new Random(nanoClock.getAsLong())); // reconnect jitter
   }
 
-  /// Serves only `httpEndpoints` until the result is closed.
+  /// Serves only `httpEndpoints` and the [StatusEndpoint] until the result is closed.
   public StartupPeerServer serveOnly(Function<String, Optional<String>> httpEndpoints)
       throws IOException {
-    return new StartupPeerServer(port(), tls, httpEndpoints);
+    return new StartupPeerServer(port(), tls, withStatus(httpEndpoints, Map.of()));
+  }
+
+  /// Adds the [StatusEndpoint] to `httpEndpoints`. The result is thread-safe if the arguments are.
+  ///
+  /// @param rejections a live view of the reasons for which peers reject this member
+  public Function<String, Optional<String>> withStatus(
+      Function<String, Optional<String>> httpEndpoints, Map<MemberId, String> rejections) {
+    return path -> {
+      if (!path.equals(StatusEndpoint.PATH)) {
+        return httpEndpoints.apply(path);
+      }
+      ServerState current = state.get();
+      return Optional.of(
+          StatusEndpoint.encode(
+              ServerStatus.newBuilder()
+                  .setState(current.name())
+                  .setDescription(current.diagnosis())
+                  .addAllRejections(StatusEndpoint.toProto(rejections))
+                  .build()));
+    };
   }
 
   /// Returns the port, binding it on the first call.

@@ -26,6 +26,7 @@ import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.member.config.MemberConfig;
@@ -142,6 +143,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
         .toList();
   }
 
+  /// Returns the rejections by all peers, for a health report.
+  public List<ServerStatus.Rejection> rejections() {
+    return StatusEndpoint.toProto(rejections);
+  }
+
   /// Records that a peer has stopped its Raft node to repair its store. If it was the leader, there
   /// is no need to wait for an election timeout.
   ///
@@ -164,6 +170,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     Map<MemberId, List<PeerAddress>> peers = addresses(state.membership().getMembersList());
     connections.setExpectedPeers(peers.keySet());
     voteGuard.onMembership(peers.keySet());
+    rejections.keySet().retainAll(peers.keySet());
     transport.links().updateIncarnation(state.incarnation());
     transport.links().update(peers);
   }
@@ -217,10 +224,12 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
                 member -> cluster.get().isRemoved(member),
                 this::onMessageReceived,
                 rpc::onMessage,
-                path ->
-                    path.equals(AdoptionRecord.PATH)
-                        ? adoption
-                        : serveHttp(path, config, knownPeers, cluster.get(), history.get()))
+                endpoint.withStatus(
+                    path ->
+                        path.equals(AdoptionRecord.PATH)
+                            ? adoption
+                            : serveHttp(path, config, knownPeers, cluster.get(), history.get()),
+                    rejections))
             .withSnapshots(snapshots)
             .withVoters(
                 () ->

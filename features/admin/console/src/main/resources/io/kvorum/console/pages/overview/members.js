@@ -12,6 +12,7 @@ const ROLES = /** @type {const} */ ({
   LEARNER: { tone: "neutral", label: "Learner" },
   CANDIDATE: { tone: "warning", label: "Candidate" },
   UNREACHABLE: { tone: "danger", label: "Unreachable" },
+  DISCONNECTED: { tone: "danger", label: "Not connected" },
 });
 
 /**
@@ -50,7 +51,8 @@ export function Members({ report }) {
 /** @param {{ health: MemberHealth }} props */
 function Member({ health }) {
   const name = memberName(health.member);
-  const role = health.role && health.learner ? "LEARNER" : (health.role ?? "UNREACHABLE");
+  const absence = health.state ? "DISCONNECTED" : "UNREACHABLE";
+  const role = health.role && health.learner ? "LEARNER" : (health.role ?? absence);
   const figures = {
     "Raft index": formatCount(health.applied_index),
     Lag: formatCount(health.lag_entries),
@@ -65,7 +67,7 @@ function Member({ health }) {
         <span class="hint truncate">${health.client_urls?.[0]?.replace(/^https?:\/\//, "")}</span>
         <${Badge} tone=${ROLES[role].tone}>${ROLES[role].label}<//>
       </div>
-      ${health.role && health.state !== "serving" && html`<p class="hint">It is ${health.state_description}.</p>`}
+      ${health.state && health.state !== "serving" && html`<p class="hint">It is ${health.state_description}.</p>`}
       <dl class="facts">
         ${Object.entries(figures).map(
           ([label, value]) =>
