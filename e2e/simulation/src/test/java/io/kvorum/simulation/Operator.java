@@ -1,14 +1,19 @@
 package io.kvorum.simulation;
 
 import static io.kvorum.simulation.check.Violation.Guarantee.LIVENESS;
+import static io.kvorum.simulation.check.Violation.Guarantee.NO_UNEXPLAINED_FAILURE;
 import static java.util.Comparator.comparingLong;
 
 import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.MemberRemoveRequest;
+import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedDisk;
@@ -38,6 +43,9 @@ final class Operator {
 
   private static final Duration MAX_REPAIR_TIME = Duration.ofSeconds(60);
 
+  /// How long a rolled-back member runs before the operator replaces it.
+  private static final Duration REJECTION_TIME = Duration.ofSeconds(10);
+
   private final Scheduler scheduler = Scheduler.current();
   private final SimulatedCluster cluster;
   private final AppliedHistory history;
@@ -51,6 +59,7 @@ final class Operator {
     FORCE_NEW_CLUSTER(false),
     WIPE_DISK(true),
     ROLL_BACK_DISK(true),
+    ROLL_BACK_START(false),
     MISPLACE_DISKS(true);
 
     final boolean needsAutoReplace;
@@ -110,6 +119,7 @@ final class Operator {
       case FORCE_NEW_CLUSTER -> forceNewCluster();
       case WIPE_DISK -> swapDisk(victim, new SimulatedDisk());
       case ROLL_BACK_DISK -> rollBack(victim);
+      case ROLL_BACK_START -> rollBackStart(victim);
       case MISPLACE_DISKS -> misplaceDisks();
     }
   }
@@ -237,8 +247,9 @@ final class Operator {
     victim.release();
   }
 
-  /// Until it is noticed, a member that has been rolled back could help to elect one that lacks a
-  /// committed write (decision 20). The others therefore get to catch up first.
+  /// Puts back a copy from the member's current start. The handshake cannot expose it, so it could
+  /// help to elect a member that lacks a committed write (decision 20). The others therefore get to
+  /// catch up first.
   private void rollBack(Node victim) {
     SimulatedDisk copy = victim.host().disk().copy();
     scheduler.sleepMillis(100, 10_000);
@@ -250,6 +261,49 @@ final class Operator {
                 .allMatch(node -> SimulatedCluster.listMembers(client, node.host()).isPresent()));
     victim.host().mount(copy);
     victim.release();
+  }
+
+  /// Puts back a copy from the member's previous start, however far the others lag. They remember
+  /// the lost start, and must reject the copy with or without `--auto-replace` (raft-M12).
+  private void rollBackStart(Node victim) {
+    MemberId id = idOf(victim);
+    SimulatedDisk copy = victim.host().disk().copy();
+    long copiedEpoch = knownPeers(copy).boot().epoch();
+    while (knownPeers(victim.host().disk()).boot().epoch() == copiedEpoch) {
+      victim.hold();
+      victim.release();
+      waitUntil(() -> victim.status().isPresent());
+    }
+    for (Node node : cluster.nodes()) {
+      waitUntil(() -> node.equals(victim) || recordedEpoch(node, id) > copiedEpoch);
+    }
+    scheduler.sleepMillis(100, 5_000);
+    swapDisk(victim, copy);
+    if (!cluster.hasAutoReplace()) {
+      NO_UNEXPLAINED_FAILURE.check(
+          !scheduler.await(REJECTION_TIME, () -> victim.status().isPresent()),
+          "%s serves from a rolled-back disk",
+          victim);
+      cluster.remove(victim);
+      remove(id);
+      addMember();
+    }
+  }
+
+  private static long recordedEpoch(Node node, MemberId peer) {
+    KnownPeers.KnownPeer known = knownPeers(node.host().disk()).all().get(peer);
+    return known == null ? 0 : known.boot().epoch();
+  }
+
+  private static KnownPeers knownPeers(SimulatedDisk disk) {
+    Path member = disk.copy().getPath(Node.DATA_DIRECTORY, "member");
+    try {
+      StoreIdentity store =
+          StoreIdentity.read(member.resolve(StoreIdentity.FILE_NAME)).orElseThrow();
+      return KnownPeers.open(DirectoryFiles.openDirectory(member), store.storeUuid());
+    } catch (IOException | DataDirectoryException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   /// Starts one member or a majority on empty disks by mistake, and then puts the real ones back.

@@ -138,6 +138,7 @@ final class Simulation {
     NO_UNEXPLAINED_FAILURE.check(
         !counts.containsKey("the data directory is stale; this member will replace itself")
             || counts.containsKey(Operator.Action.ROLL_BACK_DISK.toString())
+            || counts.containsKey(Operator.Action.ROLL_BACK_START.toString())
             || counts.containsKey(Operator.Action.MISPLACE_DISKS.toString()),
         "an intact member was replaced");
     NO_UNEXPLAINED_FAILURE.check(!counts.containsKey("alarm raised"), "an alarm was raised");
