@@ -779,17 +779,16 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   @Test
-  void idleCluster_newestBaseIsDatedInTheFuture_isReplacedOnce() throws IOException {
+  void idleCluster_newestBaseIsDatedInTheFuture_getsOneBasePerInterval() throws IOException {
     ArchivedStore member = archiveRevisionsUpTo(3);
     member.clockError = Duration.ofDays(1);
     member.run(75);
     member.clockError = Duration.ZERO;
-    int bases = timeline().bases().size();
+    List<Base> before = timeline().bases();
 
-    member.restart("", ArchivedStore.BASE_INTERVAL, HOUR);
-    member.run(20);
+    member.run((int) ArchivedStore.BASE_INTERVAL.toSeconds());
 
-    assertThat(timeline().bases()).hasSize(bases + 1);
+    assertThat(timeline().bases()).filteredOn(base -> !before.contains(base)).hasSize(1);
   }
 
   @Test
