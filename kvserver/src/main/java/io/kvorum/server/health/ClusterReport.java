@@ -6,10 +6,12 @@ import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /// The health reports that one member has collected.
@@ -21,7 +23,7 @@ public record ClusterReport(
     String observer, List<MemberResponse<HealthReport>> members, Map<Long, ServerStatus> statuses) {
   public ClusterReport {
     members = List.copyOf(members);
-    statuses = Map.copyOf(statuses);
+    statuses = Collections.unmodifiableMap(new TreeMap<>(statuses));
   }
 
   public ClusterReport(String observer, List<MemberResponse<HealthReport>> members) {

@@ -7,6 +7,7 @@ import io.kvorum.server.transport.peer.StatusEndpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -44,6 +45,6 @@ public record StatusProber(TlsConfig tls, Executor executor) {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the member is being closed
     }
-    return Map.copyOf(statuses);
+    return new TreeMap<>(statuses); // a late response must not change the result
   }
 }
