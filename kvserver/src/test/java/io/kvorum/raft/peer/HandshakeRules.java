@@ -15,6 +15,7 @@ public final class HandshakeRules {
     ACCEPTED,
     STALE_EPOCH,
     STORE_REPLACED,
+    DIFFERENT_INCARNATION,
     OTHER_REJECTION
   }
 
@@ -28,13 +29,9 @@ public final class HandshakeRules {
         .validate(HandshakeValidator.MAX_VERSION, peer, known)) {
       case ACCEPTED -> Response.ACCEPTED;
       case STALE_EPOCH -> Response.STALE_EPOCH;
+      case DIFFERENT_INCARNATION -> Response.DIFFERENT_INCARNATION;
       case STORE_REPLACED -> Response.STORE_REPLACED;
-      case UNSUPPORTED_VERSION,
-          WRONG_CLUSTER,
-          DIFFERENT_INCARNATION,
-          FORKED_HISTORY,
-          REMOVED,
-          WRONG_CERTIFICATE ->
+      case UNSUPPORTED_VERSION, WRONG_CLUSTER, FORKED_HISTORY, REMOVED, WRONG_CERTIFICATE ->
           Response.OTHER_REJECTION;
     };
   }

@@ -264,7 +264,10 @@ final class PeerDialer {
             isVerified -> onHandshakeAccepted(replyChannel, identity.get(), isVerified));
         return;
       }
-      if (!links.history().conflictsWith(identity.get().applied())) {
+      if (reply.getResult() == HandshakeReply.Result.DIFFERENT_INCARNATION
+          && identity.get().member().equals(peer)) {
+        links.listener().onDifferentIncarnation(peer);
+      } else if (!links.history().conflictsWith(identity.get().applied())) {
         recordIfStale(reply.getResult(), identity.get());
       }
       Optional<String> conflict =

@@ -32,6 +32,10 @@ public interface PeerListener {
   /// this member may have lost votes and entries (raft-M12). Reported along with [#onRejected].
   default void onRejectedAsStale(MemberId peer) {}
 
+  /// `peer` belongs to another incarnation, so what it remembers of this member does not count.
+  /// Reported along with [#onRejected].
+  default void onDifferentIncarnation(MemberId peer) {}
+
   /// A fatal error: peer identities can no longer be persisted, or there is a bug. The member must
   /// stop.
   default void onFailure(Throwable cause) {}

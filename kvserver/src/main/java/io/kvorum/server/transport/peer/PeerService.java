@@ -246,8 +246,8 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   }
 
   private void onMessageReceived(Envelope envelope) {
-    if (voteGuard.blocks(envelope.message()) || !raft.receive(envelope)) {
-      metrics.onIncomingDropped(envelope.from()); // the member abstains, or the Raft inbox is full
+    if (!raft.receive(envelope)) {
+      metrics.onIncomingDropped(envelope.from()); // the Raft inbox is full
     }
   }
 
@@ -316,6 +316,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     }
 
     @Override
+    public void onDifferentIncarnation(MemberId peer) {
+      voteGuard.dropRejection(peer);
+    }
+
+    @Override
     public void onFailure(Throwable cause) {
       shutdownListener.onFailure(cause);
     }
@@ -324,7 +329,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     public void onConnected(MemberId peer, Direction direction) {
       if (direction == Direction.OUTGOING) {
         rejections.remove(peer);
-        voteGuard.onAccepted(peer);
+        voteGuard.dropRejection(peer);
       }
       connections.onConnected(peer, direction);
       metrics.onConnected(peer, direction);

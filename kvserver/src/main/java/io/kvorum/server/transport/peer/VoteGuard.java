@@ -23,7 +23,8 @@ public final class VoteGuard {
     rejectingPeers.add(peer);
   }
 
-  public void onAccepted(MemberId peer) {
+  /// Records that `peer` has accepted this member, or has turned out to be of another incarnation.
+  public void dropRejection(MemberId peer) {
     rejectingPeers.remove(peer);
   }
 
@@ -41,7 +42,8 @@ public final class VoteGuard {
     return !hasHadLeader && !rejectingPeers.isEmpty();
   }
 
-  /// Returns whether `message` must be dropped instead of being sent or received.
+  /// Returns whether `message` must be dropped instead of being sent. Requests are still received,
+  /// because the member can learn its incarnation from the commit index in them.
   boolean blocks(RaftMessage message) {
     return abstains()
         && (message instanceof RaftMessage.PreVoteRequest

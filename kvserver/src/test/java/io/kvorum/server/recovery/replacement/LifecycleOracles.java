@@ -159,7 +159,8 @@ final class LifecycleOracles {
             other ->
                 !other.equals(disk)
                     && other.id().equals(disk.id())
-                    && other.log.state.cluster() == cluster);
+                    && (other.log.state.cluster() == cluster
+                        || participants.getOrDefault(cluster, Set.of()).contains(other)));
   }
 
   private void exempt(Set<Long> cases, long key, Event reason) {
@@ -273,8 +274,8 @@ final class LifecycleOracles {
     return clusters;
   }
 
-  /// Returns whether CORRUPT is active, every diverged member has left the cluster or lost its
-  /// store, and there is no quorum without overwriting a member that is too far behind.
+  /// Returns whether CORRUPT is active, and there is no quorum without overwriting a member that is
+  /// too far behind. The others are then too few to decide which state is right.
   boolean isDisputeUndecided(long cluster) {
     SimulatedLog latest = requireNonNull(committed.get(cluster));
     List<SimulatedDisk> voters =
@@ -286,7 +287,6 @@ final class LifecycleOracles {
             .toList();
     long compactedIndex = voters.stream().mapToLong(disk -> disk.compactedIndex).max().orElse(0);
     return latest.state.hasAlarm()
-        && voters.stream().allMatch(disk -> disk.divergence == 0)
         && voters.stream().filter(disk -> disk.log.index() >= compactedIndex).count()
             <= latest.voters.size() / 2;
   }

@@ -41,7 +41,7 @@ class LifecycleSimulationTest {
     assertThat(violations(seeds, Set.of(), ALL).limit(20)).isEmpty();
 
     System.out.println(seeds + " seeds: " + counts);
-    // An undecided dispute occurs about once in 100,000 seeds.
+    // An undecided dispute occurs a few times in 100,000 seeds.
     assertThat(counts.keySet())
         .containsAll(EnumSet.complementOf(EnumSet.of(Event.UNDECIDED_DISPUTE)));
   }

@@ -156,8 +156,7 @@ final class SimulatedReplica {
             new Connection(peer.identity(), peer.disk, peer.disk.applied, peer.disk.starts);
         dialed.put(peer, connection);
         remember(connection);
-        voteGuard.onAccepted(peer.disk.id());
-        warnedBy.remove(peer.disk.id());
+        dropRejection(peer.disk.id());
       } else {
         isRejected |= !peer.accepts(identity());
         if (peer.disk.id().value() == member.getId()) {
@@ -168,10 +167,13 @@ final class SimulatedReplica {
   }
 
   private void recordIfStale(SimulatedReplica peer) {
+    Response response = peer.validate(identity());
+    if (response == Response.DIFFERENT_INCARNATION) {
+      dropRejection(peer.disk.id());
+    }
     if (history().conflictsWith(peer.identity().applied())) {
       return;
     }
-    Response response = peer.validate(identity());
     if (response == Response.STALE_EPOCH) {
       disk.rejectingPeers.add(peer.disk.id());
       recordPosition(peer.identity());
@@ -188,6 +190,11 @@ final class SimulatedReplica {
     if (!hasHadLeader) {
       warnedBy.add(peer);
     }
+  }
+
+  private void dropRejection(MemberId peer) {
+    voteGuard.dropRejection(peer);
+    warnedBy.remove(peer);
   }
 
   private void follow(SimulatedReplica next) {
@@ -360,7 +367,9 @@ final class SimulatedReplica {
       disconnect(follower);
       return false;
     }
-    other.log = common.extendFrom(disk.log);
+    if (common.index() < disk.log.index()) { // Raft truncates only at a conflict
+      other.log = common.extendFrom(disk.log);
+    }
     matchIndexes.put(other.id(), disk.log.index());
     follower.apply(disk.applied.index());
     return true;

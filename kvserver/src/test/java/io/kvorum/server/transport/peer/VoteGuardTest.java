@@ -17,11 +17,11 @@ class VoteGuardTest {
   private final VoteGuard guard = new VoteGuard();
 
   @Test
-  void startingMember_rejected_blocksElectionsButFollowsALeader() {
+  void startingMember_rejected_blocksElectionsButRespondsToALeader() {
     guard.onRejected(SECOND);
 
     assertThat(guard.blocks(PRE_VOTE)).isTrue();
-    assertThat(guard.blocks(new RaftMessage.Heartbeat(16, 0))).isFalse();
+    assertThat(guard.blocks(new RaftMessage.HeartbeatReply(16, 0))).isFalse();
   }
 
   @Test
@@ -29,7 +29,7 @@ class VoteGuardTest {
     guard.onRejected(SECOND);
     guard.onRejected(THIRD);
 
-    guard.onAccepted(SECOND);
+    guard.dropRejection(SECOND);
 
     assertThat(guard.blocks(PRE_VOTE)).isTrue();
     guard.onMembership(Set.of(SECOND));
