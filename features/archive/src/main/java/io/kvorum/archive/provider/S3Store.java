@@ -77,6 +77,7 @@ final class S3Store implements ObjectStore {
                     UrlConnectionHttpClient.builder()
                         .connectionTimeout(SOCKET_TIMEOUT)
                         .socketTimeout(SOCKET_TIMEOUT))
+                .overrideConfiguration(it -> it.addExecutionInterceptor(new ResponseSizeLimiter()))
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(
