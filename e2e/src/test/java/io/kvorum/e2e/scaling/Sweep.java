@@ -36,8 +36,8 @@ final class Sweep {
   private static final int POOL_WORK_PER_LOOP_WORK = 20;
 
   /// Netty's table of a connection's streams uses linear probing, so even a well-behaved client's
-  /// lookups occasionally pass all its streams, at about a nanosecond each. `ReadScheduler` charges
-  /// that time to the connection.
+  /// lookups occasionally pass all its streams, at about a nanosecond each. This is a known limit
+  /// (reference/limits.md), which only `--max-concurrent-streams` bounds.
   private static final String STREAM_TABLE = "IntObjectHashMap.";
 
   private final Target target;
