@@ -253,11 +253,22 @@ final class ArchiveWriter {
   }
 
   /// Returns the base that supersedes the earlier objects, if any is old enough to.
+  ///
+  /// Anyone who can add objects can forge the name of a base, and the member cannot read an
+  /// encrypted one to check it. It therefore also keeps the latest of its own that is old enough,
+  /// so that a real base always covers the minimum age.
   private Optional<Base> findOldestKept(Timeline recent) {
-    return recent.bases().reversed().stream()
-        .skip(config.retainedBases() - 1L)
-        .filter(base -> ages.ageOf(base, now()).compareTo(config.minAge()) >= 0)
-        .findFirst();
+    List<Base> newestFirst = recent.bases().reversed();
+    Predicate<Base> isOldEnough = base -> ages.ageOf(base, now()).compareTo(config.minAge()) >= 0;
+    return newestFirst.stream()
+        .filter(isOldEnough.and(ages::isOwn))
+        .findFirst()
+        .flatMap(
+            own ->
+                newestFirst.stream()
+                    .skip(Math.max(config.retainedBases() - 1, newestFirst.indexOf(own)))
+                    .filter(isOldEnough)
+                    .findFirst());
   }
 
   /// Deletes only this cluster's objects. The history proves that for its latest terms. An older
@@ -352,6 +363,7 @@ final class ArchiveWriter {
             : Duration.ZERO;
     lastBaseNanos = now();
     hasWrittenBase = true;
+    ages.onWritten(base, now());
     current.needsRepair = false;
     current.base = Optional.of(base);
     current.index = Math.max(current.index, base.position().index());

@@ -30,6 +30,8 @@ import org.slf4j.LoggerFactory;
 /// for two more hours considers it six hours old. That time has really passed, so the ages also
 /// hold in a clone of the volume, and after a rollback.
 ///
+/// A base that this member has written has a second entry, which tells it apart from forged ones.
+///
 /// The file has a checksum line, followed by a line `ID MILLISECONDS` for each base. If it is lost
 /// or damaged, the ages start from zero, which only delays pruning.
 final class BaseAges {
@@ -37,6 +39,8 @@ final class BaseAges {
 
   private static final Duration MAX_SAVE_INTERVAL = Duration.ofMinutes(1);
   private static final int MIN_SAVES_PER_MIN_AGE = 10;
+
+  private static final String OWN_PREFIX = "own-";
 
   private final Archiver.Config config;
   private final Path file;
@@ -72,8 +76,17 @@ final class BaseAges {
   /// Starts to measure the bases that are new, and forgets those that are gone.
   void onListing(List<Base> bases, long nowNanos) {
     var ids = bases.stream().map(this::idOf).collect(Collectors.toSet());
-    firstListedNanos.keySet().retainAll(ids);
+    firstListedNanos.keySet().removeIf(id -> !ids.contains(id.replace(OWN_PREFIX, "")));
     ids.forEach(id -> firstListedNanos.putIfAbsent(id, nowNanos));
+  }
+
+  /// Records that this member has written `base`.
+  void onWritten(Base base, long nowNanos) {
+    firstListedNanos.put(OWN_PREFIX + idOf(base), nowNanos);
+  }
+
+  boolean isOwn(Base base) {
+    return firstListedNanos.containsKey(OWN_PREFIX + idOf(base));
   }
 
   Duration ageOf(Base base, long nowNanos) {

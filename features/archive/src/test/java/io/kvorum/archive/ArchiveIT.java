@@ -533,7 +533,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.run(45);
 
     assertThat(timeline().bases()).contains(first);
-    member.run(25);
+    member.run(45); // until a base that it has written since then is old enough
     assertThat(timeline().bases()).doesNotContain(first);
   }
 

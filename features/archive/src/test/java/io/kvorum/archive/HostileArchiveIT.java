@@ -93,6 +93,21 @@ class HostileArchiveIT {
   }
 
   @Test
+  void plausibleBases_outnumberTheRealOnes_doNotGetThemPruned() throws IOException {
+    Timeline timeline = Timeline.listAll(bucket).getFirst();
+    Base genuine = timeline.bases().getFirst();
+    Segment last = timeline.segments().getLast();
+
+    for (int i = 0; i < 3; i++) {
+      long nowMillis = member.now().toEpochMilli();
+      plant(TIMELINE, new Base(last.revision(), nowMillis, 1, "host", last.position(), CONTENT));
+      member.run(20);
+    }
+
+    assertThat(Timeline.listAll(bucket).getFirst().bases()).hasSize(4).contains(genuine);
+  }
+
+  @Test
   void basesOfFutureRevisions_listed_replaceNothing() throws IOException {
     Base genuine = Timeline.listAll(bucket).getFirst().bases().getFirst();
     for (long revision = 100; revision < 103; revision++) {
