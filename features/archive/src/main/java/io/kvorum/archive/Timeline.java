@@ -299,11 +299,14 @@ public final class Timeline {
       lastByStart.put(start, segment);
     }
     List<Span> spans = new ArrayList<>();
+    Segment furthest = null; // the end of the longest chain that starts no later than the base
     for (Base base : bases) {
-      ArchiveObject last = base;
-      for (Segment end : lastByStart.headMap(base.revision(), true).values()) {
-        last = end.revision() > last.revision() ? end : last;
+      while (!lastByStart.isEmpty() && lastByStart.firstKey() <= base.revision()) {
+        Segment end = lastByStart.pollFirstEntry().getValue();
+        furthest = furthest == null || end.revision() > furthest.revision() ? end : furthest;
       }
+      ArchiveObject last =
+          furthest != null && furthest.revision() > base.revision() ? furthest : base;
       if (spans.isEmpty() || spans.getLast().last().revision() < base.revision()) {
         spans.add(new Span(base, last));
       } else if (spans.getLast().last().revision() < last.revision()) {
@@ -411,18 +414,25 @@ public final class Timeline {
                 segments.reversed().stream()
                     .filter(it -> it.revision() == revision && !it.isMetadataOnly()),
                 segments.stream().filter(it -> it.after() < revision && revision < it.revision()));
-    return ends.flatMap(end -> chainTo(end, base).stream()).findFirst();
+    Set<Segment> tried = new HashSet<>();
+    return ends.flatMap(end -> chainTo(end, base, tried).stream()).findFirst();
   }
 
   /// Returns the segments up to `end` that have anything which the base lacks, unless one is
   /// missing.
-  private Optional<List<Segment>> chainTo(Segment end, Base base) {
+  ///
+  /// @param tried the segments that earlier, failed attempts have visited. This attempt adds its
+  ///   own, so a broken chain is followed only once, however many forged segments continue it
+  private Optional<List<Segment>> chainTo(Segment end, Base base, Set<Segment> tried) {
     long baseIndex = base.position().index();
     Deque<Segment> chain = new ArrayDeque<>();
     for (Segment next = end;
         next.position().index() > baseIndex || next.revision() > base.revision(); ) {
       if (next.position().index() <= baseIndex) {
         return Optional.empty(); // a later revision at an earlier index is of another history
+      }
+      if (!tried.add(next)) {
+        return Optional.empty();
       }
       chain.addFirst(next);
       if (next.after() < base.revision()

@@ -48,6 +48,9 @@ final class S3Store implements ObjectStore {
   /// S3 allows 10,000 parts.
   private static final int PART_BYTES = 16 << 20;
 
+  /// S3 allows keys of 1,024 bytes.
+  static final int MAX_KEY_LENGTH = 1_024;
+
   private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(5);
 
@@ -112,10 +115,16 @@ final class S3Store implements ObjectStore {
                 .map(
                     object ->
                         new Item(
-                            object.key().substring(prefix.length()),
-                            object.size(),
-                            isCold(object.storageClass())))
+                            nameOf(object.key()), object.size(), isCold(object.storageClass())))
                 .toList());
+  }
+
+  /// A listing can span thousands of responses, so only the length of a key bounds its memory.
+  private String nameOf(String key) {
+    if (key.length() > MAX_KEY_LENGTH || !key.startsWith(prefix)) {
+      throw new IllegalArgumentException("the server has listed an impossible name");
+    }
+    return key.substring(prefix.length());
   }
 
   private static boolean isCold(@Nullable ObjectStorageClass type) {
@@ -132,8 +141,8 @@ final class S3Store implements ObjectStore {
           call(
               () -> {
                 while (page.size() < PAGE_SIZE && directories.hasNext()) {
-                  String directory = directories.next().prefix();
-                  page.add(directory.substring(prefix.length(), directory.length() - 1));
+                  String directory = nameOf(directories.next().prefix());
+                  page.add(directory.substring(0, directory.length() - 1));
                 }
                 return directories.hasNext();
               });
