@@ -195,6 +195,7 @@ public final class CallExecutor {
     private int reauthentications;
     private boolean savesTimeForRetry; // the current attempt ends before the call's deadline
     private boolean hasTimedOut;
+    private @Nullable Status retriedStatus; // null until an attempt has failed
 
     UnaryCall(MethodDescriptor<ReqT, R> method, ReqT request, Kind kind) {
       this.method = method;
@@ -269,7 +270,13 @@ public final class CallExecutor {
           && !pool.shouldFailFast(tlsFailures)
           && !pool.isClosed()
           && delayNanos < call.remainingNanos()) {
+        retriedStatus = status;
         retryAfter(delayNanos);
+      } else if (retriedStatus != null
+          && !mayHaveBeenSent
+          && status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+        // A retry that has run out of time while connecting would hide the cause.
+        call.fail(new RpcException(outcome, retriedStatus));
       } else {
         call.fail(new RpcException(outcome, status));
       }

@@ -7,6 +7,8 @@ import io.grpc.Status;
 import io.kvorum.client.core.RpcException.Outcome;
 import io.kvorum.proto.etcd.PutRequest;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -154,6 +156,20 @@ class CallExecutorIT {
         RpcClient.builder(ScriptedServer.deadEndpoint())
             .callTimeout(Duration.ofMillis(500))
             .build()) {
+      RpcException failure = awaitFailure(client.kv().put("k", "v"));
+
+      assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+      assertThat(failure.code()).isEqualTo(Status.Code.UNAVAILABLE);
+    }
+  }
+
+  @Test
+  void write_retryTimesOutBeforeItIsSent_reportsTheEarlierFailure() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        RpcClient client =
+            RpcClient.builder(ScriptedServer.deadEndpoint(), "127.0.0.1:" + silent.getLocalPort())
+                .callTimeout(Duration.ofSeconds(3))
+                .build()) {
       RpcException failure = awaitFailure(client.kv().put("k", "v"));
 
       assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
