@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ArchiveOptionsTest {
   private static final String TIMELINE = "0000000000000001";
-  private static final Content CONTENT = new Content("a".repeat(64), false, "", 0, 0);
+  private static final Content CONTENT = new Content("a".repeat(64), false, "", 1, 1);
 
   @TempDir private Path archive;
 
@@ -70,7 +70,7 @@ class ArchiveOptionsTest {
     for (ArchiveObject object : objects) {
       Path file = archive.resolve(member).resolve(TIMELINE).resolve(object.name());
       Files.createDirectories(requireNonNull(file.getParent()));
-      Files.createFile(file);
+      Files.write(file, new byte[1]);
     }
   }
 }
