@@ -1,7 +1,7 @@
 package io.kvorum.server.feature;
 
-import static io.kvorum.server.RunningMember.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.rocks.StorageException;
@@ -63,7 +63,9 @@ class FeatureSupervisorTest {
           scope.executor().execute(() -> raise(bug));
         });
 
-    eventually(() -> assertThat(supervisor.report()).isPresent());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertThat(supervisor.report()).isPresent());
     supervisor.tick(0);
 
     assertThat(supervisor.report().orElseThrow().getException())
@@ -139,11 +141,13 @@ class FeatureSupervisorTest {
 
     assertThat(supervisor.report().orElseThrow().getRestarted()).isFalse();
     release.release();
-    eventually(
-        () -> {
-          pass(1);
-          assertThat(startSeconds).hasSize(2);
-        });
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () -> {
+              pass(1);
+              assertThat(startSeconds).hasSize(2);
+            });
   }
 
   @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs the S3 client against a server whose responses would exhaust the heap. `BucketArchiveIT`
 /// runs it against a real one.
-class S3StoreTest {
+class S3StoreIT {
   private final HttpServer server =
       HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
   private final Map<String, String> properties =
@@ -31,7 +31,7 @@ class S3StoreTest {
           "aws.maxAttempts", "1");
   private final S3Store store = new S3Store("bucket", "archive/");
 
-  S3StoreTest() throws IOException {
+  S3StoreIT() throws IOException {
     properties.forEach(System::setProperty);
     server.start();
   }
