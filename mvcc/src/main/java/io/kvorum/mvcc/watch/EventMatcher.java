@@ -3,19 +3,31 @@ package io.kvorum.mvcc.watch;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.Predicate;
 
 /// Matches events against a watcher index and batches them per watcher.
 ///
 /// Each batch is in revision order, and a revision's events are contiguous.
 final class EventMatcher {
+  /// Few keys are in more ranges than this, so up to here a range has no cost of its own.
+  private static final int FREE_RANGES_PER_EVENT = 16;
+
+  /// Finding a range in a large tree takes about as long as this many matches.
+  private static final int MATCHES_PER_RANGE = 32;
+
   private final WatcherIndex index;
-  private final Predicate<Watcher> filter;
+  private final Filter filter;
   private final Map<Watcher, WatchEventBatch> batches = new LinkedHashMap<>();
   private long matchCount;
+  private int rangesOfEvent;
+  private int unchargedMatches; // the cost of finding the current range
 
-  /// @param filter selects which matching watchers receive events
-  EventMatcher(WatcherIndex index, Predicate<Watcher> filter) {
+  /// Selects which matching watchers receive events.
+  interface Filter {
+    /// @param cost what it took to find the watcher, in matches
+    boolean accepts(Watcher watcher, int cost);
+  }
+
+  EventMatcher(WatcherIndex index, Filter filter) {
     this.index = index;
     this.filter = filter;
   }
@@ -24,21 +36,36 @@ final class EventMatcher {
   /// was all of them. If not, the batches are incomplete, and must not be sent.
   boolean tryAdd(RevisionBlock block, long maxMatches) {
     for (EncodedEvent event : block.events()) {
-      if (matchCount >= maxMatches) {
+      if (matchCount >= maxMatches || !tryAdd(event, block.revision(), maxMatches)) {
         return false;
       }
-      add(event, block.revision());
     }
     return true;
   }
 
   void add(EncodedEvent event, long revision) {
-    index.find(event.key(), watcher -> offer(watcher, event, revision));
+    var unused = tryAdd(event, revision, Long.MAX_VALUE);
+  }
+
+  private boolean tryAdd(EncodedEvent event, long revision, long maxMatches) {
+    rangesOfEvent = 0;
+    return index.findLists(
+        event.key(),
+        watchers -> {
+          if (matchCount >= maxMatches) {
+            return false;
+          }
+          unchargedMatches = ++rangesOfEvent > FREE_RANGES_PER_EVENT ? MATCHES_PER_RANGE : 0;
+          watchers.forEach(watcher -> offer(watcher, event, revision));
+          return true;
+        });
   }
 
   private void offer(Watcher watcher, EncodedEvent event, long revision) {
-    matchCount++;
-    if (filter.test(watcher) && watcher.matches(event, revision)) {
+    int cost = 1 + unchargedMatches;
+    unchargedMatches = 0;
+    matchCount += cost;
+    if (filter.accepts(watcher, cost) && watcher.matches(event, revision)) {
       batches.computeIfAbsent(watcher, WatchEventBatch::new).add(event, revision);
     }
   }
@@ -48,7 +75,8 @@ final class EventMatcher {
     return batches.values();
   }
 
-  /// Returns how often an event has met a watcher of its key, even one that does not receive it.
+  /// Returns how often an event has met a watcher of its key, even one that does not receive it,
+  /// plus the cost of finding many different ranges.
   long matchCount() {
     return matchCount;
   }

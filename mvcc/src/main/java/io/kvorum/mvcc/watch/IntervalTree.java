@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// An interval tree of watched key ranges.
@@ -49,8 +49,9 @@ final class IntervalTree {
   }
 
   /// Passes the watcher list of every range containing `key` to `action`, in (start, end) order.
-  void find(ByteString key, Consumer<WatcherList> action) {
-    find(root, key, action);
+  /// Stops and returns false as soon as `action` does.
+  boolean find(ByteString key, Predicate<WatcherList> action) {
+    return find(root, key, action);
   }
 
   /// Appends watchers to `result`, in (start, end) order, until it has `limit` of them.
@@ -74,17 +75,17 @@ final class IntervalTree {
     return height(root);
   }
 
-  private static void find(@Nullable Node node, ByteString key, Consumer<WatcherList> action) {
+  private static boolean find(@Nullable Node node, ByteString key, Predicate<WatcherList> action) {
     if (node == null || !mayEndAfter(node.maxEnd, key)) {
-      return;
+      return true;
     }
-    find(node.left, key, action);
-    if (KEY_ORDER.compare(node.watchers.range().start(), key) <= 0) {
-      if (endsAfter(node.watchers.range().end(), key)) {
-        action.accept(node.watchers);
-      }
-      find(node.right, key, action);
+    if (!find(node.left, key, action)) {
+      return false;
     }
+    KeyRange range = node.watchers.range();
+    return KEY_ORDER.compare(range.start(), key) > 0
+        || ((!endsAfter(range.end(), key) || action.test(node.watchers))
+            && find(node.right, key, action));
   }
 
   private static boolean endsAfter(Optional<ByteString> end, ByteString key) {

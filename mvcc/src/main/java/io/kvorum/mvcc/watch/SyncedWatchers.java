@@ -28,7 +28,7 @@ final class SyncedWatchers {
 
   /// Removing a range from a large tree and adding it again takes about as long as this many
   /// matches. A tenant is detached once one event has cost it more than its share in this way.
-  private static final int MATCHES_PER_RANGE = 256;
+  static final int MATCHES_PER_RANGE = 256;
 
   private final Set<StreamWatcherGroups> detached = new LinkedHashSet<>();
   private final List<Watcher> lagging = new ArrayList<>();
@@ -83,7 +83,8 @@ final class SyncedWatchers {
     matchCount = 0;
     detached.forEach(stream -> stream.markUnsynced(position));
     detached.clear();
-    EventMatcher matcher = new EventMatcher(index, watcher -> staysSynced(watcher, shares));
+    EventMatcher matcher =
+        new EventMatcher(index, (watcher, cost) -> staysSynced(watcher, cost, shares));
     for (EncodedEvent event : block.events()) {
       matcher.add(event, position);
       if (!lagging.isEmpty()) {
@@ -114,10 +115,10 @@ final class SyncedWatchers {
     return 1 + (range.start().size() + range.end().map(ByteString::size).orElse(0)) / (4 << 10);
   }
 
-  private boolean staysSynced(Watcher watcher, TenantShares shares) {
+  private boolean staysSynced(Watcher watcher, int cost, TenantShares shares) {
     WatchStream stream = watcher.stream();
     if (stream.isSynced() && stream.isWithinShare() && matchCount++ < MAX_MATCHES) {
-      shares.chargeMatches(stream.owner().tenant(), 1);
+      shares.chargeMatches(stream.owner().tenant(), cost);
       return true;
     }
     stream.groups().markUnsynced(position);

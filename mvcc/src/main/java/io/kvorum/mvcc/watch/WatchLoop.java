@@ -131,6 +131,15 @@ final class WatchLoop {
     }
   }
 
+  /// Executes an action after the tasks that the event loop has queued.
+  void executeLater(Runnable action) {
+    try {
+      dispatch(action);
+    } catch (RejectedExecutionException e) {
+      // The event loop has shut down, along with its streams.
+    }
+  }
+
   /// Dispatches a read result to the event loop.
   private void dispatch(Runnable result) {
     executor.execute(() -> execute(result));

@@ -5,6 +5,7 @@ import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.watch.CreateWatchRequest.Start;
 import io.kvorum.mvcc.watch.WatchMessage.Rejected.Reason;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,9 @@ public final class WatchStream {
   private static final long FIRST_EVENT_REVISION = 2;
 
   private static final int WATCHER_BYTES = 384;
+
+  /// Removing this many watchers from their indexes takes a few milliseconds.
+  private static final int MAX_REMOVALS_PER_TASK = 512;
 
   private final WatchLoop loop;
   private final WatchSink sink;
@@ -267,14 +271,24 @@ public final class WatchStream {
         this,
         () -> {
           closed = true;
-          for (Watcher watcher : watchers.values()) {
-            groups.remove(watcher);
-          }
-          watchers.clear();
-          groups.close();
-          streamStats.close();
-          loop.onStreamClosed(this);
+          removeWatchers();
         });
+  }
+
+  /// A stream can have so many watchers that removing them all at once would stall the event loop.
+  private void removeWatchers() {
+    Iterator<Watcher> remaining = watchers.values().iterator();
+    for (int i = 0; i < MAX_REMOVALS_PER_TASK && remaining.hasNext(); i++) {
+      groups.remove(remaining.next());
+      remaining.remove();
+    }
+    if (remaining.hasNext()) {
+      loop.executeLater(this::removeWatchers);
+    } else {
+      groups.close();
+      streamStats.close();
+      loop.onStreamClosed(this);
+    }
   }
 
   boolean isClosed() {
@@ -286,7 +300,7 @@ public final class WatchStream {
   }
 
   boolean isReady() {
-    return !reserved && sink.isReady();
+    return !closed && !reserved && sink.isReady();
   }
 
   /// Returns whether the sink can accept these events now. If so, they must be delivered next.

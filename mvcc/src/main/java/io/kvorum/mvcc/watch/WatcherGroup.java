@@ -2,7 +2,6 @@ package io.kvorum.mvcc.watch;
 
 import io.kvorum.common.Invariant;
 import java.util.ArrayDeque;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -31,6 +30,7 @@ final class WatcherGroup {
   private final WatchStream stream;
   private final WatcherIndex index = new WatcherIndex();
   private final ArrayDeque<PendingBatch> pending = new ArrayDeque<>();
+  private ArrayDeque<Watcher> unmatchedWatchers = new ArrayDeque<>(0); // see matchSomeWatchers
   private long position;
   private long replayFrom;
   private long startPosition; // where the group was created, or last rewound to
@@ -122,7 +122,11 @@ final class WatcherGroup {
         position);
     replayFrom = position;
     long maxMatches = stream.shares().maxMatches();
-    EventMatcher matcher = new EventMatcher(index, watcher -> true);
+    if (!unmatchedWatchers.isEmpty()) {
+      matchSomeWatchers(blocks.getFirst(), maxMatches);
+      return;
+    }
+    EventMatcher matcher = new EventMatcher(index, (watcher, cost) -> true);
     int count = 0;
     boolean isComplete;
     do {
@@ -150,22 +154,31 @@ final class WatcherGroup {
   }
 
   /// Matches a revision that has too many matches for one step against some of the watchers that
-  /// still need it.
+  /// still need it. The others are kept for the next steps, so that each need not search for them.
   private void matchSomeWatchers(RevisionBlock block, long maxMatches) {
-    Set<Watcher> unmatched = new LinkedHashSet<>();
-    Iterator<Watcher> remaining = watchersAtPosition().iterator();
-    for (long matches = 0; matches < maxMatches && remaining.hasNext(); ) {
-      Watcher watcher = remaining.next();
-      unmatched.add(watcher);
-      matches += watcher.range().isSingleKey() ? 1 : block.events().size();
+    if (unmatchedWatchers.isEmpty()) {
+      unmatchedWatchers = new ArrayDeque<>(watchersAtPosition());
     }
-    if (unmatched.isEmpty()) {
+    if (unmatchedWatchers.isEmpty()) {
       position++;
       return;
     }
+    Set<Watcher> unmatched = new LinkedHashSet<>();
+    long matches = 0;
+    while (matches < maxMatches && !unmatchedWatchers.isEmpty()) {
+      Watcher watcher = unmatchedWatchers.remove();
+      if (watcher.group() == this && watcher.minRevision() <= position) {
+        unmatched.add(watcher);
+      }
+      matches +=
+          watcher.range().isSingleKey()
+              ? 1
+              : SyncedWatchers.MATCHES_PER_RANGE + (long) block.events().size();
+    }
+    stream.shares().chargeMatches(stream.owner().tenant(), matches);
     WatcherIndex subset = new WatcherIndex();
     unmatched.forEach(subset::add);
-    EventMatcher matcher = new EventMatcher(subset, watcher -> true);
+    EventMatcher matcher = new EventMatcher(subset, (watcher, cost) -> true);
     block.events().forEach(event -> matcher.add(event, position));
     pendingBytes = block.bytes();
     for (WatchEventBatch batch : matcher.batches()) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// Indexes watchers by key, using a hash table for single keys and an [IntervalTree] for ranges.
 /// Watchers of the same key or range share an entry, so 10,000 watchers on one prefix do not slow
@@ -54,11 +55,20 @@ final class WatcherIndex {
 
   /// Passes each watcher of `key` to `action` exactly once, in deterministic order.
   void find(ByteString key, Consumer<Watcher> action) {
+    var unused =
+        findLists(
+            key,
+            watchers -> {
+              watchers.forEach(action);
+              return true;
+            });
+  }
+
+  /// Like [#find], for the watchers of one key or range at a time. Stops and returns false as soon
+  /// as `action` does.
+  boolean findLists(ByteString key, Predicate<WatcherList> action) {
     WatcherList exact = keys.get(new Key(key));
-    if (exact != null) {
-      exact.forEach(action);
-    }
-    ranges.find(key, watchers -> watchers.forEach(action));
+    return (exact == null || action.test(exact)) && ranges.find(key, action);
   }
 
   /// Returns any `limit` watchers, or all if there are fewer, without visiting the others.

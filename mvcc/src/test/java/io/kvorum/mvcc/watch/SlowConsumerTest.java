@@ -357,6 +357,44 @@ class SlowConsumerTest {
     assertThat(member.hub.stats().slowWatchers()).isZero();
   }
 
+  @Test
+  void thousandsOfRangesAroundOneKey_oneWrite_isMatchedInManyTurns() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
+    WatchStream stream = member.hub.open(sink, member.loop);
+    for (int i = 0; i < 20_000; i++) {
+      stream.create(watch("k", "l" + i, new CreateWatchRequest.Start.Now()));
+    }
+
+    member.put("k");
+    long received = 0;
+    while (TaskQueue.runRound(member.loop, member.workers)) {
+      long inThisTurn = count(events(sink));
+      assertThat(inThisTurn).isLessThan(1_000);
+      received += inThisTurn;
+    }
+
+    assertThat(received).isEqualTo(20_000);
+  }
+
+  @Test
+  void streamWithThousandsOfWatchers_closed_removesThemInManyTasks() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
+    WatchStream stream = member.hub.open(sink, member.loop);
+    for (int i = 0; i < 5_000; i++) {
+      stream.create(fromNow("k"));
+    }
+
+    stream.close();
+    assertThat(stream.watcherCount()).isBetween(4_000, 4_999);
+    member.put("k");
+    member.settle();
+
+    assertThat(events(sink)).isEmpty();
+    assertThat(member.hub.stats().watchers()).isZero();
+  }
+
   @ParameterizedTest
   @CsvSource({"200, 200, false", "1000, 1000, true", "1000, 1, false", "5000, 1, true"})
   void watchersOfOneKey_exceedTheShare_manyAreMatchedInTurnsFromThenOn(
