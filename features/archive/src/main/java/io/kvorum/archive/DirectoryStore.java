@@ -50,7 +50,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
         }
         try {
           if (Files.isDirectory(entry)) {
-            if (!isIgnored(entry) && name.chars().filter(c -> c == '/').count() < MAX_DEPTH) {
+            if (mayHoldObjects(entry, name)) {
               collect(name + "/", startAfter, limit, items);
             }
           } else if (!isBefore && (!Files.isSymbolicLink(entry) || Files.exists(entry))) {
@@ -66,6 +66,16 @@ public record DirectoryStore(Path root) implements ObjectStore {
     } catch (DirectoryIteratorException e) {
       throw e.getCause();
     }
+  }
+
+  /// The directories of bases and of segments have no subdirectories. Links from there back to
+  /// themselves would make a listing quadratic.
+  private static boolean mayHoldObjects(Path directory, String name) {
+    String parent = name.substring(0, name.lastIndexOf('/') + 1);
+    return !isIgnored(directory)
+        && name.chars().filter(c -> c == '/').count() < MAX_DEPTH
+        && !parent.endsWith("/" + ArchiveObject.Base.DIRECTORY)
+        && !parent.endsWith("/" + ArchiveObject.Segment.DIRECTORY);
   }
 
   /// A name that Java cannot decode has a replacement character, and does not convert back to a

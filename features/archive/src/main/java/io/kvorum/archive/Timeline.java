@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BinaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -179,21 +178,42 @@ public final class Timeline {
     return branches;
   }
 
+  /// Returns the objects that are consistent with `tip` and with each other, preferring later ones.
   private List<Listed> historyOf(ArchiveObject tip) {
-    Map<String, LogPosition> termEnds =
-        new HashMap<>(Map.of(tip.position().termId(), tip.position()));
+    TermEnds termEnds = new TermEnds();
+    termEnds.add(tip.position());
     List<Listed> history = new ArrayList<>();
     for (Listed listed : listing.reversed()) {
-      LogPosition position = listed.object().position();
-      if (termEnds.values().stream().noneMatch(position::conflictsWith)) {
-        termEnds.merge(
-            position.termId(),
-            position,
-            BinaryOperator.maxBy(Comparator.comparingLong(LogPosition::index)));
+      if (!termEnds.conflictsWith(listed.object().position())) {
+        termEnds.add(listed.object().position());
         history.add(listed);
       }
     }
     return history;
+  }
+
+  /// The last known position of each term in one history. Terms follow each other in the log, so a
+  /// position that fits in with its own term and the adjacent ones fits in with all of them.
+  private static final class TermEnds {
+    private final NavigableMap<Long, LogPosition> byTerm = new TreeMap<>();
+
+    void add(LogPosition position) {
+      byTerm.merge(
+          position.term(),
+          position,
+          (one, other) ->
+              new LogPosition(
+                  one.term(),
+                  one.termStart(),
+                  one.termChecksum() != 0 ? one.termChecksum() : other.termChecksum(),
+                  Math.max(one.index(), other.index())));
+    }
+
+    boolean conflictsWith(LogPosition position) {
+      long term = position.term();
+      return Stream.of(byTerm.lowerEntry(term), byTerm.floorEntry(term), byTerm.higherEntry(term))
+          .anyMatch(end -> end != null && position.conflictsWith(end.getValue()));
+    }
   }
 
   /// Returns whether each object can be from the same history as the one before it.

@@ -52,6 +52,15 @@ class TimelineTest {
         .allMatch(span -> span.last().revision() == span.first().revision() + 1);
   }
 
+  @Test
+  void everyBaseHasATermOfItsOwn_allAreOneHistory() {
+    for (int i = 1; i <= 2 * SIZE; i++) {
+      var _ = add(new Base(i, 0, 1, "host", new LogPosition(i, i, 0, i), nextContent()));
+    }
+
+    assertThat(new Timeline("t", listing).conflictsWith(new Timeline("t", List.of()))).isFalse();
+  }
+
   private Base addBase(long revision) {
     return add(new Base(revision, 0, 1, "host", nextPosition(), nextContent()));
   }

@@ -15,6 +15,9 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
   /// Enough for a page of 1,000 names of the greatest length, with every byte URL-encoded.
   static final int MAX_BYTES = 4 << 20;
 
+  /// Each XML element becomes several objects, however short it is. A name has about twenty tags.
+  static final int MAX_TAGS = 64_000;
+
   @Override
   public Optional<InputStream> modifyHttpResponseContent(
       Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
@@ -25,6 +28,7 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
 
   private static final class LimitedStream extends FilterInputStream {
     private long bytes;
+    private long tags;
 
     LimitedStream(InputStream body) {
       super(body);
@@ -32,22 +36,21 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
 
     @Override
     public int read() throws IOException {
-      count(1);
-      return super.read();
+      byte[] next = new byte[1];
+      return read(next, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(next[0]);
     }
 
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
       int read = super.read(target, offset, length);
-      count(Math.max(0, read));
-      return read;
-    }
-
-    private void count(int moreBytes) throws IOException {
-      bytes += moreBytes;
-      if (bytes > MAX_BYTES) {
-        throw new IOException("the server's response is larger than " + MAX_BYTES + " bytes");
+      for (int i = 0; i < read; i++) {
+        bytes++;
+        tags += target[offset + i] == '<' ? 1 : 0;
       }
+      if (bytes > MAX_BYTES || tags > MAX_TAGS) {
+        throw new IOException("the server's response is too large");
+      }
+      return read;
     }
   }
 }

@@ -52,7 +52,14 @@ class S3StoreIT {
 
   @Test
   void oversizedListing_fails() {
-    respondWith(200, listing(object("archive/a").repeat(ResponseSizeLimiter.MAX_BYTES / 32)));
+    respondWith(200, listing(" ".repeat(ResponseSizeLimiter.MAX_BYTES)));
+
+    assertThatIOException().isThrownBy(() -> store.list("", "", ObjectStore.PAGE_SIZE));
+  }
+
+  @Test
+  void listingWithCountlessTinyElements_fails() {
+    respondWith(200, listing("<a/>".repeat(ResponseSizeLimiter.MAX_TAGS)));
 
     assertThatIOException().isThrownBy(() -> store.list("", "", ObjectStore.PAGE_SIZE));
   }
