@@ -1,6 +1,7 @@
 package io.kvorum.cli.features;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.source.tree.CompilationUnitTree;
@@ -204,7 +205,9 @@ class HashTableKeysTest {
     }
 
     private static String nameOf(Element method) {
-      return method.getEnclosingElement().getSimpleName() + "." + method.getSimpleName();
+      return requireNonNull(method.getEnclosingElement()).getSimpleName()
+          + "."
+          + method.getSimpleName();
     }
 
     /// Returns the first type argument of a table or a stream. A collector or a factory is generic

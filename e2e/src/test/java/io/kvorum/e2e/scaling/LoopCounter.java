@@ -5,6 +5,7 @@ package io.kvorum.e2e.scaling;
 ///
 /// The JDK's collections call this class too, so it is on the boot class path, and must use none of
 /// them.
+@SuppressWarnings("MutablePublicArray") // instrumented code in every package uses them
 public final class LoopCounter {
   /// The names of the threads that are metered. Each starts with one of these.
   public static final String[] THREADS = {"client-", "peer", "apply", "small-read-", "bulk-read-"};

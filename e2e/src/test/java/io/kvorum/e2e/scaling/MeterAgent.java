@@ -64,6 +64,8 @@ public final class MeterAgent implements ClassFileTransformer {
 
   private MeterAgent() {}
 
+  /// Starts measuring, before the member does.
+  ///
   /// @param options the name of a [Meter.Unit], a comma, and the test's port
   public static void premain(String options, Instrumentation instrumentation)
       throws IOException, UnmodifiableClassException {

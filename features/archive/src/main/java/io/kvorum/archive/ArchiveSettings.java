@@ -6,7 +6,7 @@ import io.kvorum.server.health.SettingsComparison;
 record ArchiveSettings(SettingsComparison published) {
   /// Returns whether enough members have started that one with wrong settings would stand out.
   boolean isKnown() {
-    long started = published.members().size() - published.unpublished().size();
+    int started = published.members().size() - published.unpublished().size();
     return 2 * started > published.members().stream().filter(it -> !it.getLearner()).count();
   }
 

@@ -23,6 +23,8 @@ final class EventMatcher {
 
   /// Selects which matching watchers receive events.
   interface Filter {
+    /// Returns whether the watcher may receive the event.
+    ///
     /// @param cost what it took to find the watcher, in matches
     boolean accepts(Watcher watcher, int cost);
   }

@@ -145,7 +145,7 @@ public final class KnownPeers {
     for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
       KnownPeer known = member.getValue();
       if (known.rejects() && isRemoved.test(member.getKey())) {
-        members.put(member.getKey(), new KnownPeer(known.storeUuid(), known.boot(), false));
+        member.setValue(new KnownPeer(known.storeUuid(), known.boot(), false));
         persist();
       }
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// runs it against a real one.
 class S3StoreIT {
   private final HttpServer server =
-      HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+      HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
   private final Map<String, String> properties =
       Map.of(
           "aws.endpointUrl", "http://127.0.0.1:" + server.getAddress().getPort(),
@@ -71,7 +71,7 @@ class S3StoreIT {
 
     assertThatIOException()
         .isThrownBy(() -> store.open("name"))
-        .satisfies(e -> assertThat(e.getMessage().length()).isLessThan(1_000));
+        .satisfies(e -> assertThat(String.valueOf(e.getMessage()).length()).isLessThan(1_000));
   }
 
   /// A server could otherwise fill a listing with a thousand pages of one huge name each.
