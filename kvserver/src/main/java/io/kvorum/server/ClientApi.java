@@ -11,6 +11,7 @@ import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
 import static io.kvorum.server.member.config.Settings.MAX_KEY_BYTES;
 import static io.kvorum.server.member.config.Settings.MAX_TXN_OPS;
 import static io.kvorum.server.member.config.Settings.READ_MEMORY_BYTES;
+import static io.kvorum.server.member.config.Settings.WRITE_THROTTLE;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
@@ -33,7 +34,8 @@ import io.kvorum.server.pipeline.ReadinessInterceptor;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.WriteExecutor;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
 import io.kvorum.server.pipeline.audit.AuditLog;
 import io.kvorum.server.service.auth.AuthService;
 import io.kvorum.server.service.cluster.ClusterService;
@@ -119,6 +121,9 @@ final class ClientApi {
     var calls = new ClientServices(context, sizes, readIndex, metrics.calls(), auditLog);
 
     threads.scheduleAtFixedRate(TICK_MILLIS, now -> context.readBudget().tick());
+    threads.scheduleAtFixedRate(TICK_MILLIS, now -> context.snapshotPins().tick());
+    threads.scheduleAtFixedRate(
+        TICK_MILLIS, now -> server.clients.port().budget().requests().tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, now -> watch.tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, leases::tick);
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, now -> maintenance.tick());
@@ -137,6 +142,7 @@ final class ClientApi {
         new ReadIndexBarrier(
             metrics.requests().instrumentReads(readIndex), replica, server.clients.loops());
     var access = new AccessControl(store, tokens, config.get(CLIENT_CERT_AUTH), reads);
+    boolean isThrottled = config.get(WRITE_THROTTLE);
     WriteExecutor.Submitter submitter =
         WriteExecutor.pipeline(
             replica.proposals(),
@@ -146,7 +152,8 @@ final class ClientApi {
             self,
             threads.pools().bulkReads(),
             replica::clusterState,
-            member.watches::dispatchDelayNanos,
+            isThrottled ? this::applyDelayNanos : () -> 0,
+            isThrottled ? member.watches::dispatchDelayNanos : () -> 0,
             task -> threads.scheduleAtFixedRate(TICK_MILLIS, now -> task.run()),
             config.requestTimeout(),
             CLOCK);
@@ -165,7 +172,12 @@ final class ClientApi {
             access,
             member.diskGuard::rejectsGrowth);
     var readBudget =
-        new ReadBudget(ReadBudget.Limits.ofBytes(config.get(READ_MEMORY_BYTES)), CLOCK);
+        new MemoryBudget(
+            new MemoryBudget.Size(
+                config.get(READ_MEMORY_BYTES), Runtime.getRuntime().maxMemory() / 4),
+            CLOCK);
+    long pinnedBytes =
+        (quota.quotaBytes() > 0 ? quota.quotaBytes() : StorageQuota.DEFAULT_BYTES) / 2;
     return new ServiceContext(
         server.rpcs,
         store,
@@ -178,9 +190,14 @@ final class ClientApi {
         writes,
         reads,
         readBudget,
+        new SnapshotPins(store::replacedBytes, pinnedBytes),
         server.clients.loops(),
         threads.pools(),
         CLOCK);
+  }
+
+  private long applyDelayNanos() {
+    return replica.proposals().backlog().ageNanos(CLOCK.getAsLong());
   }
 
   private LeaseService.GrantPolicy grantPolicy() {

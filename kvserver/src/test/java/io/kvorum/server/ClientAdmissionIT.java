@@ -97,7 +97,7 @@ class ClientAdmissionIT {
     while (metric("kvorum_client_memory_bytes") > idleBytes + 50_000) {
       Thread.onSpinWait();
     }
-    assertThat(metric("kvorum_client_evictions_total")).isZero();
+    assertThat(metric("kvorum_client_refusals_total{reason=\"memory\"}")).isZero();
   }
 
   @Test

@@ -63,8 +63,7 @@ class MemberMetricsIT {
           "etcd_server_slow_read_indexes_total",
           "etcd_snap_db_save_total_duration_seconds_count",
           "kvorum_automatic_actions_total",
-          "kvorum_client_evictions_total",
-          "kvorum_client_rejections_total");
+          "kvorum_client_refusals_total");
 
   /// Metrics that are monotonic but typed as gauges, as in etcd.
   private static final Set<String> MONOTONIC_GAUGES =

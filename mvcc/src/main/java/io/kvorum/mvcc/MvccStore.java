@@ -233,6 +233,11 @@ public final class MvccStore implements AutoCloseable {
     return state.cumulativeHistoryBytes() - state.compactedHistoryBytes();
   }
 
+  /// Returns the total size of all versions that have ever been overwritten or deleted.
+  public long replacedBytes() {
+    return publishedState.state().cumulativeHistoryBytes();
+  }
+
   /// Returns the size of this member's SST and blob files.
   public long fileBytes() {
     return withPinnedState(pinnedState -> pinnedState.database().engine().fileBytes());

@@ -67,6 +67,14 @@ public final class RangeCursor {
     return next(maxRows, maxBytes, query.projection() == Projection.FULL, this::project);
   }
 
+  /// Makes the next chunk start at `key`, which an earlier one has returned. The query must have no
+  /// limit.
+  public void rewindTo(ByteString key) {
+    Invariant.check(query.limit() <= 0, "cannot rewind a cursor with limit %d", query.limit());
+    remainingRange = new KeyRange(key, query.range().end());
+    exhausted = false;
+  }
+
   private List<StoredKeyValue> project(KeySpace keys, List<Row> rows) {
     if (query.projection() != Projection.FULL) {
       return rows.stream()

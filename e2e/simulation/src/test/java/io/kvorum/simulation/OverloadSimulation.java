@@ -88,7 +88,7 @@ final class OverloadSimulation {
     for (int i = EVENT_LOOPS; i < TENANTS; i++) {
       var _ = addTenant(load, Behavior.ORDINARY);
     }
-    var _ = load.run(2 * SUSTAINED_RATE, 5); // until the first puts have been rejected
+    var _ = load.run(2 * SUSTAINED_RATE, 12); // until the first puts have been rejected
     checkResult("overload", load.run(2 * SUSTAINED_RATE, 10), 70);
   }
 

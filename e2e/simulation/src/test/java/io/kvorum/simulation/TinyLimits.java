@@ -103,7 +103,7 @@ final class TinyLimits implements ServerHooks {
     return new WatchLimits(
         new WatchLimits.Ring((long) blockBytes * pick(1, 16), 1 << pick(2, 12), blockBytes),
         new WatchLimits.Slice(pick(2, 1_000), pick(1_000, 100_000)),
-        new WatchLimits.LargeRevision((long) chunkBytes * pick(1, 8), chunkBytes, pick(1, 4)),
+        new WatchLimits.LargeRevision((long) chunkBytes * pick(1, 8), chunkBytes),
         pick(20, 100_000),
         new WatchLimits.RunBudget(pick(1, 256), pick(1, 16), blockBytes));
   }

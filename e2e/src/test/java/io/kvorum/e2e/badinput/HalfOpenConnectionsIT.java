@@ -37,7 +37,7 @@ class HalfOpenConnectionsIT {
   private static final long MAX_PENDING = 1_024;
 
   private static final long BASELINE_FILES = 200;
-  private static final int PREFACE_TIMEOUT_MILLIS = 15_000;
+  private static final int PREFACE_TIMEOUT_MILLIS = 65_000;
   private static final long ALLOWED_GROWTH_MIB = 120;
 
   private static final List<byte[]> PARTIAL_PREFACES =

@@ -3,7 +3,6 @@ package io.kvorum.server.member;
 import io.kvorum.common.Threads;
 import io.kvorum.server.pipeline.ServiceContext.Pools;
 import io.kvorum.server.pipeline.admission.FairExecutor;
-import io.kvorum.server.pipeline.admission.ReadBudget;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -49,7 +48,7 @@ public final class MemberThreads {
         new Pools(
             newFairPool("small-read", Math.max(MIN_SMALL_READ_THREADS, cores)),
             newFairPool("bulk-read", Math.max(2, cores - 1)),
-            newFairPool("streamed-read", ReadBudget.MAX_STREAMED),
+            newFairPool("streamed-read", Math.max(2, cores - 1)),
             newFairPool("lease-check", 2),
             newFairPool("inflate", Math.max(2, cores / 2)),
             newFairPool("password", Math.max(2, cores / 2)),

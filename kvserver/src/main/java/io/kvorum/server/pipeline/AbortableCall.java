@@ -7,6 +7,7 @@ import io.grpc.SecurityLevel;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.admission.Refusals;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +41,7 @@ final class AbortableCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
   void abort(Status status) {
     aborted = true;
     if (!closed) {
-      closed = true;
-      call.close(status, new Metadata());
+      closeWith(status, new Metadata());
     }
   }
 
@@ -89,9 +89,18 @@ final class AbortableCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
   @Override
   public void close(Status status, Metadata trailers) {
     if (!aborted) {
-      closed = true;
-      call.close(status, trailers);
+      closeWith(status, trailers);
     }
+  }
+
+  /// Every full queue fails its calls with the same status, so they are all counted here.
+  private void closeWith(Status status, Metadata trailers) {
+    closed = true;
+    if (status.equals(GrpcErrors.TOO_MANY_REQUESTS)
+        || status.equals(GrpcErrors.TOO_MANY_SNAPSHOTS)) {
+      account.recordRefusal(Refusals.Reason.OVERLOAD);
+    }
+    call.close(status, trailers);
   }
 
   @Override

@@ -61,8 +61,13 @@ public final class GrpcErrors {
   static final Status REQUEST_TOO_LARGE = invalidArgument("etcdserver: request is too large");
   static final Status CONNECTION_CLOSED =
       Status.UNAVAILABLE.withDescription("kvorum: the connection is being closed");
-  static final Status REQUEST_INCOMPLETE =
-      Status.DEADLINE_EXCEEDED.withDescription("kvorum: timed out receiving the request");
+  static final Status TOO_MANY_CONNECTIONS =
+      Status.UNAVAILABLE.withDescription("kvorum: too many connections");
+  static final Status STALLED =
+      Status.UNAVAILABLE.withDescription("kvorum: the call has made no progress for a minute");
+  static final Status PREEMPTED =
+      Status.UNAVAILABLE.withDescription(
+          "kvorum: the call was ended to free the memory or disk space that it held");
   public static final Status TOO_MANY_LEASES =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: too many leases; revoke some, or give the members a larger heap");

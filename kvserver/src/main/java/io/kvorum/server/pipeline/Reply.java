@@ -1,15 +1,13 @@
 package io.kvorum.server.pipeline;
 
-import io.grpc.Context;
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.common.Invariant;
 import io.kvorum.server.transport.net.CallStream;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 
 /// Completes a unary call exactly once, with a message or an error. Nothing is sent if the client
 /// has canceled the call. Not thread-safe: used by either the call's event loop or the pool thread
@@ -34,14 +32,14 @@ public final class Reply<RespT> {
   private static final CloseState STATE_CLOSED = new CloseState.Closed();
 
   private final ServerCallStreamObserver<RespT> call;
-  private final Optional<Context.CancellableContext> cancellableContext;
+  private final Runnable preemptAction;
   private final Optional<CallStream> stream;
   private ApplyState applyState = ApplyState.UNKNOWN;
   private final AtomicReference<CloseState> closeState = new AtomicReference<>(STATE_OPEN);
 
   private Reply(ServerCallStreamObserver<RespT> call) {
     this.call = call;
-    this.cancellableContext = StreamResetTracer.currentContext();
+    this.preemptAction = StreamResetTracer.preemptAction();
     this.stream = StreamResetTracer.currentStream();
   }
 
@@ -63,15 +61,28 @@ public final class Reply<RespT> {
     }
   }
 
-  /// Streams a response as it is built, subject to flow control.
+  /// Returns whether the response can be sent in pieces, which requires a network connection.
+  public boolean canSendPieces() {
+    return stream.isPresent();
+  }
+
+  /// Starts a response whose bytes follow through [#sendPiece].
   ///
-  /// @param placeholder an empty placeholder that gives gRPC the length of the response
-  /// @param bodyWriter writes the response directly to the HTTP/2 stream; may throw if the call
-  ///   closes
-  public void sendStreamed(RespT placeholder, Consumer<CallStream> bodyWriter) {
+  /// @param placeholder has no bytes, but gives gRPC the length of the response
+  public void begin(RespT placeholder) {
     if (!call.isCancelled()) {
-      call.onNext(placeholder);
-      bodyWriter.accept(stream.orElseThrow());
+      stream.orElseThrow().sendPrefix(() -> call.onNext(placeholder));
+    }
+  }
+
+  /// See [CallStream#write].
+  public void sendPiece(ByteString piece, Runnable onWritten, Runnable onClosed) {
+    stream.orElseThrow().write(piece, onWritten, onClosed);
+  }
+
+  /// Completes the call after its last piece.
+  public void complete() {
+    if (!call.isCancelled()) {
       call.onCompleted();
     }
   }
@@ -115,11 +126,8 @@ public final class Reply<RespT> {
     }
   }
 
-  /// Resets the call's HTTP/2 stream, even if the response is blocked by flow control.
-  public void reset() {
-    cancellableContext.ifPresent(StreamResetTracer::reset);
-    if (stream.isPresent()) { // gRPC would retain the response while the socket is unwritable
-      stream.get().schedule(Duration.ZERO, stream.get()::reset);
-    }
+  /// Ends the call, even if its response is blocked by flow control. Thread-safe.
+  public void preempt() {
+    preemptAction.run();
   }
 }

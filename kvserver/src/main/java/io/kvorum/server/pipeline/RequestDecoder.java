@@ -14,6 +14,7 @@ import io.grpc.Status;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.server.pipeline.RequestMarshaller.Decoded;
 import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.pipeline.api.MethodAuthPolicy;
 import io.kvorum.server.pipeline.api.RpcTable;
 import io.kvorum.server.pipeline.audit.AuditLog;
@@ -21,7 +22,6 @@ import io.kvorum.server.transport.net.CallStream;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// Wraps a service so that its requests are decoded by [RequestMarshaller]. An oversized, too
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 /// instead of a stream reset.
 ///
 /// Also performs admission control: a call is attributed to its user, rejected if that client
-/// exceeds its memory share or the call has waited too long, and given a [UnaryDeadline].
+/// exceeds its share of memory or connections, and given a [StallDetector].
 ///
 /// Each method's [MethodAuthPolicy] is enforced in both directions: unauthorized requests do not
 /// reach the handler, and unauthorized responses do not reach the client. If the audit log is
@@ -126,36 +126,25 @@ final class RequestDecoder {
         ServerCall<Decoded<ReqT>, RespT> call, Metadata headers) {
       CallAccount account = CallAccount.current();
       access.attributeToUser(account);
-      if (!account.connection().canAllocate(0) && !row.is(RpcTable.Trait.CRITICAL)) {
+      if (row.is(RpcTable.Trait.APPLICATION) && !account.connection().tryEstablish()) {
+        return CallValidationInterceptor.reject(call, GrpcErrors.TOO_MANY_CONNECTIONS);
+      }
+      if (!row.is(RpcTable.Trait.CRITICAL) && !account.tryCharge(0)) {
         return CallValidationInterceptor.reject(call, GrpcErrors.TOO_MANY_REQUESTS);
       }
       AbortableCall<ReqT, RespT> abortable =
           new AbortableCall<>(call, method, authorizationCheck(row.auth().responseAccess()));
       DecodingListener<ReqT, RespT> listener =
           new DecodingListener<>(
-              abortable, handler.startCall(abortable, headers), requestCheck(account), account);
+              abortable,
+              handler.startCall(abortable, headers),
+              authorizationCheck(row.auth().requestAccess()),
+              account);
       Optional<CallStream> stream = StreamResetTracer.currentStream();
       if (stream.isPresent()) {
-        listener.enforceLimits(stream.get());
+        listener.enforceLimits(stream.get(), row.is(RpcTable.Trait.LONG_LIVED));
       }
       return listener;
-    }
-
-    private Supplier<Optional<Status>> requestCheck(CallAccount account) {
-      Supplier<Optional<Status>> authorization = authorizationCheck(row.auth().requestAccess());
-      Deadline deadline = Context.current().getDeadline();
-      Optional<CallStream> stream = StreamResetTracer.currentStream();
-      if (deadline == null || stream.isEmpty() || !row.is(RpcTable.Trait.SHEDDABLE)) {
-        return authorization;
-      }
-      long timeoutNanos = Math.max(0, deadline.timeRemaining(TimeUnit.NANOSECONDS));
-      return () -> {
-        long nowNanos = System.nanoTime();
-        account.allowShedding(nowNanos - stream.get().queuedNanos(), timeoutNanos);
-        return account.tryShed(nowNanos)
-            ? Optional.of(GrpcErrors.TOO_MANY_REQUESTS)
-            : authorization.get();
-      };
     }
 
     /// Returns a reusable authorization check for the current call. The client's token is allowed
@@ -180,7 +169,8 @@ final class RequestDecoder {
     private final ServerCall.Listener<ReqT> handler;
     private final Supplier<Optional<Status>> requestCheck;
     private final CallAccount account;
-    private Optional<UnaryDeadline> deadline = Optional.empty();
+    private Runnable afterRequest = () -> {};
+    private boolean isHalfClosed;
     private boolean isCancelled;
 
     DecodingListener(
@@ -194,20 +184,26 @@ final class RequestDecoder {
       this.account = account;
     }
 
-    /// Fails the call if its requests exceed the budget or time out.
-    void enforceLimits(CallStream stream) {
+    /// Fails the call if its requests exceed the budget, or if it stalls. A call that can stay open
+    /// indefinitely does not keep the reservation for a large request.
+    void enforceLimits(CallStream stream, boolean isLongLived) {
       Context context = Context.current();
-      if (clientSendsOneMessage()) {
-        Runnable onTimeout = () -> context.run(() -> reject(GrpcErrors.REQUEST_INCOMPLETE));
-        deadline = Optional.of(new UnaryDeadline(stream, call::isClosed, onTimeout));
+      if (isLongLived || !clientSendsOneMessage()) {
+        afterRequest = stream::releaseRequest;
       }
+      stream.onTick(
+          new StallDetector(
+                  stream,
+                  () -> clientSendsOneMessage() && !isHalfClosed,
+                  StreamResetTracer.abortAction(Refusals.Reason.STALLED, GrpcErrors.STALLED))
+              ::tick);
       stream.onRejected(reason -> context.run(() -> reject(toStatus(reason))));
     }
 
     private static Status toStatus(CallStream.Rejection reason) {
       return switch (reason) {
         case OVER_BUDGET -> GrpcErrors.TOO_MANY_REQUESTS;
-        case TIMED_OUT -> GrpcErrors.REQUEST_INCOMPLETE;
+        case PREEMPTED -> GrpcErrors.PREEMPTED;
       };
     }
 
@@ -228,6 +224,7 @@ final class RequestDecoder {
           } else {
             runOrReject(() -> handler.onMessage(request));
           }
+          afterRequest.run();
           if (!clientSendsOneMessage()) {
             account.charge(-chargedBytes); // the handler charges for whatever it retains
           }
@@ -260,7 +257,7 @@ final class RequestDecoder {
 
     @Override
     public void onHalfClose() {
-      deadline.ifPresent(UnaryDeadline::onRequestReceived);
+      isHalfClosed = true;
       if (!call.isAborted()) {
         runOrReject(handler::onHalfClose);
       }

@@ -1,14 +1,14 @@
 package io.kvorum.server.pipeline;
 
-import io.grpc.Status;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Reservation;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
 import io.kvorum.server.transport.net.CallStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Reserves memory for one stream's large responses (decision 13). gRPC buffers a response until
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the call's event loop.
 public final class ResponseMemoryLimiter {
   /// gRPC's per-call `onReady` threshold. Smaller responses bypass the budget.
-  private static final long LARGE_RESPONSE_BYTES = 32 << 10;
+  public static final long LARGE_RESPONSE_BYTES = 32 << 10;
 
   /// Under memory pressure, a small response is deferred up to this many times, which staggers the
   /// fan-out of an event to thousands of streams.
@@ -33,13 +33,16 @@ public final class ResponseMemoryLimiter {
   /// A connection with a smaller backlog is not considered a slow consumer.
   private static final long SLOW_CONSUMER_BYTES = 256 << 10;
 
+  /// What a stream waited to send can be gone when the memory is granted, as when its watcher was
+  /// canceled. The memory is returned unless it is used within this time.
+  private static final Duration UNUSED_GRANT_TIMEOUT = Duration.ofSeconds(1);
+
   private final CallAccount account = CallAccount.current();
   private final Optional<CallStream> stream = StreamResetTracer.currentStream();
-  private final ReadBudget budget;
+  private final MemoryBudget budget;
   private final Executor loop;
   private final Runnable resumeAction;
-  private final Consumer<Status> errorHandler;
-  private final Runnable abortCall = StreamResetTracer.resetAction();
+  private final Runnable preemptCall = StreamResetTracer.preemptAction();
   private @Nullable ReservationHandle handle; // null unless a reservation is pending or granted
 
   private int deferrals;
@@ -48,32 +51,18 @@ public final class ResponseMemoryLimiter {
   /// Creates a limiter for the call that is being started on the current thread.
   ///
   /// @param resumeAction invoked when the call should recheck whether it can send more
-  /// @param errorHandler closes the call if its reservation is rejected
-  public ResponseMemoryLimiter(
-      ReadBudget budget, Executor loop, Runnable resumeAction, Consumer<Status> errorHandler) {
+  public ResponseMemoryLimiter(MemoryBudget budget, Executor loop, Runnable resumeAction) {
     this.budget = budget;
     this.loop = loop;
     this.resumeAction = resumeAction;
-    this.errorHandler = errorHandler;
   }
 
   /// Acquires memory for the next response. Returns false if the call must wait.
-  public boolean tryAcquire(long responseBytes) {
-    return responseBytes < LARGE_RESPONSE_BYTES
-        ? tryAcquireSmall(responseBytes)
-        : tryAcquireLarge(responseBytes, 0);
-  }
-
-  /// Like [#tryAcquire], for a response that waits on the heap until the event loop sends it.
-  public boolean tryAcquireOnHeap(long responseBytes) {
-    return tryAcquireLarge(responseBytes, Math.min(responseBytes, budget.heapLimitBytes()));
-  }
-
-  private boolean tryAcquireLarge(long responseBytes, long heapBytes) {
-    long bytes = Math.min(responseBytes, budget.budgetBytes());
-    if (handle == null || handle.isInUse || handle.bytes < bytes) {
+  public boolean tryAcquire(Size size) {
+    Size needed = size.atMost(budget.limit());
+    if (handle == null || handle.isInUse || !needed.fitsIn(handle.size)) {
       release();
-      handle = new ReservationHandle(bytes, heapBytes);
+      handle = new ReservationHandle(needed);
     }
     handle.isInUse = handle.isGranted;
     if (handle.isInUse) {
@@ -82,9 +71,39 @@ public final class ResponseMemoryLimiter {
     return handle.isInUse;
   }
 
-  /// Small responses are charged to the connection. Applying backpressure here keeps a slow
-  /// consumer from being evicted.
-  private boolean tryAcquireSmall(long responseBytes) {
+  /// Acquires network buffers for the next response if they are [spare][MemoryBudget#spare]. If
+  /// not, the call does not wait.
+  public boolean tryAcquireSpare(long responseBytes) {
+    Size size = Size.ofBuffers(responseBytes);
+    Optional<Reservation> spare = budget.tryReserveSpare(account, size, preemptCall);
+    if (spare.isPresent()) {
+      release();
+      handle = new ReservationHandle(size, spare.get());
+      loop.execute(resumeAction);
+    }
+    return spare.isPresent();
+  }
+
+  /// Like [#tryAcquire], but the caller takes over the reservation, and must release it.
+  public Optional<Reservation> tryTake(Size size) {
+    if (!tryAcquire(size) || handle == null) {
+      return Optional.empty();
+    }
+    Reservation reservation = handle.reservation;
+    handle = null;
+    return Optional.of(reservation);
+  }
+
+  /// Releases the memory that the response has turned out not to need.
+  public void shrinkTo(Size size) {
+    if (handle != null) {
+      handle.reservation.shrinkTo(size);
+    }
+  }
+
+  /// Like [#tryAcquire], for a response below [#LARGE_RESPONSE_BYTES], which is charged to the
+  /// connection. Applying backpressure here keeps a slow consumer from being evicted.
+  public boolean tryAcquireSmall(long responseBytes) {
     ConnectionAccount connection = account.connection();
     if (!connection.isUnderPressure() || stream.isEmpty()) {
       deferrals = 0;
@@ -128,40 +147,50 @@ public final class ResponseMemoryLimiter {
   }
 
   /// The reservation for one response. Its callbacks can run on any thread.
-  private final class ReservationHandle implements ReadBudget.Callback {
-    private final long bytes;
-    private final ReadBudget.Reservation reservation;
+  private final class ReservationHandle {
+    private final Size size;
+    private final Reservation reservation;
     private volatile boolean isGranted;
     private boolean isInUse;
 
-    ReservationHandle(long bytes, long heapBytes) {
-      this.bytes = bytes;
-      this.reservation = budget.reserve(account, new ReadBudget.Size(bytes, heapBytes), this);
+    ReservationHandle(Size size) {
+      this.size = size;
+      this.reservation =
+          budget.reserve(account, size, this::onGranted, () -> loop.execute(this::onPreempted));
     }
 
-    @Override
-    public void onGranted(ReadBudget.Reservation grantedReservation) {
+    ReservationHandle(Size size, Reservation granted) {
+      this.size = size;
+      this.reservation = granted;
+      this.isGranted = true;
+      this.isInUse = true;
+    }
+
+    private void onGranted() {
       isGranted = true;
-      loop.execute(resumeAction);
+      loop.execute(
+          () -> {
+            resumeAction.run();
+            if (isUnused()) {
+              stream.ifPresent(it -> it.schedule(UNUSED_GRANT_TIMEOUT, this::releaseIfUnused));
+            }
+          });
     }
 
-    @Override
-    public void onRejected(ReadBudget.RejectionCause rejectionCause) {
-      loop.execute(() -> errorHandler.accept(GrpcErrors.TOO_MANY_REQUESTS));
+    private boolean isUnused() {
+      return equals(handle) && !isInUse;
     }
 
-    @Override
-    public void onPreempted() {
-      loop.execute(this::preempt);
+    private void releaseIfUnused() {
+      if (isUnused()) {
+        release();
+      }
     }
 
-    private void preempt() {
-      if (equals(handle) && budget.waitingCount() > 0) {
-        if (isInUse) {
-          abortCall.run(); // the call releases the memory when it closes
-        } else {
-          release(); // for example, the watcher was canceled while waiting
-        }
+    private void onPreempted() {
+      releaseIfUnused();
+      if (isInUse) {
+        preemptCall.run();
       }
     }
   }

@@ -5,7 +5,8 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
 import io.kvorum.server.pipeline.api.RpcTable;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.concurrent.Executor;
@@ -19,6 +20,7 @@ import java.util.function.Supplier;
 /// @param clusterState supplies the members, alarms and cluster version as of the last applied
 ///   batch
 /// @param readBudget bounds the memory held by large read responses
+/// @param snapshotPins bounds the disk space held by responses that are read from a snapshot
 public record ServiceContext(
     RpcTable rpcs,
     MvccStore store,
@@ -30,7 +32,8 @@ public record ServiceContext(
     AccessControl access,
     WriteExecutor writes,
     ReadIndexBarrier reads,
-    ReadBudget readBudget,
+    MemoryBudget readBudget,
+    SnapshotPins snapshotPins,
     EventLoops loops,
     Pools pools,
     LongSupplier nanoClock) {
@@ -40,7 +43,8 @@ public record ServiceContext(
   ///
   /// @param smallReads runs the first attempt at every read, which aborts after about a millisecond
   /// @param bulkReads runs reads that are too large for `smallReads`
-  /// @param streamedReads writes responses that exceed the read budget, blocking on flow control
+  /// @param streamedReads reads the pieces of streamed responses, so that they never wait for a
+  ///   long scan
   /// @param leaseChecks authorizes keep-alives for leases with many keys
   /// @param decompression decompresses requests
   /// @param passwords hashes and verifies passwords

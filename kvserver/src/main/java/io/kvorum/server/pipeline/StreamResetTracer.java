@@ -3,23 +3,22 @@ package io.kvorum.server.pipeline;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
 import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.net.CallStream;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Lets the server reset the stream of a slow consumer. Closing such a call with a status has no
+/// Lets the server end a call whose client is not reading. Closing such a call with a status has no
 /// effect, because the trailers are queued behind the unread response.
 ///
 /// gRPC resets a stream when the call's context is canceled with a `TimeoutException`, but offers
 /// no way to cancel that context. This tracer therefore gives every call a cancellable context,
 /// which also carries the call's [CallStream] and [CallAccount].
 public final class StreamResetTracer extends ServerStreamTracer.Factory {
-  private static final Logger log = LoggerFactory.getLogger(StreamResetTracer.class);
-
   private static final Context.Key<Context.CancellableContext> CANCELLABLE_CONTEXT =
       Context.key("kvorum-reset");
 
@@ -46,14 +45,14 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
     return TRACER;
   }
 
-  /// Returns the current call's cancellable context, to be passed to [#reset].
-  public static Optional<Context.CancellableContext> currentContext() {
-    return Optional.ofNullable(CANCELLABLE_CONTEXT.get());
-  }
-
   /// Returns the current call's [CallStream].
   public static Optional<CallStream> currentStream() {
     return Optional.ofNullable(STREAM.get());
+  }
+
+  /// Returns `context` without its stream, for a call that a handler makes within the process.
+  public static Context withoutStream(Context context) {
+    return context.withValues(STREAM, null, CANCELLABLE_CONTEXT, null);
   }
 
   /// Returns an executor that [defers][CallStream#defer] tasks of the current call, or runs them at
@@ -62,20 +61,29 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
     return currentStream().<Executor>map(stream -> stream::defer).orElse(Runnable::run);
   }
 
-  /// Returns an action that resets the current call, on its event loop. The client treats this as a
-  /// broken connection and resumes its watches.
-  public static Runnable resetAction() {
-    Optional<CallStream> callStream = currentStream();
-    Optional<Context.CancellableContext> cancellableContext = currentContext();
-    return () -> {
-      log.atWarn().log("resetting stream of slow consumer");
-      callStream.ifPresent(CallStream::reset);
-      cancellableContext.ifPresent(StreamResetTracer::reset);
-    };
+  /// Returns a thread-safe action that ends the current call, because what it has pinned is needed
+  /// for other clients.
+  public static Runnable preemptAction() {
+    return abortAction(Refusals.Reason.PREEMPTED, GrpcErrors.PREEMPTED);
   }
 
-  /// Resets the call's stream and discards all data queued for it.
-  public static void reset(Context.CancellableContext call) {
-    call.cancel(new TimeoutException("the client took too long to read the response"));
+  /// Returns a thread-safe action that [aborts][CallStream#abort] the current call, and discards
+  /// all data queued for it. It does nothing if the call has no stream, or has finished.
+  static Runnable abortAction(Refusals.Reason reason, Status status) {
+    CallStream stream = STREAM.get();
+    Context.CancellableContext context = CANCELLABLE_CONTEXT.get();
+    if (stream == null) {
+      return () -> {};
+    }
+    return () ->
+        stream.schedule(
+            Duration.ZERO,
+            () -> {
+              if (!stream.account().isFinished()) {
+                stream.account().recordRefusal(reason);
+                stream.abort(status);
+                context.cancel(new TimeoutException(status.getDescription()));
+              }
+            });
   }
 }

@@ -81,6 +81,8 @@ public final class WriteExecutor {
   /// [WriteAdmissionController] and [QuotaEnforcer] on their way to `proposals`.
   ///
   /// @param reads looks up the sizes of stored values
+  /// @param applyDelayNanos how far the applier is behind, or zero to disable the throttle
+  /// @param watchDelayNanos the same for sending events
   /// @param timer runs the task that it is given ten times per second
   public static Submitter pipeline(
       ProposalTracker proposals,
@@ -90,11 +92,11 @@ public final class WriteExecutor {
       MemberId self,
       Executor reads,
       Supplier<ClusterState> clusterState,
+      LongSupplier applyDelayNanos,
       LongSupplier watchDelayNanos,
       Consumer<Runnable> timer,
       Duration requestTimeout,
       LongSupplier nanoClock) {
-    LongSupplier applyDelayNanos = () -> proposals.backlog().ageNanos(nanoClock.getAsLong());
     var admission =
         new WriteAdmissionController(
             new QuotaEnforcer(proposals::submit, quota, self, access::valueSize, reads),

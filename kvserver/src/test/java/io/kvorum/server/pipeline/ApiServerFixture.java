@@ -39,7 +39,8 @@ import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.pipeline.admission.FairExecutor;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
 import io.kvorum.server.pipeline.api.RpcTable;
 import io.kvorum.server.pipeline.audit.AuditLog;
 import io.kvorum.server.service.auth.AuthService;
@@ -113,7 +114,7 @@ public final class ApiServerFixture implements AutoCloseable {
   private final PeerConnectionTracker connections = new PeerConnectionTracker(System::nanoTime);
   public volatile List<AlarmMember> alarms = List.of();
   public volatile Optional<String> version = Optional.of("3.7.0");
-  public final ReadBudget budget;
+  public final MemoryBudget budget;
   public final MvccStore store;
   final ExecutorService pool = Executors.newFixedThreadPool(4);
   final Executor threads = new FairExecutor(pool, System::nanoTime);
@@ -149,16 +150,15 @@ public final class ApiServerFixture implements AutoCloseable {
   private volatile boolean areDisksFull;
 
   public static ApiServerFixture in(Path directory) throws IOException {
-    return new ApiServerFixture(directory, ReadBudget.Limits.ofBytes(256L << 20));
+    return new ApiServerFixture(directory, 256L << 20);
   }
 
-  public ApiServerFixture(Path directory, ReadBudget.Limits limits) throws IOException {
-    this(directory, limits, Optional.empty());
+  public ApiServerFixture(Path directory, long readBytes) throws IOException {
+    this(directory, readBytes, Optional.empty());
   }
 
-  ApiServerFixture(Path directory, ReadBudget.Limits limits, Optional<AuditLog> auditLog)
-      throws IOException {
-    this(directory, limits, auditLog, RpcTable.SERVER, _ -> Stream.empty());
+  ApiServerFixture(Path directory, long readBytes, Optional<AuditLog> auditLog) throws IOException {
+    this(directory, readBytes, auditLog, RpcTable.SERVER, _ -> Stream.empty());
   }
 
   /// Starts a server with one more service.
@@ -168,21 +168,17 @@ public final class ApiServerFixture implements AutoCloseable {
       Function<ServiceContext, BindableService> service)
       throws IOException {
     return new ApiServerFixture(
-        directory,
-        ReadBudget.Limits.ofBytes(256L << 20),
-        Optional.empty(),
-        new RpcTable(rows),
-        service.andThen(Stream::of));
+        directory, 256L << 20, Optional.empty(), new RpcTable(rows), service.andThen(Stream::of));
   }
 
   private ApiServerFixture(
       Path directory,
-      ReadBudget.Limits limits,
+      long readBytes,
       Optional<AuditLog> auditLog,
       RpcTable rpcs,
       Function<ServiceContext, Stream<BindableService>> moreServices)
       throws IOException {
-    this.budget = new ReadBudget(limits, clock);
+    this.budget = new MemoryBudget(new MemoryBudget.Size(readBytes, 256L << 20), clock);
     this.store =
         MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
 
@@ -239,6 +235,7 @@ public final class ApiServerFixture implements AutoCloseable {
         writes(),
         readIndexBarrier,
         budget,
+        new SnapshotPins(store::replacedBytes, QUOTA_BYTES),
         loops(),
         new ServiceContext.Pools(
             threads, bulkReads, threads, threads, threads, threads, backups, Runnable::run),

@@ -16,7 +16,6 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
-import io.kvorum.server.pipeline.admission.ReadBudget;
 import io.kvorum.server.pipeline.audit.AuditLines;
 import io.kvorum.server.pipeline.audit.AuditLog;
 import java.io.IOException;
@@ -41,9 +40,7 @@ class AuditedCallIT {
   @BeforeEach
   void start() throws IOException {
     log = AuditLog.open(directory.resolve("audit.log"), InstantSource.system());
-    fixture =
-        new ApiServerFixture(
-            directory.resolve("db"), ReadBudget.Limits.ofBytes(1 << 20), Optional.of(log));
+    fixture = new ApiServerFixture(directory.resolve("db"), 1 << 20, Optional.of(log));
   }
 
   @AfterEach

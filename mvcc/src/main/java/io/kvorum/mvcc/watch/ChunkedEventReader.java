@@ -108,7 +108,7 @@ public final class ChunkedEventReader {
     return chunk;
   }
 
-  /// Stops streaming, freeing the slot for another watcher.
+  /// Stops streaming, freeing the memory for another watcher.
   public void close() {
     if (release()) {
       loop.execute(() -> onClosed.accept(this));

@@ -3,20 +3,18 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.mvcc.watch.SizingPass.Result;
 import io.kvorum.mvcc.watch.WatcherGroup.State;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
-import java.util.Set;
 import java.util.concurrent.Executor;
 
 /// Advances an event loop's watcher groups past revisions that are too large to buffer.
 ///
 /// ```
 /// arrive ──▶ sizing pass ──few events───▶ buffer and send normally ────┐
-///    ▲            └────────many events──▶ wait for a slot ──▶ stream ──┤
+///    ▲            └────────many events──▶ wait for memory ──▶ stream ──┤
 ///    └───────────────a watcher still has undelivered events────────────┴─▶ next revision
 /// ```
 ///
@@ -25,13 +23,14 @@ import java.util.concurrent.Executor;
 final class LargeRevisionHandler {
   private static final long NO_REVISION = 0;
 
+  /// A sink has one chunk that it is writing, the events of that chunk, and the next chunk.
+  private static final int CHUNKS_PER_DELIVERY = 3;
+
   private final AsyncHistoryReader history;
   private final WatchLimits.LargeRevision limits;
   private final Executor loop;
   private final CatchUpScheduler catchUpScheduler;
   private final SequencedSet<WatcherGroup> sizingQueue = new LinkedHashSet<>();
-  private final Set<WatcherGroup> deliveryQueue = new LinkedHashSet<>();
-  private final List<String> deliveryTenants = new ArrayList<>(); // one for each delivery
   private boolean sizingInProgress;
   private long lastLargeRevision = NO_REVISION;
 
@@ -130,25 +129,26 @@ final class LargeRevisionHandler {
   }
 
   private void deliver(WatcherGroup group, Result.Streamed sizingResult) {
-    String tenant = group.stream().owner().tenant();
-    if (deliveryTenants.size() == limits.maxDeliveries()
-        || 2 * Collections.frequency(deliveryTenants, tenant) >= limits.maxDeliveries()) {
-      deliveryQueue.add(group);
-      return;
+    long chunkBytes = limits.chunkBytes() + sizingResult.maxEventBytes();
+    long chunks = Math.min(CHUNKS_PER_DELIVERY, sizingResult.eventCount());
+    Optional<Runnable> releaseChunks = group.stream().tryReserve(chunks * chunkBytes);
+    if (releaseChunks.isEmpty()) {
+      return; // the group is scheduled again when its stream is ready
     }
-    deliveryTenants.add(tenant);
     group.state(State.READING);
-    group.stream().reserve();
     history.open(
         sizingResult,
         limits.chunkBytes(),
         loop,
-        result -> onOpened(group, sizingResult, result),
-        () -> onDeliveryComplete(group));
+        result -> onOpened(group, sizingResult, result, releaseChunks.get()),
+        releaseChunks.get());
   }
 
   private void onOpened(
-      WatcherGroup group, Result.Streamed match, AsyncHistoryReader.OpenResult result) {
+      WatcherGroup group,
+      Result.Streamed match,
+      AsyncHistoryReader.OpenResult result,
+      Runnable releaseChunks) {
     Watcher watcher = match.watcher();
     WatchStream stream = group.stream();
     switch (result) {
@@ -160,11 +160,11 @@ final class LargeRevisionHandler {
         }
       }
       case AsyncHistoryReader.OpenResult.SizeOutdated() -> {
-        onDeliveryComplete(group);
+        releaseChunks.run();
         watcher.omitPrevKvsAt(match.revision());
       }
       case AsyncHistoryReader.OpenResult.Compacted(long compactedRevision) -> {
-        onDeliveryComplete(group);
+        releaseChunks.run();
         if (group.state() == State.READING) {
           catchUpScheduler.onCompacted(group, compactedRevision);
         }
@@ -172,13 +172,6 @@ final class LargeRevisionHandler {
     }
     stream.release();
     resume(group);
-  }
-
-  private void onDeliveryComplete(WatcherGroup group) {
-    deliveryTenants.remove(group.stream().owner().tenant());
-    List<WatcherGroup> waiters = List.copyOf(deliveryQueue);
-    deliveryQueue.clear();
-    waiters.forEach(catchUpScheduler::schedule);
   }
 
   private void resume(WatcherGroup group) {

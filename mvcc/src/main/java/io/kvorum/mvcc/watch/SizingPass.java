@@ -51,7 +51,8 @@ final class SizingPass {
     /// The events do not fit in memory and must be streamed.
     ///
     /// @param bytes the total serialized size of the events in responses
-    record Streamed(Watcher watcher, long revision, long eventCount, long bytes)
+    /// @param maxEventBytes the heap size of the largest event
+    record Streamed(Watcher watcher, long revision, long eventCount, long bytes, long maxEventBytes)
         implements Result {}
 
     /// The events would fit in memory, but this pass ran out of buffer space.
@@ -122,6 +123,7 @@ final class SizingPass {
     private long eventCount;
     private long serializedSize;
     private long heapBytes;
+    private long maxEventBytes;
     private boolean isBuffering = true;
     private List<EncodedEvent> buffer = new ArrayList<>(0);
 
@@ -143,6 +145,7 @@ final class SizingPass {
       eventCount++;
       serializedSize += event.elementSize(watcher.recipient().withPrevKv());
       heapBytes += bytes;
+      maxEventBytes = Math.max(maxEventBytes, bytes);
       if (isBuffering) {
         buffer.add(event);
         bufferedBytes += bytes;
@@ -159,7 +162,7 @@ final class SizingPass {
         return new Result.NoEvents();
       }
       if (heapBytes > limits.chunkBytes()) {
-        return new Result.Streamed(watcher, revision, eventCount, serializedSize);
+        return new Result.Streamed(watcher, revision, eventCount, serializedSize, maxEventBytes);
       }
       if (!isBuffering) {
         return new Result.Deferred();

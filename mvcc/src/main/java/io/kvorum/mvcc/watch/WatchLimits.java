@@ -18,12 +18,12 @@ public record WatchLimits(
 
   /// Defaults suited to a small heap. All event loops share a 16 MiB ring buffer. Each loop can
   /// buffer 8 MiB of pending events, read two slices concurrently, and, for large revisions, buffer
-  /// 4 MiB per sizing pass and stream to 16 watchers at a time.
+  /// 4 MiB per sizing pass.
   public static final WatchLimits DEFAULT =
       new WatchLimits(
           new Ring(16 * MIB, 1 << 15, 4 * MIB),
           new Slice(1_000, 4 * MIB),
-          new LargeRevision(4 * MIB, 512 * KIB, 16),
+          new LargeRevision(4 * MIB, 512 * KIB),
           8 * MIB,
           new RunBudget(256, 16, 4 * MIB));
 
@@ -70,16 +70,13 @@ public record WatchLimits(
   ///
   /// @param bufferBytes the total size of the events that one sizing pass can buffer
   /// @param chunkBytes the per-watcher buffer size, above which events are streamed in chunks
-  /// @param maxDeliveries the maximum number of watchers streamed to concurrently, and twice the
-  ///   maximum for one tenant; others are queued
-  public record LargeRevision(long bufferBytes, long chunkBytes, int maxDeliveries) {
+  public record LargeRevision(long bufferBytes, long chunkBytes) {
     public LargeRevision {
       Invariant.check(
           chunkBytes > 0 && chunkBytes <= bufferBytes,
           "chunk size of %d bytes is invalid for a limit of %d bytes",
           chunkBytes,
           bufferBytes);
-      Invariant.check(maxDeliveries > 0, "invalid delivery limit: %d", maxDeliveries);
     }
   }
 

@@ -306,7 +306,14 @@ public final class WatchStream {
   /// Returns whether the sink can accept these events now. If so, they must be delivered next.
   boolean tryAccept(WatchEventBatch batch) {
     long bytes = batch.eventBytes();
-    boolean isAccepted = isReady() && sink.tryReserve(bytes);
+    boolean isAccepted =
+        isReady()
+            && sink.tryReserve(
+                new WatchSink.Batch(
+                    batch.events(),
+                    batch.watcher().recipient().withPrevKv(),
+                    batch.lastRevision(),
+                    bytes));
     if (isAccepted) {
       loop.shares().charge(owner.tenant(), bytes);
     }
@@ -325,9 +332,11 @@ public final class WatchStream {
     return !loop.shares().isExhausted(owner.tenant());
   }
 
-  /// Reserves the sink while a chunked delivery is being opened.
-  void reserve() {
-    reserved = true;
+  /// Reserves the sink while a chunked delivery is being opened. See [WatchSink#tryReserveChunks].
+  Optional<Runnable> tryReserve(long heapBytes) {
+    Optional<Runnable> releaseChunks = sink.tryReserveChunks(heapBytes);
+    reserved = releaseChunks.isPresent();
+    return releaseChunks;
   }
 
   void release() {

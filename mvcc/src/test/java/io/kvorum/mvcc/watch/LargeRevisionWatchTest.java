@@ -11,19 +11,17 @@ import io.kvorum.mvcc.watch.WatchMessage.Events;
 import io.kvorum.mvcc.watch.WatchMessage.StreamProgress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests revisions that are too large to fit in memory (decision 9). Each event is about 200 bytes.
 class LargeRevisionWatchTest {
   private static final int KEYS = 1_000;
-  private static final int MAX_CONCURRENT_OPENS = 3;
   private static final WatchLimits SMALL =
       new WatchLimits(
           new WatchLimits.Ring(10_000, 16, 5_000),
           new WatchLimits.Slice(100, 5_000),
-          new WatchLimits.LargeRevision(20_000, 5_000, MAX_CONCURRENT_OPENS),
+          new WatchLimits.LargeRevision(20_000, 5_000),
           50_000,
           new WatchLimits.RunBudget(16, 16, 1 << 20));
 
@@ -97,11 +95,12 @@ class LargeRevisionWatchTest {
     assertThat(served).hasSize(17).startsWith("greedy").endsWith("modest");
   }
 
-  @ParameterizedTest
-  @CsvSource({"1, 2", "20, " + MAX_CONCURRENT_OPENS})
-  void manyAllKeysWatchers_largeRevision_concurrentOpensAreLimited(int tenants, int limit) {
+  @Test
+  void manyAllKeysWatchers_largeRevision_onlyThoseWithMemoryOpenIt() {
+    Semaphore memory = new Semaphore(3);
     for (int i = 0; i < 20; i++) {
-      stream(RecordingSink.UNBOUNDED, "tenant" + i % tenants).create(watchAllKeys());
+      stream(RecordingSink.UNBOUNDED).create(watchAllKeys());
+      sinks.getLast().limitChunks(memory, () -> sinks.forEach(RecordingSink::onMemoryReleased));
     }
     putAll();
 
@@ -110,7 +109,8 @@ class LargeRevisionWatchTest {
       maxOpen = Math.max(maxOpen, member.history.openCount());
     }
 
-    assertThat(maxOpen).isEqualTo(limit);
+    assertThat(maxOpen).isEqualTo(3);
+    assertThat(memory.availablePermits()).isEqualTo(3);
     assertThat(member.history.openCount()).isZero();
     assertThat(sinks)
         .allSatisfy(sink -> assertThat(events(sink).getFirst().events()).hasSize(KEYS));

@@ -3,6 +3,8 @@ package io.kvorum.mvcc.watch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.assertj.core.api.Assertions;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,9 @@ final class RecordingSink implements WatchSink {
   private Consumer<WatchMessage> observer = _ -> {};
   private Runnable onReadyCallback = () -> {};
   private String tenant = "";
+  private Semaphore chunkMemory = new Semaphore(Integer.MAX_VALUE);
+  private Runnable onChunksReleased = () -> {};
+  private boolean isWaitingForMemory;
   private int capacity;
   private int maxChunkEvents;
   private WatchMessage.@Nullable ChunkedEvents sending; // null when idle
@@ -46,7 +51,30 @@ final class RecordingSink implements WatchSink {
 
   @Override
   public boolean isReady() {
-    return sending == null && capacity > 0;
+    return sending == null && capacity > 0 && !isWaitingForMemory;
+  }
+
+  /// Makes each large revision take one of `permits`.
+  void limitChunks(Semaphore permits, Runnable onReleased) {
+    chunkMemory = permits;
+    onChunksReleased = onReleased;
+  }
+
+  @Override
+  public Optional<Runnable> tryReserveChunks(long heapBytes) {
+    isWaitingForMemory = !chunkMemory.tryAcquire();
+    return isWaitingForMemory
+        ? Optional.empty()
+        : Optional.of(
+            () -> {
+              chunkMemory.release();
+              onChunksReleased.run();
+            });
+  }
+
+  void onMemoryReleased() {
+    isWaitingForMemory = false;
+    onReadyCallback.run();
   }
 
   /// Accepts `more` messages from now on. The caller must notify the stream.

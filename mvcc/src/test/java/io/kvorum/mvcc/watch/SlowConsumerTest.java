@@ -25,7 +25,7 @@ class SlowConsumerTest {
       new WatchLimits(
           new WatchLimits.Ring(4_000, 8, 4_000),
           new WatchLimits.Slice(10, 10_000),
-          new WatchLimits.LargeRevision(4_000, 1_000, 2),
+          new WatchLimits.LargeRevision(4_000, 1_000),
           2_000,
           new WatchLimits.RunBudget(4, 4, 1 << 20));
 

@@ -27,7 +27,7 @@ class WatchHubConcurrencyTest {
       new WatchLimits(
           new WatchLimits.Ring(1 << 20, 64, 1 << 20),
           new WatchLimits.Slice(100, 1 << 20),
-          new WatchLimits.LargeRevision(1 << 20, 1 << 20, 2),
+          new WatchLimits.LargeRevision(1 << 20, 1 << 20),
           1 << 20,
           new WatchLimits.RunBudget(16, 4, 32 << 10));
 

@@ -43,7 +43,7 @@ final class WatchSimulation {
         new WatchLimits(
             new WatchLimits.Ring(3_000, 16, pick(500, 1_500)),
             new WatchLimits.Slice(5, 2_000),
-            new WatchLimits.LargeRevision(900, 500, pick(1, 2, 4)),
+            new WatchLimits.LargeRevision(900, 500),
             pick(1, 600, 2_000),
             new WatchLimits.RunBudget(4, 3, pick(1, 256, 32 << 10, 1 << 20)));
     hub = new WatchHub(history, -1, limits, workers, () -> 0);

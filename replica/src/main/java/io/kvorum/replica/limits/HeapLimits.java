@@ -75,8 +75,7 @@ public record HeapLimits(long heapBytes) {
             defaults.slice().maxEvents(), scaleCacheSize(defaults.slice().maxBytes())),
         new WatchLimits.LargeRevision(
             scaleCacheSize(largeRevision.bufferBytes()),
-            scaleCacheSize(largeRevision.chunkBytes()),
-            largeRevision.maxDeliveries()),
+            scaleCacheSize(largeRevision.chunkBytes())),
         scaleCacheSize(defaults.maxPendingBytes()),
         defaults.runBudget());
   }

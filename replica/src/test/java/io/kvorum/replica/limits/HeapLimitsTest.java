@@ -37,8 +37,7 @@ class HeapLimitsTest {
             + watches.ring().maxBytes()
             + watches.maxPendingBytes()
             + 2 * watches.slice().maxBytes()
-            + watches.largeRevision().bufferBytes()
-            + watches.largeRevision().maxDeliveries() * watches.largeRevision().chunkBytes();
+            + watches.largeRevision().bufferBytes();
 
     assertThat(bytes).isLessThan(40L << 20);
     assertThat(small.maxLeases()).isBetween(30_000L, 42_000L);

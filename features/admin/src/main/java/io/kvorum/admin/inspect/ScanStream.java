@@ -11,6 +11,7 @@ import io.kvorum.server.pipeline.ResponseMemoryLimiter;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.UnexpectedFailures;
 import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -57,7 +58,7 @@ final class ScanStream<T> {
     this.extraKeyBytes = (long) EXTRA_KEYS_PER_STEP * maxKeyBytes;
     this.loop = context.loops().current();
     this.credentials = context.access().longLivedContext();
-    this.memory = new ResponseMemoryLimiter(context.readBudget(), loop, this::advance, this::fail);
+    this.memory = new ResponseMemoryLimiter(context.readBudget(), loop, this::advance);
   }
 
   /// Starts the scan. Must be called from the call's handler.
@@ -95,7 +96,8 @@ final class ScanStream<T> {
       return;
     }
     memory.onDrained();
-    if (!memory.tryAcquireOnHeap(scan.maxResponseBytes() + extraKeyBytes)) {
+    long bytes = scan.maxResponseBytes() + extraKeyBytes;
+    if (!memory.tryAcquire(new MemoryBudget.Size(bytes, bytes))) {
       return;
     }
     isWaiting = true;

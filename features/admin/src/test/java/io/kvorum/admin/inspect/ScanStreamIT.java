@@ -22,7 +22,7 @@ import io.kvorum.server.pipeline.Calls;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.ClientBudget;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -145,7 +145,7 @@ class ScanStreamIT {
               .list(ListRequest.getDefaultInstance());
 
       assertThatThrownBy(responses::hasNext).hasMessageStartingWith("INTERNAL: kvorum: ");
-      Calls.await(() -> fixture.budget.reservedBytes() == 0);
+      Calls.await(() -> fixture.budget.used().bytes() == 0);
     }
   }
 
@@ -157,7 +157,7 @@ class ScanStreamIT {
     client.close();
 
     awaitNoSteps();
-    Calls.await(() -> fixture.budget.reservedBytes() == 0);
+    Calls.await(() -> fixture.budget.used().bytes() == 0);
   }
 
   @Test
@@ -169,31 +169,23 @@ class ScanStreamIT {
     awaitNoSteps();
 
     assertThat(steps.get()).isLessThan(100);
-    assertThat(fixture.budget.reservedBytes())
+    assertThat(fixture.budget.used().bytes())
         .isEqualTo(new EndlessScan().maxResponseBytes() + 3L * InspectorService.MAX_REQUEST_BYTES);
     for (int i = 0; i < 100; i++) {
       assertThat(responses.next().getChildrenCount()).isEqualTo(1);
     }
     client.close();
-    Calls.await(() -> fixture.budget.reservedBytes() == 0);
+    Calls.await(() -> fixture.budget.used().bytes() == 0);
   }
 
   @Test
   void heapForResponses_isExhausted_scanWaitsForIt() throws Exception {
-    ReadBudget.Reservation allHeap =
+    MemoryBudget.Reservation allHeap =
         fixture.budget.reserve(
             account,
-            new ReadBudget.Size(1, fixture.budget.heapLimitBytes()),
-            new ReadBudget.Callback() {
-              @Override
-              public void onGranted(ReadBudget.Reservation reservation) {}
-
-              @Override
-              public void onRejected(ReadBudget.RejectionCause rejectionCause) {}
-
-              @Override
-              public void onPreempted() {}
-            });
+            new MemoryBudget.Size(1, fixture.budget.limit().heapBytes()),
+            () -> {},
+            () -> {});
 
     var _ = startScan();
 
@@ -246,6 +238,6 @@ class ScanStreamIT {
     grant("b", "c");
 
     assertThat(Calls.failureOf(responses::next).getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-    Calls.await(() -> fixture.budget.reservedBytes() == 0);
+    Calls.await(() -> fixture.budget.used().bytes() == 0);
   }
 }

@@ -223,7 +223,7 @@ class UndoFailureIT {
       var _ = call.call(() -> client.admin().rollback(request.build()).next());
       inFlight.join();
     }
-    await().until(() -> server.budget.reservedBytes() == 0);
+    await().until(() -> server.budget.used().bytes() == 0);
     server.applyBeforeReads =
         () -> {
           server.applyBeforeReads = () -> {};

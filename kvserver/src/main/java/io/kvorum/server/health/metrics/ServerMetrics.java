@@ -12,6 +12,7 @@ import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.lifecycle.ServerState;
 import io.kvorum.server.pipeline.CallRecorder;
 import io.kvorum.server.pipeline.admission.ClientBudget;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.tls.Tls;
 import io.micrometer.core.instrument.Counter;
 import java.util.function.IntConsumer;
@@ -180,14 +181,14 @@ public final class ServerMetrics {
         "kvorum_client_memory_limit_bytes",
         "Memory limit shared by all clients.",
         budget::limitBytes);
-    meters.functionCounter(
-        "kvorum_client_rejections_total",
-        "Allocations rejected because a client exceeded its memory share.",
-        budget::rejectionCount);
-    meters.functionCounter(
-        "kvorum_client_evictions_total",
-        "Client connections evicted to free resources for other clients.",
-        budget::evictionCount);
+    for (Refusals.Reason reason : Refusals.Reason.values()) {
+      meters.functionCounter(
+          "kvorum_client_refusals_total",
+          "Calls and connections that a resource limit has rejected, ended, or delayed.",
+          () -> budget.refusals().count(reason),
+          "reason",
+          reason.label());
+    }
   }
 
   /// Registers the certificate metrics for client or peer TLS.

@@ -781,6 +781,14 @@ public final class Settings {
           NOT_COMPARED,
           "Memory budget for requests, watchers and small responses, capped at 1/4 of the"
               + " heap. 0 means 1/16 of machine or container memory, up to 128 MiB.");
+  public static final Setting<Boolean> WRITE_THROTTLE =
+      KVORUM.add(
+          "kvorum-write-throttle",
+          BOOL,
+          "true",
+          NOT_COMPARED,
+          "Slow down key-value writes while this member is behind in applying them or in sending"
+              + " their events.");
   public static final Setting<Integer> MAX_CONNECTIONS =
       KVORUM.add(
           "kvorum-max-connections",

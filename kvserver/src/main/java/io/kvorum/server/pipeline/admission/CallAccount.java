@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Context;
 import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
 import java.util.Optional;
-import java.util.function.LongPredicate;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /// Tracks the heap used by one gRPC call or HTTP request and charges it to the connection.
@@ -20,7 +20,8 @@ public final class CallAccount {
   private final ConnectionAccount connection;
   private volatile ClientId client;
   private volatile boolean isFinished;
-  private volatile LongPredicate shedder = nowNanos -> false;
+  private final AtomicInteger pins = new AtomicInteger();
+  private volatile boolean isRefused;
 
   @GuardedBy("this")
   private long chargedBytes;
@@ -57,9 +58,10 @@ public final class CallAccount {
   }
 
   /// Charges memory that is about to be allocated. Returns false without charging if the client is
-  /// over its share.
+  /// over its share, in which case the caller must reject the call.
   public boolean tryCharge(long bytes) {
     if (!connection.canAllocate(bytes)) {
+      recordRefusal(Refusals.Reason.MEMORY);
       return false;
     }
     charge(bytes);
@@ -98,16 +100,26 @@ public final class CallAccount {
     connection.chargeHeap(-refundBytes);
   }
 
-  /// Subjects the call to the [LoadShedder].
-  ///
-  /// @param sentNanos when the request began to wait for this member
-  public void allowShedding(long sentNanos, long timeoutNanos) {
-    shedder = nowNanos -> connection.tryShed(nowNanos - sentNanos, timeoutNanos, nowNanos);
+  /// Records that the call holds a [MemoryBudget]'s memory or a snapshot, until the matching
+  /// [#unpin].
+  public void pin() {
+    pins.incrementAndGet();
   }
 
-  /// Returns whether the call has waited too long, in which case the caller must reject it.
-  public boolean tryShed(long nowNanos) {
-    return shedder.test(nowNanos);
+  public void unpin() {
+    pins.decrementAndGet();
+  }
+
+  public boolean isPinning() {
+    return pins.get() > 0;
+  }
+
+  /// Records that the member rejects or ends this call. Only the first reason counts.
+  public void recordRefusal(Refusals.Reason reason) {
+    if (!isRefused) {
+      isRefused = true;
+      connection.recordRefusal(reason);
+    }
   }
 
   /// Returns whether the client has stopped waiting for a response.

@@ -13,9 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The memory and connection slots shared by all clients of a member (decision 13).
 ///
@@ -27,13 +26,11 @@ import org.slf4j.LoggerFactory;
 ///
 /// The heaviest client is the tenant with the highest usage. Anonymous tenants never displace
 /// authenticated ones and are shed first, except for a small reserve that keeps health checks and
-/// `Authenticate` working. The same policy applies to connection slots.
+/// `Authenticate` working. [ConnectionSlots] applies a similar policy to connections.
 ///
 /// Thread-safe. Charging takes no shared lock while the budget has room. Lock order: the budget's
 /// lock before an account's, never the reverse.
 public final class ClientBudget {
-  private static final Logger log = LoggerFactory.getLogger(ClientBudget.class);
-
   /// Connections at or below this usage are never rejected, so that ordinary small requests get
   /// through even if they share a tenant with an attacker.
   private static final long MIN_SHARE_BYTES = 256 << 10;
@@ -43,30 +40,31 @@ public final class ClientBudget {
   /// decision, which leaves a few hundred to compare at most, however many connections there are.
   private static final long HEAVY_BYTES = 2 * MIN_SHARE_BYTES;
 
-  /// 1/n of the memory and of the connection slots is reserved for anonymous clients.
+  /// 1/n of the memory is reserved for anonymous clients.
   private static final int ANONYMOUS_RESERVE_DIVISOR = 8;
 
+  /// 1/n of the memory can hold large requests. The rest of the soft limit is for the beginnings of
+  /// those that wait for their turn, and for everything else.
+  private static final int LARGE_REQUESTS_DIVISOR = 3;
+
   private final long limitBytes;
-  private final int maxConnections;
+  private final LongSupplier nanoClock;
+  private final MemoryBudget requests;
+  private final Refusals refusals;
   private final AtomicLong usedBytes = new AtomicLong();
   private final AtomicLong closingBytes = new AtomicLong(); // about to be freed
   private final AtomicLong anonymousBytes = new AtomicLong();
   private final Set<Share> heavyShares = ConcurrentHashMap.newKeySet();
-  private final AtomicLong rejections = new AtomicLong();
-  private final AtomicLong evictions = new AtomicLong();
   private final Object lock = new Object();
 
   @GuardedBy("lock")
   private final Map<Tenant, Share> shares = new HashMap<>();
 
   @GuardedBy("lock")
-  private final Slots slots = new Slots();
+  private final ConnectionSlots slots;
 
-  private static final class Slots {
-    long lastId;
-    int openCount;
-    int authenticatedCount;
-  }
+  @GuardedBy("lock")
+  private long lastConnectionId;
 
   /// One tenant's usage. `bytes` includes closed connections that still have queued work.
   static final class Share {
@@ -89,8 +87,16 @@ public final class ClientBudget {
   }
 
   public ClientBudget(long limitBytes, int maxConnections) {
+    this(limitBytes, maxConnections, System::nanoTime);
+  }
+
+  ClientBudget(long limitBytes, int maxConnections, LongSupplier nanoClock) {
     this.limitBytes = limitBytes;
-    this.maxConnections = maxConnections;
+    this.nanoClock = nanoClock;
+    this.slots = new ConnectionSlots(maxConnections);
+    this.requests =
+        new MemoryBudget(MemoryBudget.Size.ofHeap(limitBytes / LARGE_REQUESTS_DIVISOR), nanoClock);
+    this.refusals = new Refusals(nanoClock);
   }
 
   /// Returns a connection with a minimal budget of its own.
@@ -103,8 +109,7 @@ public final class ClientBudget {
     return open(new ConnectionActivity(host, host, Runnable::run, () -> 0), disconnect);
   }
 
-  /// Opens an account for a new connection. If all slots are taken, an anonymous connection is
-  /// evicted, the new one only as a last resort.
+  /// Opens an account for a new connection. If all slots are taken, this can evict another one.
   ///
   /// @param disconnect closes the connection on eviction. It may be called from any thread in the
   ///   middle of an allocation, so it must only schedule the close
@@ -113,17 +118,15 @@ public final class ClientBudget {
     ConnectionAccount account;
     List<Eviction> evicted = new ArrayList<>(0);
     synchronized (lock) {
-      if (shares.size() > 2 * slots.openCount) {
+      if (shares.size() > 2 * slots.count()) {
         shares.values().removeIf(share -> share.connections.isEmpty() && share.bytes.get() == 0);
       }
       Share share = shares.computeIfAbsent(tenant, Share::new);
       account =
           new ConnectionAccount(
-              this, new ClientId(tenant, ++slots.lastId), share, activity, disconnect);
-      attach(share, account);
-      if (slots.openCount > maxConnections) {
-        evicted.add(evictForConnection(account));
-      }
+              this, new ClientId(tenant, ++lastConnectionId), share, activity, disconnect);
+      share.connections.add(account);
+      admit(account, evicted);
     }
     evicted.forEach(Eviction::execute);
     return account;
@@ -138,16 +141,49 @@ public final class ClientBudget {
       detach(account);
       Share share = shares.computeIfAbsent(tenant, Share::new);
       account.moveTo(tenant, share);
-      attach(share, account);
-      if (slots.authenticatedCount > maxConnections - maxConnections / ANONYMOUS_RESERVE_DIVISOR) {
-        evicted.add(evictForConnection(account));
+      share.connections.add(account);
+      if (account.isEstablished()) {
+        slots.establish(account);
+      } else {
+        admit(account, evicted);
       }
     }
     evicted.forEach(Eviction::execute);
   }
 
-  void recordRejection() {
-    rejections.incrementAndGet();
+  /// Moves a connection out of the reserve, or else evicts it.
+  boolean tryEstablish(ConnectionAccount account) {
+    List<Eviction> evicted = new ArrayList<>(1);
+    synchronized (lock) {
+      if (!account.isClosed()) {
+        admit(account, evicted);
+      }
+      if (!account.isClosed() && !account.isEstablished()) {
+        evicted.add(evictAtConnectionLimit(account));
+      }
+    }
+    evicted.forEach(Eviction::execute);
+    return account.isEstablished();
+  }
+
+  boolean mustBackOff(ConnectionAccount account) {
+    synchronized (lock) {
+      return slots.mustBackOff(account, nanoClock.getAsLong());
+    }
+  }
+
+  @GuardedBy("lock")
+  private void admit(ConnectionAccount account, List<Eviction> evicted) {
+    Optional<ConnectionAccount> victim = slots.admit(account);
+    if (victim.isPresent()) {
+      evicted.add(evictAtConnectionLimit(victim.get()));
+    }
+  }
+
+  @GuardedBy("lock")
+  private Eviction evictAtConnectionLimit(ConnectionAccount victim) {
+    slots.onRefused(victim, nanoClock.getAsLong());
+    return evict(victim, Refusals.Reason.CONNECTIONS);
   }
 
   void close(ConnectionAccount account) {
@@ -160,33 +196,9 @@ public final class ClientBudget {
   }
 
   @GuardedBy("lock")
-  private void attach(Share share, ConnectionAccount account) {
-    share.connections.add(account);
-    slots.openCount++;
-    slots.authenticatedCount += share.isAnonymous ? 0 : 1;
-  }
-
-  @GuardedBy("lock")
   private void detach(ConnectionAccount account) {
-    Share share = account.share();
-    share.connections.remove(account);
-    slots.openCount--;
-    slots.authenticatedCount -= share.isAnonymous ? 0 : 1;
-  }
-
-  /// Anonymous and authenticated connections only evict connections of the same kind.
-  @GuardedBy("lock")
-  private Eviction evictForConnection(ConnectionAccount newConnection) {
-    Share newShare = newConnection.share();
-    ToLongFunction<Share> otherConnections =
-        share -> share.connections.size() - (share.equals(newShare) ? 1 : 0);
-    return evict(
-        findHeaviest(newShare.isAnonymous, otherConnections).stream()
-            .flatMap(share -> share.connections.stream())
-            .filter(account -> !account.equals(newConnection))
-            .min(Comparator.comparingLong(ConnectionAccount::retentionPriority))
-            .orElse(newConnection),
-        "too many connections");
+    account.share().connections.remove(account);
+    slots.remove(account);
   }
 
   /// Records that the charge of a connection has changed from `before` to `after` bytes. Called
@@ -235,7 +247,6 @@ public final class ClientBudget {
       return true;
     }
     if (isOvercommitted()) {
-      rejections.incrementAndGet();
       return false;
     }
     Share share = account.share();
@@ -243,9 +254,6 @@ public final class ClientBudget {
         (share.isAnonymous || !isAnonymousOverReserve())
             && share.bytes.get() + bytes >= heaviestShareBytes(share.isAnonymous) / 2
             && projectedBytes >= heaviestConnectionBytes(share) / 2;
-    if (isOverShare) {
-      rejections.incrementAndGet();
-    }
     return !isOverShare;
   }
 
@@ -278,7 +286,7 @@ public final class ClientBudget {
           && !trigger.isClosed()
           && !isWithinReserve(trigger.share())) {
         Share victim = selectVictim(trigger.share(), Share::openConnectionBytes);
-        evicted.add(evict(victim.largestConnection().orElse(trigger), "out of memory"));
+        evicted.add(evict(victim.largestConnection().orElse(trigger), Refusals.Reason.MEMORY));
       }
       if (isOvercommitted()
           && !trigger.isClosed()
@@ -287,7 +295,7 @@ public final class ClientBudget {
           && (trigger.share().bytes.get() > limitBytes / 2
               || selectVictim(trigger.share(), share -> share.bytes.get())
                   .equals(trigger.share()))) {
-        evicted.add(evict(trigger, "out of memory"));
+        evicted.add(evict(trigger, Refusals.Reason.MEMORY));
       }
     }
     evicted.forEach(Eviction::execute);
@@ -335,28 +343,23 @@ public final class ClientBudget {
   }
 
   @GuardedBy("lock")
-  private Eviction evict(ConnectionAccount victim, String reason) {
-    evictions.incrementAndGet();
+  private Eviction evict(ConnectionAccount victim, Refusals.Reason reason) {
     close(victim);
-    return new Eviction(victim, victim.chargedBytes(), reason);
+    return new Eviction(victim, reason);
   }
 
   /// An eviction whose side effects must run outside the lock.
-  private record Eviction(ConnectionAccount victim, long bytes, String reason) {
+  private record Eviction(ConnectionAccount victim, Refusals.Reason reason) {
     void execute() {
       victim.disconnect();
-      log.atWarn()
-          .addKeyValue("client", victim.client().tenant())
-          .addKeyValue("bytes", bytes)
-          .addKeyValue("reason", reason)
-          .log("evicted a client connection");
+      victim.recordRefusal(reason);
     }
   }
 
   /// Returns the open connections, in no particular order.
   public List<ConnectionAccount> connections() {
     synchronized (lock) {
-      List<ConnectionAccount> open = new ArrayList<>(slots.openCount);
+      List<ConnectionAccount> open = new ArrayList<>(slots.count());
       shares.values().forEach(share -> open.addAll(share.connections));
       return open;
     }
@@ -374,13 +377,12 @@ public final class ClientBudget {
     return usedBytes.get();
   }
 
-  /// Returns how many times a client was denied memory for exceeding its share, or had a call shed.
-  public long rejectionCount() {
-    return rejections.get();
+  /// Returns the budget for large requests. Their memory is also charged here as it arrives.
+  public MemoryBudget requests() {
+    return requests;
   }
 
-  /// Returns the number of connections evicted to make room for others.
-  public long evictionCount() {
-    return evictions.get();
+  public Refusals refusals() {
+    return refusals;
   }
 }

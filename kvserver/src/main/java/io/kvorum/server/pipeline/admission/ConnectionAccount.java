@@ -19,12 +19,12 @@ public final class ConnectionAccount {
   private final ClientBudget budget;
   private final ConnectionActivity activity;
   private final Runnable disconnect;
-  private final LoadShedder shedder = new LoadShedder();
   private final AtomicInteger openCalls = new AtomicInteger();
   private final AtomicInteger tasks = new AtomicInteger();
   private volatile ClientId client;
   private volatile String lastToken = "";
   private volatile boolean hasMadeCall;
+  private volatile boolean isEstablished;
   private volatile boolean isClosed;
 
   @GuardedBy("this")
@@ -72,12 +72,35 @@ public final class ConnectionAccount {
     return new CallAccount(this);
   }
 
-  boolean tryShed(long waitedNanos, long timeoutNanos, long nowNanos) {
-    boolean isShed = shedder.tryShed(waitedNanos, timeoutNanos, nowNanos);
-    if (isShed) {
-      budget.recordRejection();
-    }
-    return isShed;
+  /// Records that the member has refused something to this connection. See also
+  /// [CallAccount#recordRefusal].
+  public void recordRefusal(Refusals.Reason reason) {
+    budget.refusals().record(reason, client.tenant());
+  }
+
+  /// Returns whether the connection may make an application's calls. If not, the member is at its
+  /// connection limit, and closes it ([ConnectionSlots]).
+  public boolean tryEstablish() {
+    return isEstablished || budget.tryEstablish(this);
+  }
+
+  /// Returns whether a gRPC client should be left without an answer, which makes it back off and
+  /// try other members.
+  public boolean mustBackOff() {
+    return !isEstablished && budget.mustBackOff(this);
+  }
+
+  boolean isEstablished() {
+    return isEstablished;
+  }
+
+  void setEstablished() {
+    isEstablished = true;
+  }
+
+  /// Returns the part of client memory that large requests can occupy.
+  public MemoryBudget requestBudget() {
+    return budget.requests();
   }
 
   void onCallFinished() {
@@ -146,7 +169,7 @@ public final class ConnectionAccount {
   }
 
   /// Records buffer memory reserved from another budget, or releases it if `bytes` is negative.
-  public synchronized void addReservedBytes(long bytes) {
+  synchronized void addReservedBytes(long bytes) {
     long before = usage.chargedBytes();
     usage.reservedBytes += bytes;
     reportUsage(before);
@@ -178,10 +201,6 @@ public final class ConnectionAccount {
   /// reading.
   public synchronized long freedBufferBytes() {
     return usage.freedBufferBytes;
-  }
-
-  public synchronized boolean hasReservedBuffers() {
-    return usage.reservedBytes > 0;
   }
 
   /// Returns the number of this connection's tasks queued or running in any [FairExecutor].

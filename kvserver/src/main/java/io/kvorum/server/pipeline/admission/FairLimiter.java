@@ -4,6 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +17,26 @@ import org.jspecify.annotations.Nullable;
 /// client's backlog queues here instead, where it does not block other clients. A queued operation
 /// keeps its call's memory charged, so the [ClientBudget] bounds the queue.
 ///
+/// An operation is rejected only when it is about to miss its deadline, so a burst or a stall costs
+/// nothing but time. If that happens, its connection sends more than the member can process. In
+/// FIFO order, every one of its operations would then wait for almost its whole timeout. Its newest
+/// ones go first instead, until its backlog is gone. As many succeed, but they do so at once. This
+/// is adaptive LIFO (Maurer, "Fail at Scale", ACM Queue, 2015).
+///
 /// Thread-safe. Operations are started without the lock held.
 public final class FairLimiter {
+  /// The last 1/n of a call's time is left for executing it. One that started later would use
+  /// capacity and still time out, and its client would not know whether it took effect.
+  private static final int EXECUTION_DIVISOR = 10;
+
+  private static final Comparator<FairQueue<Waiter>.Entry> BY_EXPIRY =
+      (one, other) ->
+          one.item().expiryNanos() == other.item().expiryNanos()
+              ? Long.compare(one.item().sequence(), other.item().sequence())
+              : Long.signum(one.item().expiryNanos() - other.item().expiryNanos());
+
+  /// Keeps the differences between expiry times from overflowing.
+  private static final long MAX_NANOS = Long.MAX_VALUE / 4;
 
   private final long maxWaitNanos;
   private final LongSupplier nanoClock;
@@ -24,6 +45,13 @@ public final class FairLimiter {
 
   @GuardedBy("lock")
   private final FairQueue<Waiter> queue = new FairQueue<>();
+
+  /// The entries of `queue`.
+  @GuardedBy("lock")
+  private final NavigableSet<FairQueue<Waiter>.Entry> byExpiry = new TreeSet<>(BY_EXPIRY);
+
+  @GuardedBy("lock")
+  private long lastSequence;
 
   @GuardedBy("lock")
   private long capacity;
@@ -45,12 +73,12 @@ public final class FairLimiter {
     void reject();
   }
 
-  private record Waiter(CallAccount call, long cost, Operation operation, long expiryNanos) {}
+  private record Waiter(
+      CallAccount call, long cost, Operation operation, long expiryNanos, long sequence) {}
 
   /// @param capacity operations are admitted while the in-flight cost is below this, so even the
   ///   most expensive one eventually runs
-  /// @param maxWait an operation that has waited this long by the time it is dequeued is rejected,
-  ///   as is one that has used up half of the time until its call's deadline
+  /// @param maxWait how long an operation can wait if its call has no deadline
   public FairLimiter(long capacity, Duration maxWait, LongSupplier nanoClock) {
     this(capacity, maxWait, nanoClock, () -> Long.MAX_VALUE);
   }
@@ -66,17 +94,25 @@ public final class FairLimiter {
 
   /// Starts an operation on behalf of `call`, immediately if there is capacity.
   public void submit(CallAccount call, long cost, Operation operation) {
+    boolean isAdmitted;
+    boolean isThrottled;
     synchronized (lock) {
-      if (!queue.isEmpty() || !hasRoom()) {
+      isAdmitted = queue.isEmpty() && hasRoom();
+      isThrottled = !isAdmitted && inFlight < capacity && !hasRoom();
+      if (isAdmitted) {
+        admit(cost);
+      } else {
         call.retain();
-        queue.add(
-            call.client(),
-            new Waiter(call, cost, operation, nanoClock.getAsLong() + maxWaitNanos()));
-        return;
+        long expiryNanos = nanoClock.getAsLong() + maxWaitNanos();
+        Waiter waiter = new Waiter(call, cost, operation, expiryNanos, ++lastSequence);
+        byExpiry.add(queue.add(call.client(), waiter));
       }
-      admit(cost);
     }
-    operation.start();
+    if (isAdmitted) {
+      operation.start();
+    } else if (isThrottled) {
+      call.connection().recordRefusal(Refusals.Reason.THROTTLED);
+    }
   }
 
   @GuardedBy("lock")
@@ -99,13 +135,13 @@ public final class FairLimiter {
     release(0);
   }
 
-  /// An operation that started just before its call's deadline would use capacity, and still fail.
-  /// Under a lasting overload, all of them would.
   private long maxWaitNanos() {
     Deadline deadline = Context.current().getDeadline();
-    return deadline == null
-        ? maxWaitNanos
-        : Math.min(maxWaitNanos, deadline.timeRemaining(TimeUnit.NANOSECONDS) / 2);
+    if (deadline == null) {
+      return maxWaitNanos;
+    }
+    long remainingNanos = Math.clamp(deadline.timeRemaining(TimeUnit.NANOSECONDS), 0, MAX_NANOS);
+    return remainingNanos - remainingNanos / EXECUTION_DIVISOR;
   }
 
   /// Releases the capacity of a completed operation and starts queued ones that now fit.
@@ -128,12 +164,16 @@ public final class FairLimiter {
       if (queue.isEmpty() || !hasRoom()) {
         return null;
       }
+      if (nanoClock.getAsLong() - byExpiry.getFirst().item().expiryNanos() >= 0) {
+        FairQueue<Waiter>.Entry late = byExpiry.removeFirst();
+        queue.reverse(late);
+        queue.remove(late);
+        return new Decision(late.item(), false);
+      }
       FairQueue<Waiter>.Entry next = queue.take();
+      byExpiry.remove(next);
       Waiter waiter = next.item();
-      long nowNanos = nanoClock.getAsLong();
-      CallAccount call = waiter.call();
-      boolean isAdmitted =
-          !call.isFinished() && !call.tryShed(nowNanos) && nowNanos - waiter.expiryNanos() < 0;
+      boolean isAdmitted = !waiter.call().isFinished();
       long cost = isAdmitted ? waiter.cost() : 0;
       admit(cost);
       queue.complete(next, cost);

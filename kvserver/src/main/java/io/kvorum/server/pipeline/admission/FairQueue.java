@@ -2,7 +2,6 @@ package io.kvorum.server.pipeline.admission;
 
 import io.kvorum.common.Invariant;
 import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -16,7 +15,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A queue that serves the least-served tenant first, and within a tenant the least-served
-/// connection. Each connection's items stay in FIFO order.
+/// connection. Each connection's items stay in FIFO order, unless it is [reversed][#reverse].
 ///
 /// This is hierarchical start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996). An item's
 /// cost is reported after it has been served, so it can be measured rather than estimated. A newly
@@ -65,12 +64,12 @@ public final class FairQueue<T> {
   public Optional<Entry> peek(Predicate<Object> isEligible) {
     return root.leastServed(isEligible)
         .flatMap(tenant -> tenant.leastServed(connectionId -> true))
-        .map(connection -> connection.entries.getFirst());
+        .map(Flow::nextEntry);
   }
 
-  /// Returns the last entry of the client with the longest backlog. The queue must not be empty.
-  public Entry peekTailOfLongestQueue() {
-    return root.mostBacklogged().mostBacklogged().entries.getLast();
+  /// Serves the connection of a queued entry newest first, until it has no entries left.
+  public void reverse(Entry entry) {
+    entry.connection.isReversed = true;
   }
 
   /// Removes and returns the next entry. The caller must [#complete] it.
@@ -121,6 +120,7 @@ public final class FairQueue<T> {
     private long sequence; // breaks ties in favor of the flow that has waited longer
     private int waiting;
     private int running;
+    private boolean isReversed;
 
     Flow(@Nullable Flow parent, Object key) {
       this.parent = parent;
@@ -162,8 +162,8 @@ public final class FairQueue<T> {
       return Optional.empty();
     }
 
-    Flow mostBacklogged() {
-      return Collections.max(byService, Comparator.comparingInt(child -> child.waiting));
+    Entry nextEntry() {
+      return isReversed ? entries.getLast() : entries.getFirst();
     }
 
     void adjustCounts(int waitingDelta, int runningDelta) {
@@ -171,6 +171,7 @@ public final class FairQueue<T> {
         flow.waiting += waitingDelta;
         flow.running += runningDelta;
       }
+      isReversed &= waiting > 0;
     }
 
     /// Virtual time also advances with each charge, so that a steady stream of new connections

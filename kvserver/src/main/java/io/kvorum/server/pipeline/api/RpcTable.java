@@ -8,6 +8,7 @@ import static io.kvorum.server.pipeline.api.MethodAuthPolicy.ON_READ;
 import static io.kvorum.server.pipeline.api.MethodAuthPolicy.PUBLIC;
 import static io.kvorum.server.pipeline.api.MethodAuthPolicy.ROOT;
 import static io.kvorum.server.pipeline.api.MethodAuthPolicy.ROOT_MUTATION;
+import static io.kvorum.server.pipeline.api.RpcTable.Trait.APPLICATION;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.CRITICAL;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.IN_ANY_STATE;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.LONG_LIVED;
@@ -15,7 +16,6 @@ import static io.kvorum.server.pipeline.api.RpcTable.Trait.NEEDS_DEADLINES;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.NO_QUORUM;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.NO_QUORUM_READ;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.ON_LEARNER;
-import static io.kvorum.server.pipeline.api.RpcTable.Trait.SHEDDABLE;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.WITHOUT_USERS;
 
 import com.google.protobuf.MessageLite;
@@ -41,14 +41,15 @@ public final class RpcTable {
 
   private final Map<String, Row> rows = new HashMap<>();
 
-  /// The ways in which a method is admitted more readily than an ordinary one.
+  /// The ways in which the admission of a method differs from the default.
   public enum Trait {
     /// A learner serves it (spec/api.md §3.5).
     ON_LEARNER,
     /// It is admitted even if the client exceeds its share of memory.
     CRITICAL,
-    /// It is rejected if overload has delayed it for too long.
-    SHEDDABLE,
+    /// Applications call it, but probes and operators need not. At the connection limit, it is
+    /// served only on a connection that is established.
+    APPLICATION,
     /// Although it has a single request, it stays open indefinitely, so shutdown does not wait for
     /// it.
     LONG_LIVED,
@@ -89,18 +90,18 @@ public final class RpcTable {
 
   private static List<Service> serverServices() {
     var kv = new Service("etcdserverpb.KV", "/v3/");
-    kv.add("Range", "kv/range", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ, SHEDDABLE);
-    kv.add("RangeStream", "", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ, SHEDDABLE);
-    kv.add("Txn", "kv/txn", ON_READ, ALWAYS, SHEDDABLE);
-    kv.add("Put", "kv/put", ON_APPLY, ALWAYS, SHEDDABLE);
-    kv.add("DeleteRange", "kv/deleterange", ON_APPLY, ALWAYS, SHEDDABLE);
+    kv.add("Range", "kv/range", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ, APPLICATION);
+    kv.add("RangeStream", "", ON_READ, IF_DENIED, ON_LEARNER, NO_QUORUM_READ, APPLICATION);
+    kv.add("Txn", "kv/txn", ON_READ, ALWAYS, APPLICATION);
+    kv.add("Put", "kv/put", ON_APPLY, ALWAYS, APPLICATION);
+    kv.add("DeleteRange", "kv/deleterange", ON_APPLY, ALWAYS, APPLICATION);
     kv.add("Compact", "kv/compaction", ROOT_MUTATION, ALWAYS);
 
     var watch = new Service("etcdserverpb.Watch", "/v3/");
-    watch.add("Watch", "watch", ON_READ, IF_DENIED);
+    watch.add("Watch", "watch", ON_READ, IF_DENIED, APPLICATION);
 
     var lease = new Service("etcdserverpb.Lease", "/v3/");
-    lease.add("LeaseGrant", "lease/grant", ON_APPLY, ALWAYS);
+    lease.add("LeaseGrant", "lease/grant", ON_APPLY, ALWAYS, APPLICATION);
     lease.add("LeaseRevoke", "lease/revoke kv/lease/revoke", ON_APPLY, ALWAYS);
     lease.add("LeaseKeepAlive", "lease/keepalive", ANY_USER, IF_DENIED, CRITICAL, NEEDS_DEADLINES);
     lease.add(
@@ -148,15 +149,15 @@ public final class RpcTable {
     auth.add("RoleRevokePermission", "role/revoke", ON_APPLY, ALWAYS);
 
     var lock = new Service("v3lockpb.Lock", "/v3/lock/");
-    lock.add("Lock", "lock", ON_APPLY, ALWAYS, LONG_LIVED);
+    lock.add("Lock", "lock", ON_APPLY, ALWAYS, APPLICATION, LONG_LIVED);
     lock.add("Unlock", "unlock", ON_APPLY, ALWAYS);
 
     var election = new Service("v3electionpb.Election", "/v3/election/");
-    election.add("Campaign", "campaign", ON_APPLY, ALWAYS, LONG_LIVED);
+    election.add("Campaign", "campaign", ON_APPLY, ALWAYS, APPLICATION, LONG_LIVED);
     election.add("Proclaim", "proclaim", ON_APPLY, ALWAYS);
     election.add("Resign", "resign", ON_APPLY, ALWAYS);
     election.add("Leader", "leader", ON_READ, IF_DENIED);
-    election.add("Observe", "observe", ON_READ, IF_DENIED, LONG_LIVED);
+    election.add("Observe", "observe", ON_READ, IF_DENIED, APPLICATION, LONG_LIVED);
 
     var membership = new Service("kvorum.v1.Membership", "/kvorum/v1/");
     membership.add("Join", "join", ROOT_MUTATION, ALWAYS);

@@ -7,7 +7,7 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.replica.command.ApplyResult.DeferredRead;
 import io.kvorum.replica.kv.DeferredReadMerger;
 import io.kvorum.server.pipeline.Reply;
-import io.kvorum.server.pipeline.admission.ReadBudget.Size;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
 import io.kvorum.server.service.kv.PinnedRead.RangeBody;
 import io.kvorum.server.service.kv.PinnedRead.SizedRange;
 import io.kvorum.server.service.kv.ReadExecutor.SizedResponse;
@@ -69,7 +69,7 @@ final class DeferredReadHandler {
     LargeResponse bytes =
         new LargeResponse(RangeHandler.toSegments(ResponseHeader.getDefaultInstance(), response));
     try {
-      CodedInputStream in = bytes.toByteString().newCodedInput();
+      CodedInputStream in = bytes.readPiece(bytes.unreadBytes()).newCodedInput();
       in.enableAliasing(true);
       return RangeResponse.parseFrom(in);
     } catch (IOException e) {

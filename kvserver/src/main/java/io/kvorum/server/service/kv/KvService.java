@@ -63,8 +63,7 @@ public final class KvService implements BindableService {
   public KvService(
       ServiceContext context, RequestSizes sizes, int maxTxnOperations, IntConsumer rangeCounter) {
     MvccStore store = context.store();
-    ReadExecutor readExecutor =
-        new ReadExecutor(context.access(), context.pools(), context.readBudget(), buffers);
+    ReadExecutor readExecutor = new ReadExecutor(context, buffers);
     RangeStreamFactory streams =
         new RangeStreamFactory(
             context.access(),

@@ -6,30 +6,26 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.kvorum.common.Invariant;
-import io.kvorum.mvcc.StoredKeyValue;
-import io.kvorum.replica.kv.RangeConverter;
-import io.kvorum.server.transport.net.CallStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.util.Iterator;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A large message that is encoded as it is sent. gRPC queries its length and then drains it
-/// directly into the transport's buffers, avoiding an intermediate copy. Even larger messages
-/// bypass gRPC: [#sendTo] streams them to HTTP/2 in chunks. Not thread-safe.
+/// directly into the transport's buffers, avoiding an intermediate copy. A [StreamedResponse]
+/// bypasses gRPC, and reads it [in pieces][#readPiece] instead. Not thread-safe.
 final class LargeResponse extends InputStream implements KnownLength, Drainable {
   /// Larger arrays, such as buffered key-values, bypass this buffer.
   private static final int BUFFER_BYTES = 4 << 10;
 
   /// A segment of the response whose length is known before it is written.
-  sealed interface Segment {
+  sealed interface Segment permits Segment.Fixed, Segment.Buffered, ScannedSegment {
     long sizeBytes();
 
-    void writeTo(CodedOutputStream out) throws IOException;
+    /// Writes the bytes in `[from, to)`. Each call must start where the previous one has ended.
+    void writeTo(CodedOutputStream out, long from, long to) throws IOException;
 
     /// Pre-encoded bytes: headers, counts and the framing of nested responses.
     record Fixed(ByteString bytes) implements Segment {
@@ -39,50 +35,30 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
       }
 
       @Override
-      public void writeTo(CodedOutputStream out) throws IOException {
-        out.writeRawBytes(bytes);
+      public void writeTo(CodedOutputStream out, long from, long to) throws IOException {
+        out.writeRawBytes(bytes.substring((int) from, (int) to));
       }
     }
 
     /// Key-values of one `RangeResponse` that were buffered during the sizing pass.
-    record Buffered(KeyValueBuffer buffer, long from, long to) implements Segment {
+    record Buffered(KeyValueBuffer buffer, long start, long end) implements Segment {
       @Override
       public long sizeBytes() {
-        return to - from;
+        return end - start;
       }
 
       @Override
-      public void writeTo(CodedOutputStream out) throws IOException {
-        buffer.writeTo(out, from, to);
-      }
-    }
-
-    /// Key-values of one `RangeResponse` that are read from the store as they are written.
-    ///
-    /// @param nextBatch returns the next batch, or an empty list when exhausted
-    record Scanned(long sizeBytes, Supplier<List<StoredKeyValue>> nextBatch) implements Segment {
-      /// Returns a segment for key-values that are read in a single batch.
-      static Scanned of(long sizeBytes, Supplier<List<StoredKeyValue>> kvs) {
-        Iterator<Supplier<List<StoredKeyValue>>> batches =
-            List.of(kvs, List::<StoredKeyValue>of).iterator();
-        return new Scanned(sizeBytes, () -> batches.next().get());
-      }
-
-      @Override
-      public void writeTo(CodedOutputStream out) throws IOException {
-        List<StoredKeyValue> kvs = nextBatch.get();
-        while (!kvs.isEmpty()) {
-          for (StoredKeyValue kv : kvs) {
-            RangeConverter.encode(kv, out);
-          }
-          kvs = nextBatch.get();
-        }
+      public void writeTo(CodedOutputStream out, long from, long to) throws IOException {
+        buffer.writeTo(out, start + from, start + to);
       }
     }
   }
 
   private final List<Segment> segments;
   private final int sizeBytes;
+  private int readBytes;
+  private int segmentIndex; // of the first segment that has not been read completely
+  private long segmentOffset; // how much of it has been
 
   /// Set only if an in-process transport reads this stream instead of draining it.
   private @Nullable InputStream bytes;
@@ -107,41 +83,43 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
     return bytes == null ? sizeBytes : bytes.available();
   }
 
-  /// Writes the message directly to the HTTP/2 stream, subject to flow control. Throws
-  /// [CallClosedException] if the call has closed.
-  void sendTo(CallStream body) {
-    CallOutputStream stream = new CallOutputStream(body);
-    try {
-      writeTo(CodedOutputStream.newInstance(stream, BUFFER_BYTES));
-    } catch (IOException e) {
-      throw new UncheckedIOException("unexpected I/O error", e);
-    }
-    stream.flush();
+  int unreadBytes() {
+    return sizeBytes - readBytes;
   }
 
-  /// Returns the entire encoded message.
-  ByteString toByteString() throws IOException {
-    byte[] encoded = new byte[sizeBytes];
-    writeTo(CodedOutputStream.newInstance(encoded));
+  /// Encodes the next `length` bytes of the message.
+  ByteString readPiece(int length) {
+    byte[] encoded = new byte[length];
+    try {
+      writeTo(CodedOutputStream.newInstance(encoded), length);
+    } catch (IOException e) {
+      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
+    }
     return UnsafeByteOperations.unsafeWrap(encoded);
   }
 
   @Override
   public int drainTo(OutputStream target) throws IOException {
-    writeTo(CodedOutputStream.newInstance(target, BUFFER_BYTES));
+    writeTo(
+        CodedOutputStream.newInstance(target, BUFFER_BYTES), segments.isEmpty() ? 0 : sizeBytes);
     return sizeBytes;
   }
 
-  private void writeTo(CodedOutputStream out) throws IOException {
-    for (Segment segment : segments) {
-      long before = out.getTotalBytesWritten();
-      segment.writeTo(out);
-      Invariant.check(
-          out.getTotalBytesWritten() - before == segment.sizeBytes(),
-          "response segment has %d bytes, expected %d",
-          out.getTotalBytesWritten() - before,
-          segment.sizeBytes());
+  private void writeTo(CodedOutputStream out, int length) throws IOException {
+    for (long remaining = length; remaining > 0; ) {
+      Segment segment = segments.get(segmentIndex);
+      long end = Math.min(segment.sizeBytes(), segmentOffset + remaining);
+      segment.writeTo(out, segmentOffset, end);
+      remaining -= end - segmentOffset;
+      segmentIndex += end == segment.sizeBytes() ? 1 : 0;
+      segmentOffset = end == segment.sizeBytes() ? 0 : end;
     }
+    Invariant.check(
+        out.getTotalBytesWritten() == length,
+        "wrote %d bytes of a response, expected %d",
+        out.getTotalBytesWritten(),
+        length);
+    readBytes += length;
     out.flush();
   }
 
@@ -157,7 +135,7 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
 
   private InputStream asInputStream() throws IOException {
     if (bytes == null) {
-      bytes = toByteString().newInput();
+      bytes = readPiece(sizeBytes).newInput();
     }
     return bytes;
   }

@@ -1,5 +1,6 @@
 package io.kvorum.server.service.kv;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
@@ -10,10 +11,14 @@ import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
 import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.replica.kv.RangeConverter;
-import io.kvorum.server.pipeline.admission.ReadBudget.Size;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
 import io.kvorum.server.service.kv.LargeResponse.Segment;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -23,7 +28,7 @@ import java.util.function.Supplier;
 /// order needs no second pass if all of its key-values could be buffered. Large values are loaded
 /// only by the second pass.
 final class PinnedRead implements AutoCloseable {
-  /// Responses up to this size are built immediately, without a reservation.
+  /// Responses up to this size are built by the thread that has sized them.
   static final int SMALL_RESPONSE_BYTES = 256 << 10;
 
   private static final int CHUNK_ROWS = 512;
@@ -39,8 +44,7 @@ final class PinnedRead implements AutoCloseable {
   ///
   /// @param size an upper bound on the memory needed to build and send the key-values
   /// @param rows an upper bound on the number of key-values
-  /// @param response builds the response. If it is larger than [#SMALL_RESPONSE_BYTES], memory must
-  ///   be reserved first
+  /// @param response builds the response
   record SizedRange(Size size, long rows, Supplier<RangeBody> response) {}
 
   /// The key-values of a response and its trailing fields.
@@ -49,6 +53,9 @@ final class PinnedRead implements AutoCloseable {
   private final ReadTxn txn;
   private final KeyValueBuffer buffer;
   private final BooleanSupplier isCanceled;
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+  private final AtomicInteger users = new AtomicInteger(1); // the owner, and a thread in `use`
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
 
   /// @param buffer buffers the scanned key-values
   /// @param isCanceled reports whether the call has closed; polled before each chunk
@@ -80,7 +87,7 @@ final class PinnedRead implements AutoCloseable {
         () ->
             buffer.isComplete()
                 ? new Segment.Buffered(buffer, from, to)
-                : Segment.Scanned.of(to - from, () -> view.range(query).kvs());
+                : new ScannedSegment(to - from, maxBytes -> view.range(query).kvs());
     return new SizedRange(
         new Size(to - from, 0), result.kvs().size(), () -> new RangeBody(kvs.get(), false, count));
   }
@@ -112,8 +119,21 @@ final class PinnedRead implements AutoCloseable {
     if (buffer.isComplete()) {
       return new Segment.Buffered(buffer, from, to);
     }
-    RangeCursor secondPass = view.cursor(query);
-    return new Segment.Scanned(to - from, () -> nextChunk(secondPass));
+    RangeCursor secondPass = view.cursor(query.withLimit(0)); // the size implies the limit
+    return new ScannedSegment(
+        to - from,
+        new ScannedSegment.Source() {
+          @Override
+          public List<StoredKeyValue> next(long maxBytes) {
+            throwIfCanceled();
+            return secondPass.next(CHUNK_ROWS, Math.min(maxBytes, SMALL_RESPONSE_BYTES));
+          }
+
+          @Override
+          public void rewindTo(ByteString key) {
+            secondPass.rewindTo(key);
+          }
+        });
   }
 
   /// Sizes a range that is not in key order, and so must be fully materialized before it is sent.
@@ -162,20 +182,51 @@ final class PinnedRead implements AutoCloseable {
     return cursor.nextPreview(CHUNK_ROWS, SMALL_RESPONSE_BYTES);
   }
 
-  private List<StoredKeyValue> nextChunk(RangeCursor cursor) {
-    throwIfCanceled();
-    return cursor.next(CHUNK_ROWS, SMALL_RESPONSE_BYTES);
-  }
-
   private static RangeBody toBody(RangeResult result) {
     long bytes = result.kvs().stream().mapToLong(RangeConverter::encodedSize).sum();
-    return new RangeBody(Segment.Scanned.of(bytes, result::kvs), result.more(), result.count());
+    return new RangeBody(
+        new ScannedSegment(bytes, maxBytes -> result.kvs()), result.more(), result.count());
   }
 
-  /// Discards the buffered key-values and releases the snapshot.
+  /// Prepares the read for waiting on its client, which can take a long time. The buffers go back
+  /// to their pool, so the response is built by a second pass.
+  void hold(SnapshotPins.Pin pin) {
+    buffer.close();
+    afterRelease(pin::release);
+  }
+
+  /// Runs `action` once the snapshot has been released, or at once if it already has.
+  void afterRelease(Runnable action) {
+    var unused = released.thenRun(action);
+  }
+
+  /// Runs a task that reads the snapshot, and keeps that open until the task has finished. Throws
+  /// [CallClosedException] if it has been released.
+  void use(Runnable task) {
+    if (users.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
+      throw new CallClosedException();
+    }
+    try {
+      task.run();
+    } finally {
+      release();
+    }
+  }
+
+  /// Discards the buffered key-values and releases the snapshot, as soon as it is not in [#use].
+  /// Thread-safe and idempotent.
   @Override
   public void close() {
-    buffer.close();
-    txn.close();
+    if (!isClosed.getAndSet(true)) {
+      release();
+    }
+  }
+
+  private void release() {
+    if (users.decrementAndGet() == 0) {
+      buffer.close();
+      txn.close();
+      released.complete(null);
+    }
   }
 }

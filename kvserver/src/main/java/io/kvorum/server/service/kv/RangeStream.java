@@ -21,6 +21,7 @@ import io.kvorum.replica.kv.RangeConverter;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.ResponseMemoryLimiter;
 import io.kvorum.server.pipeline.StreamAuthorizer;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -75,7 +76,7 @@ final class RangeStream {
     this.factory = factory;
     this.sizer = new ChunkSizer(factory.maxRequestBytes() / 2);
     this.authorizer = StreamAuthorizer.forCurrentCall(factory.access());
-    this.memory = new ResponseMemoryLimiter(factory.budget(), loop, this::readNext, this::fail);
+    this.memory = new ResponseMemoryLimiter(factory.budget(), loop, this::readNext);
     call.setOnCancelHandler(this::onClose);
     call.setOnCloseHandler(this::onClose);
     call.setOnReadyHandler(this::readNext);
@@ -105,7 +106,8 @@ final class RangeStream {
       return;
     }
     memory.onDrained();
-    if (!memory.tryAcquire(2 * sizer.maxChunkBytes())) { // the last value can double the chunk size
+    // The last value can double the size of a chunk.
+    if (!memory.tryAcquire(Size.ofBuffers(2 * sizer.maxChunkBytes()))) {
       return;
     }
     reading = true;
@@ -185,6 +187,7 @@ final class RangeStream {
     }
     position = chunk.nextPosition;
     call.onNext(chunk.message);
+    memory.shrinkTo(Size.ofBuffers(chunk.message.getSerializedSize()));
     if (chunk.last) {
       done = true;
       call.onCompleted();

@@ -6,7 +6,7 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeStreamResponse;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.ResponseHeaders;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.concurrent.Executor;
 
@@ -20,7 +20,7 @@ record RangeStreamFactory(
     Executor executor,
     ResponseHeaders headers,
     EventLoops loops,
-    ReadBudget budget,
+    MemoryBudget budget,
     int maxRequestBytes) {
   /// Creates the stream for a new call. The caller must start it once the read can proceed.
   RangeStream open(RangeRequest request, ServerCallStreamObserver<RangeStreamResponse> call) {

@@ -2,7 +2,6 @@ package io.kvorum.server.service.kv;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
@@ -11,36 +10,35 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
+import io.kvorum.server.pipeline.ResponseMemoryLimiter;
+import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.ServiceContext.Pools;
 import io.kvorum.server.pipeline.UnexpectedFailures;
 import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ReadBudget;
-import io.kvorum.server.pipeline.admission.ReadBudget.RejectionCause;
-import io.kvorum.server.pipeline.admission.ReadBudget.Reservation;
-import io.kvorum.server.pipeline.admission.ReadBudget.Size;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Reservation;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Runs reads on the read [Pools]. Each read pins a snapshot of the store and reserves memory
-/// before building a large response.
+/// Runs reads on the read [Pools]. Each read pins a snapshot of the store, and finds the size of
+/// its response before building it.
 ///
 /// ```
 ///  size it (small pool) ──over its limit──▶ size it again (bulk pool)
-///        ├─small─▶ respond ◀───────────────────small─┤
-///        └─large─▶ wait for the budget ◀───────large─┘
-///                    ├─granted──▶ build and send (bulk pool) ─▶ sent or closed: release
-///                    └─rejected─▶ RESOURCE_EXHAUSTED
+///        ├─small, or there is spare memory─▶ build it at once
+///        ├─in key order────────────────────▶ send it piece by piece (StreamedResponse)
+///        └─must be built on the heap───────▶ wait for the budget, and then build it
 /// ```
 ///
 /// A read's cost cannot be predicted from the request, so every read starts on the small pool.
 ///
 /// The snapshot stays pinned until the response is fully built, so a second pass sees the same
-/// key-values as the sizing pass, even after a compaction. The budget bounds how long a snapshot
-/// stays pinned.
+/// key-values as the sizing pass, even after a compaction. [SnapshotPins] bounds for how long.
 final class ReadExecutor {
   /// Enough for a page of 500 small keys and its count.
   private static final ReadLimit SMALL_READ_LIMIT =
@@ -48,14 +46,16 @@ final class ReadExecutor {
 
   private final AccessControl access;
   private final Pools pools;
-  private final ReadBudget budget;
+  private final MemoryBudget budget;
+  private final SnapshotPins pins;
   private final ReadBufferPool buffers;
 
   /// @param buffers holds scanned key-values until they are sent
-  ReadExecutor(AccessControl access, Pools pools, ReadBudget budget, ReadBufferPool buffers) {
-    this.access = access;
-    this.pools = pools;
-    this.budget = budget;
+  ReadExecutor(ServiceContext context, ReadBufferPool buffers) {
+    this.access = context.access();
+    this.pools = context.pools();
+    this.budget = context.readBudget();
+    this.pins = context.snapshotPins();
     this.buffers = buffers;
   }
 
@@ -119,27 +119,23 @@ final class ReadExecutor {
       }
       PinnedRead pinnedRead =
           new PinnedRead(txnSupplier.get(), new KeyValueBuffer(buffers), reply::isCancelled);
-      LargeRead<RespT> large = null;
+      boolean isHandedOver = false;
       try {
         limit.ifPresent(pinnedRead.txn()::setLimit);
         SizedResponse<RespT> read = sizer.apply(pinnedRead);
         pinnedRead.txn().clearLimit();
         if (canSkipReservation(read.size())) {
           reply.send(read.builder().get());
-        } else if (read.size().bytes() > Integer.MAX_VALUE) {
-          reply.fail(GrpcErrors.readResponseTooLarge(read.size().bytes()));
         } else {
-          large = new LargeRead<>(reply, pinnedRead, read);
+          sendLarge(reply, pinnedRead, read);
+          isHandedOver = true;
         }
       } catch (ReadLimit.ExceededException e) {
         execute(pools.bulkReads(), Optional.empty());
       } finally {
-        if (large == null) {
+        if (!isHandedOver) {
           pinnedRead.close();
         }
-      }
-      if (large != null) {
-        large.reserve();
       }
     }
   }
@@ -147,12 +143,47 @@ final class ReadExecutor {
   /// A client that exceeds its share needs a reservation even for small responses.
   private static boolean canSkipReservation(Size size) {
     return size.bytes() == 0
-        || (Math.max(size.bytes(), size.heapBytes()) <= PinnedRead.SMALL_RESPONSE_BYTES
+        || (size.bytes() < ResponseMemoryLimiter.LARGE_RESPONSE_BYTES
+            && size.heapBytes() <= PinnedRead.SMALL_RESPONSE_BYTES
             && CallAccount.current().connection().canAllocate(size.bytes()));
   }
 
+  /// Takes over `pinnedRead`, unless it throws.
+  private <RespT> void sendLarge(
+      Reply<RespT> reply, PinnedRead pinnedRead, SizedResponse<RespT> read) {
+    CallAccount call = CallAccount.current();
+    Size size = read.size();
+    if (size.bytes() > Integer.MAX_VALUE) {
+      throw GrpcErrors.readResponseTooLarge(size.bytes()).asRuntimeException();
+    }
+    Optional<Reservation> spare = budget.tryReserveSpare(call, size, reply::preempt);
+    if (spare.isPresent()) {
+      new BufferedResponse<>(reply, pinnedRead, read).sendWith(spare.get());
+    } else if (size.heapBytes() == 0 && reply.canSendPieces()) {
+      pinnedRead.hold(pins.add(call, reply::preempt));
+      stream(reply, pinnedRead, read.builder().get());
+    } else if (size.bytes() > budget.limit().bytes()) {
+      throw GrpcErrors.exceedsReadBudget(size.bytes(), budget.limit().bytes()).asRuntimeException();
+    } else if (!size.fitsIn(budget.limit())) {
+      throw GrpcErrors.exceedsReadBudget(size.heapBytes(), budget.limit().heapBytes())
+          .asRuntimeException();
+    } else {
+      pinnedRead.hold(pins.add(call, reply::preempt));
+      new BufferedResponse<>(reply, pinnedRead, read).awaitMemory();
+    }
+  }
+
+  /// @param response needs no heap, so it is [ResponsePayload.Encoded]
+  @SuppressWarnings("unchecked") // the placeholder has the same type as the response
+  private <RespT> void stream(Reply<RespT> reply, PinnedRead pinnedRead, RespT response) {
+    LargeResponse bytes = ((ResponsePayload.Encoded<?>) response).bytes();
+    reply.onClose(pinnedRead::close);
+    reply.begin((RespT) new ResponsePayload.Encoded<>(bytes.placeholder()));
+    new StreamedResponse(reply, pinnedRead, bytes, budget, pools.streamedReads()).start();
+  }
+
   /// Runs one step of a read and fails the call if the step is rejected.
-  private static void runOrFail(Reply<?> reply, Runnable step) {
+  static void runOrFail(Reply<?> reply, Runnable step) {
     try {
       step.run();
     } catch (RevisionOutOfRangeException refused) {
@@ -166,105 +197,55 @@ final class ReadExecutor {
     }
   }
 
-  /// Tracks a large response from reservation until its call closes. The snapshot is released when
-  /// building finishes, and the memory once the call has also closed. These events occur on
-  /// different threads, which coordinate through `state`.
-  private final class LargeRead<RespT> implements ReadBudget.Callback {
-    private enum State {
-      WAITING,
-      SENDING,
-      /// The call closed while the response was being built. The building thread releases the
-      /// memory.
-      CLOSED_WHILE_SENDING,
-      /// The send has finished: the transport has the full response, or the call has failed or
-      /// closed.
-      SENT
-    }
-
+  /// A large response that is built whole, into the transport's buffers. The snapshot is released
+  /// once it has been built, and the memory once the call has also closed. Either can happen first.
+  private final class BufferedResponse<RespT> {
     private final Context context = Context.current();
     private final Reply<RespT> reply;
     private final PinnedRead pinnedRead;
     private final SizedResponse<RespT> read;
-    private final boolean isStreamed;
-    private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-    LargeRead(Reply<RespT> reply, PinnedRead pinnedRead, SizedResponse<RespT> read) {
+    BufferedResponse(Reply<RespT> reply, PinnedRead pinnedRead, SizedResponse<RespT> read) {
       this.reply = reply;
       this.pinnedRead = pinnedRead;
       this.read = read;
-      this.isStreamed = budget.isStreamed(read.size());
     }
 
-    void reserve() {
-      Reservation reservation = budget.reserve(CallAccount.current(), read.size(), this);
-      reply.onClose(() -> onCallClosed(reservation));
-    }
-
-    /// Runs on whichever thread released the memory.
-    @Override
-    public void onGranted(Reservation reservation) {
-      Executor pool = isStreamed ? pools.streamedReads() : pools.bulkReads();
-      try {
-        context.run(() -> pool.execute(() -> send(reservation)));
-      } catch (RejectedExecutionException e) {
-        reject(GrpcErrors.STOPPED);
+    void sendWith(Reservation granted) {
+      releaseOnClose(granted);
+      if (read.size().bytes() <= PinnedRead.SMALL_RESPONSE_BYTES) {
+        send();
+      } else {
+        scheduleSend();
       }
     }
 
-    @Override
-    public void onRejected(RejectionCause rejectionCause) {
-      reject(
-          switch (rejectionCause) {
-            case RejectionCause.Overloaded() -> GrpcErrors.TOO_MANY_REQUESTS;
-            case RejectionCause.TooLarge(long bytes, long limit) ->
-                GrpcErrors.exceedsReadBudget(bytes, limit);
+    void awaitMemory() {
+      releaseOnClose(
+          budget.reserve(CallAccount.current(), read.size(), this::scheduleSend, reply::preempt));
+    }
+
+    private void releaseOnClose(Reservation reservation) {
+      reply.onClose(
+          () -> {
+            pinnedRead.close();
+            pinnedRead.afterRelease(reservation::release);
           });
     }
 
-    @Override
-    public void onPreempted() {
-      reply.reset();
-    }
-
-    /// Fails the call before its response is built. [#onCallClosed] then releases the memory.
-    private void reject(Status status) {
-      if (state.compareAndSet(State.WAITING, State.SENT)) {
-        pinnedRead.close();
-        reply.fail(status);
-      }
-    }
-
-    private void send(Reservation reservation) {
-      if (!state.compareAndSet(State.WAITING, State.SENDING)) {
-        return;
-      }
+    /// Can run on whichever thread has released the memory.
+    private void scheduleSend() {
       try {
-        runOrFail(reply, this::respond);
-      } finally {
+        context.run(() -> pools.bulkReads().execute(this::send));
+      } catch (RejectedExecutionException e) {
         pinnedRead.close();
-        if (!state.compareAndSet(State.SENDING, State.SENT)) {
-          reservation.release();
-        }
+        reply.fail(GrpcErrors.STOPPED);
       }
     }
 
-    @SuppressWarnings("unchecked") // the placeholder has the same type as the response
-    private void respond() {
-      RespT response = read.builder().get();
-      if (isStreamed && response instanceof ResponsePayload.Encoded<?>(var bytes)) {
-        reply.sendStreamed(
-            (RespT) new ResponsePayload.Encoded<>(bytes.placeholder()), bytes::sendTo);
-      } else {
-        reply.send(response);
-      }
-    }
-
-    private void onCallClosed(Reservation reservation) {
-      if (state.compareAndSet(State.WAITING, State.SENT)) {
-        pinnedRead.close();
-      }
-      if (!state.compareAndSet(State.SENDING, State.CLOSED_WHILE_SENDING)) {
-        reservation.release();
+    private void send() {
+      try (pinnedRead) {
+        runOrFail(reply, () -> pinnedRead.use(() -> reply.send(read.builder().get())));
       }
     }
   }

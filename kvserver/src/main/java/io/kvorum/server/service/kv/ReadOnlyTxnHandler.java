@@ -17,7 +17,7 @@ import io.kvorum.replica.kv.TxnPath.Step;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ResponseHeaders;
-import io.kvorum.server.pipeline.admission.ReadBudget.Size;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
 import io.kvorum.server.service.kv.LargeResponse.Segment;
 import io.kvorum.server.service.kv.PinnedRead.SizedRange;
 import io.kvorum.server.service.kv.ReadExecutor.SizedResponse;

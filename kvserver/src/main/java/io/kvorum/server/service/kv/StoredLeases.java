@@ -12,7 +12,7 @@ import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ResponseHeaders;
-import io.kvorum.server.pipeline.admission.ReadBudget.Size;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
 import io.kvorum.server.service.kv.ReadExecutor.SizedResponse;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 /// The KV service. [KvService] validates each request and hands writes to `WriteExecutor` and reads
 /// to `KvReadHandler`.
 ///
-/// Small reads run on the event loop. `ReadExecutor` runs all others on a thread pool, within a
-/// memory budget, and streams responses that exceed it.
+/// Small reads run on the event loop. `ReadExecutor` runs all others on a thread pool. If there is
+/// no spare memory for a response, `StreamedResponse` sends it piece by piece.
 ///
 /// - Range: [KvReadHandler] → `ReadIndexBarrier` → `LinearizableReads` → [RangeHandler] →
 ///   `ReadTxn`.

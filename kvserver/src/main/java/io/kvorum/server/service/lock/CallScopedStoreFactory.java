@@ -29,6 +29,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
+import io.kvorum.server.pipeline.StreamResetTracer;
 import io.kvorum.server.pipeline.WriteExecutor;
 import io.kvorum.server.pipeline.WriteExecutor.Outcome;
 import io.kvorum.server.pipeline.admission.CallAccount;
@@ -106,7 +107,7 @@ final class CallScopedStoreFactory {
   /// The store view for one call. Confined to the call's event loop.
   final class CallScopedStore implements CoordinationStore {
     private final Executor loop = loops.current();
-    private final Context context = access.longLivedContext();
+    private final Context context = StreamResetTracer.withoutStream(access.longLivedContext());
     private final CallAccount account = CallAccount.current();
 
     /// Charges the call for the memory it holds while waiting for a lock or a leader: a watch

@@ -4,6 +4,7 @@ import io.grpc.ServerCall;
 import io.kvorum.mvcc.watch.EncodedEvent;
 import io.kvorum.mvcc.watch.WatchMessage;
 import io.kvorum.server.service.watch.WatchResponseEncoder.Position;
+import io.kvorum.server.transport.net.CallStream;
 import java.util.ArrayDeque;
 import java.util.List;
 
@@ -14,13 +15,11 @@ import java.util.List;
 /// one response    total length │ head │ events │ events │ …
 /// or fragments    length │ head │ events    length │ head │ events    …
 /// ```
-///
-/// Nothing else may be sent on the call until it finishes. Confined to the call's event loop.
-final class LargeRevisionSender {
+final class LargeRevisionSender implements EventSender {
   private final WatchMessage.ChunkedEvents message;
   private final WatchResponseEncoder encoder;
   private final ServerCall<?, WatchFrame> call;
-  private final WatchEventWriter writer;
+  private final CallStream stream;
   private final Runnable onComplete;
   private final ArrayDeque<WatchFrame> pendingFrames = new ArrayDeque<>();
   private long unreadEvents;
@@ -32,26 +31,25 @@ final class LargeRevisionSender {
       WatchMessage.ChunkedEvents message,
       WatchResponseEncoder encoder,
       ServerCall<?, WatchFrame> call,
-      WatchEventWriter writer,
+      CallStream stream,
       Runnable onComplete) {
     this.message = message;
     this.encoder = encoder;
     this.call = call;
-    this.writer = writer;
+    this.stream = stream;
     this.onComplete = onComplete;
     this.unreadEvents = message.events().count();
   }
 
   /// Starts sending the events. The caller must first send the frames that
   /// [WatchResponseEncoder#frames] returns for the message.
-  void start() {
-    writer.startDeadline(message.events().serializedSize());
+  @Override
+  public void start() {
     advance();
   }
 
-  /// Releases the events after the call has closed.
-  void abort() {
-    writer.cancelTimeouts();
+  @Override
+  public void abort() {
     message.events().close();
   }
 
@@ -65,7 +63,6 @@ final class LargeRevisionSender {
       message.events().next(this::onEventsRead);
     }
     if (!writing && !reading) {
-      writer.cancelTimeouts();
       message.events().close();
       onComplete.run();
     }
@@ -81,13 +78,14 @@ final class LargeRevisionSender {
 
   private void write(WatchFrame frame) {
     if (message.recipient().allowFragments()) {
-      call.sendMessage(frame.prefix());
+      stream.sendPrefix(() -> call.sendMessage(frame.prefix()));
     }
-    writer.write(
+    stream.write(
         frame.eventBytes(),
         () -> {
           writing = false;
           advance();
-        });
+        },
+        () -> {}); // the call is notified separately
   }
 }

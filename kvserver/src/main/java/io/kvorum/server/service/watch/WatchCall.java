@@ -18,7 +18,12 @@ import io.kvorum.server.pipeline.StreamAuthorizer;
 import io.kvorum.server.pipeline.StreamResetTracer;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
+import io.kvorum.server.pipeline.admission.Refusals;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
+import io.kvorum.server.transport.net.CallStream;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -30,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// messages to the client as long as it is authorized to see them.
 ///
 /// The next request is read only while the call is writable, which bounds the responses queued
-/// behind a slow consumer or a [LargeRevisionSender]. The call stays open after the client
-/// half-closes. Confined to the call's event loop.
+/// behind a slow consumer or an [EventSender]. The call stays open after the client half-closes.
+/// Confined to the call's event loop.
 final class WatchCall extends ServerCall.Listener<WatchRequest> implements WatchSink {
   /// The heap overhead of a watch stream, excluding its call and watchers.
   private static final int STREAM_OVERHEAD_BYTES = 1_536;
@@ -53,11 +58,13 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final Executor turns = StreamResetTracer.currentTurns();
   private final WatchStream stream;
   private final ProgressNotifyScheduler.Ticker ticker;
-  private final WatchEventWriter writer;
+  private final CallStream transport = StreamResetTracer.currentStream().orElseThrow();
+  private final Runnable preemptCall = StreamResetTracer.preemptAction();
   private final ResponseMemoryLimiter memoryLimiter;
   private final ArrayDeque<WatchMessage> pendingMessages = new ArrayDeque<>();
   private final Set<Long> revokedWatchers = new TreeSet<>(); // watchers that have missed an event
-  private @Nullable LargeRevisionSender activeSender; // null unless a large revision is being sent
+  private @Nullable EventSender activeSender; // null unless events are bypassing gRPC
+  private SharedEvents.@Nullable Reader nextEvents; // set between tryReserve and send, if shared
   private @Nullable Status
       reauthenticationStatus; // null unless the credentials have become invalid
   private @Nullable AuthState lastCheckedAuthState; // null until the first reauthorization
@@ -77,8 +84,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     this.service = service;
     this.authorizer = authorizer;
     this.loop = loop;
-    this.writer = new WatchEventWriter(service.slowConsumerPolicy);
-    this.memoryLimiter = new ResponseMemoryLimiter(service.budget, loop, this::onReady, this::fail);
+    this.memoryLimiter = new ResponseMemoryLimiter(service.budget, loop, this::onReady);
     this.stream = service.hub.open(this, loop);
     this.ticker = service.progressScheduler.start(loop, stream::tick);
     chargeWatchers();
@@ -134,6 +140,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     if (rejection.isPresent()) {
       reject(rejection.get());
     } else if (!account.connection().canAllocate(WatchStream.estimateHeapBytes(request.range()))) {
+      account.connection().recordRefusal(Refusals.Reason.MEMORY);
       stream.deny(GrpcErrors.toGoErrorString(GrpcErrors.TOO_MANY_REQUESTS));
     } else {
       stream.create(request);
@@ -197,7 +204,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     return Optional.empty();
   }
 
-  /// Deferred while a large revision is being sent, so that no message is truncated.
+  /// Deferred while an [EventSender] is active, so that no message is truncated.
   private void closeForReauthentication() {
     if (reauthenticationStatus != null && activeSender == null && !closed) {
       fail(reauthenticationStatus);
@@ -252,13 +259,54 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     return !closed && activeSender == null && !memoryLimiter.isWaiting() && call.isReady();
   }
 
+  /// A large response is copied into the call's own buffers while there is spare memory. Otherwise
+  /// it is sent from a shared copy, and waits only if there is no memory for that either.
   @Override
-  public boolean tryReserve(long eventBytes) {
-    return memoryLimiter.tryAcquire(eventBytes);
+  public boolean tryReserve(Batch batch) {
+    if (batch.bytes() < ResponseMemoryLimiter.LARGE_RESPONSE_BYTES) {
+      return memoryLimiter.tryAcquireSmall(batch.bytes());
+    }
+    if (memoryLimiter.tryAcquireSpare(batch.bytes())) {
+      return true;
+    }
+    SharedEvents shared = service.sharedEvents;
+    nextEvents =
+        shared
+            .tryJoin(batch, account, preemptCall)
+            .or(
+                () ->
+                    memoryLimiter
+                        .tryTake(Size.ofHeap(batch.bytes()))
+                        .map(memory -> shared.create(batch, memory, account, preemptCall)))
+            .orElse(null);
+    if (nextEvents != null) {
+      memoryLimiter.release(); // another call can have made the copy while this one was waiting
+    }
+    return nextEvents != null;
+  }
+
+  @Override
+  public Optional<Runnable> tryReserveChunks(long heapBytes) {
+    return memoryLimiter
+        .tryTake(Size.ofHeap(heapBytes))
+        .map(
+            memory -> {
+              SnapshotPins.Pin pin = service.snapshotPins.add(account, preemptCall);
+              return () -> {
+                pin.release();
+                memory.release();
+              };
+            });
   }
 
   @Override
   public void send(WatchMessage message) {
+    if (nextEvents != null) {
+      SharedEvents.Reader events = nextEvents;
+      nextEvents = null;
+      sendShared(message, events);
+      return;
+    }
     if (activeSender != null) {
       pendingMessages.add(message);
       return;
@@ -272,6 +320,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       }
       if (frame.sizeBytes() > WatchFrame.MAX_BYTES) {
         fail(GrpcErrors.watchResponseTooLarge(frame.sizeBytes()));
+      } else if (message instanceof WatchMessage.ChunkedEvents) {
+        transport.sendPrefix(() -> call.sendMessage(frame));
       } else {
         call.sendMessage(frame);
       }
@@ -280,12 +330,23 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       if (closed) {
         chunked.events().close();
       } else {
-        activeSender =
-            new LargeRevisionSender(
-                chunked, service.encoder, call, writer, this::onLargeRevisionSent);
-        activeSender.start();
+        start(new LargeRevisionSender(chunked, service.encoder, call, transport, this::onSent));
       }
     }
+  }
+
+  private void sendShared(WatchMessage message, SharedEvents.Reader events) {
+    if (isForbidden(message)) {
+      events.close();
+    } else {
+      List<WatchFrame> frames = service.encoder.frames(message);
+      start(new SharedEventSender(frames, events, call, transport, this::onSent));
+    }
+  }
+
+  private void start(EventSender sender) {
+    activeSender = sender;
+    sender.start();
   }
 
   /// Returns whether a message contains events that the client is not authorized to see, or reports
@@ -338,7 +399,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     return rejection.isPresent();
   }
 
-  private void onLargeRevisionSent() {
+  private void onSent() {
     activeSender = null;
     closeForReauthentication();
     while (activeSender == null && !pendingMessages.isEmpty()) {

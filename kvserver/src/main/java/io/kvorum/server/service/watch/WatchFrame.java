@@ -2,10 +2,12 @@ package io.kvorum.server.service.watch;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.kvorum.mvcc.watch.EncodedEvent;
 import io.kvorum.mvcc.watch.WatchMessage;
+import io.kvorum.mvcc.watch.WatchSink;
 import io.kvorum.server.transport.net.CallStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -13,6 +15,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -95,17 +98,63 @@ final class WatchFrame extends InputStream
     return sizeBytes;
   }
 
+  /// Returns how many bytes must be written after this prefix.
+  int pendingBytes() {
+    return Math.toIntExact(sizeBytes - head.size());
+  }
+
   /// Returns the events in wire format.
-  byte[] eventBytes() {
+  ByteString eventBytes() {
+    return UnsafeByteOperations.unsafeWrap(encode(events, withPrevKv));
+  }
+
+  static byte[] encode(List<EncodedEvent> events, boolean withPrevKv) {
     byte[] bytes = new byte[Math.toIntExact(EncodedEvent.totalSize(events, withPrevKv))];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
-      writeEvents(out);
+      writeEvents(events, withPrevKv, out);
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
     }
     out.checkNoSpaceLeft();
     return bytes;
+  }
+
+  /// Returns whether [#encode] would return these bytes, without copying the events.
+  ///
+  /// @param bytes as long as the batch
+  static boolean isEncodingOf(byte[] bytes, WatchSink.Batch batch) {
+    ComparingStream comparison = new ComparingStream(bytes);
+    CodedOutputStream out = CodedOutputStream.newInstance(comparison, BUFFER_BYTES);
+    try {
+      writeEvents(batch.events(), batch.withPrevKv(), out);
+      out.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException("unexpected I/O error comparing byte arrays", e);
+    }
+    return comparison.isEqual;
+  }
+
+  private static final class ComparingStream extends OutputStream {
+    private final byte[] expected;
+    private int position;
+    private boolean isEqual = true;
+
+    ComparingStream(byte[] expected) {
+      this.expected = expected;
+    }
+
+    @Override
+    public void write(int b) {
+      isEqual &= expected[position++] == (byte) b;
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      isEqual &=
+          Arrays.equals(expected, position, position + length, bytes, offset, offset + length);
+      position += length;
+    }
   }
 
   /// Avoids [ByteString#writeTo(OutputStream)], which makes a defensive copy.
@@ -114,12 +163,13 @@ final class WatchFrame extends InputStream
     CodedOutputStream out =
         CodedOutputStream.newInstance(target, (int) Math.min(sizeBytes, BUFFER_BYTES));
     out.writeRawBytes(head);
-    writeEvents(out);
+    writeEvents(events, withPrevKv, out);
     out.flush();
     return (int) sizeBytes;
   }
 
-  private void writeEvents(CodedOutputStream out) throws IOException {
+  private static void writeEvents(
+      List<EncodedEvent> events, boolean withPrevKv, CodedOutputStream out) throws IOException {
     for (EncodedEvent event : events) {
       out.writeUInt32NoTag(EVENT_TAG);
       out.writeUInt32NoTag(event.size(withPrevKv));

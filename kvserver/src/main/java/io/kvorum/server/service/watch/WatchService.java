@@ -22,7 +22,8 @@ import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.StreamAuthorizer;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
 import io.kvorum.server.transport.net.EventLoops;
 import java.io.InputStream;
 import java.util.List;
@@ -47,8 +48,9 @@ public final class WatchService implements BindableService {
   final WatchHub hub;
   final WatchResponseEncoder encoder;
   final ProgressNotifyScheduler progressScheduler;
-  final WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy;
-  final ReadBudget budget;
+  final MemoryBudget budget;
+  final SnapshotPins snapshotPins;
+  final SharedEvents sharedEvents = new SharedEvents();
   final AccessControl access;
   private final EventLoops loops;
   private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
@@ -58,10 +60,7 @@ public final class WatchService implements BindableService {
   ///
   /// @param fragmentBytes see [WatchResponseEncoder]
   /// @param budget the memory shared by the large responses of all calls
-  record SendOptions(
-      int fragmentBytes,
-      WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy,
-      ReadBudget budget) {}
+  record SendOptions(int fragmentBytes, MemoryBudget budget, SnapshotPins snapshotPins) {}
 
   /// Creates the service.
   ///
@@ -77,9 +76,11 @@ public final class WatchService implements BindableService {
             timer, jitter::nextDouble, config.get(WATCH_PROGRESS_NOTIFY_INTERVAL)),
         new SendOptions(
             config.requestSizes().watchFragmentBytes(),
-            WatchEventWriter.SlowConsumerPolicy.DEFAULT,
-            new ReadBudget(
-                ReadBudget.Limits.forWatches(config.watchMemoryBytes()), context.nanoClock())),
+            new MemoryBudget(
+                new MemoryBudget.Size(
+                    config.watchMemoryBytes(), Runtime.getRuntime().maxMemory() / 16),
+                context.nanoClock()),
+            context.snapshotPins()),
         context.access());
   }
 
@@ -94,7 +95,7 @@ public final class WatchService implements BindableService {
     this.encoder = new WatchResponseEncoder(headers, sendOptions.fragmentBytes());
     this.loops = loops;
     this.progressScheduler = progressScheduler;
-    this.slowConsumerPolicy = sendOptions.slowConsumerPolicy();
+    this.snapshotPins = sendOptions.snapshotPins();
     this.budget = sendOptions.budget();
     this.access = access;
   }

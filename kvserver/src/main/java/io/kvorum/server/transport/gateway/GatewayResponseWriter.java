@@ -11,7 +11,6 @@ import io.kvorum.server.transport.net.CallStream;
 import io.kvorum.server.transport.net.HttpExchange;
 import io.kvorum.server.transport.net.SimpleHttpResponse;
 import java.io.BufferedOutputStream;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -60,6 +59,7 @@ final class GatewayResponseWriter implements CallStream {
   private Runnable cancelTicker = () -> {};
   private boolean headersSent;
   private boolean isPadding;
+  private boolean hasFailed;
   private boolean isClosed;
 
   /// A segment of one or more encoded messages.
@@ -157,8 +157,8 @@ final class GatewayResponseWriter implements CallStream {
   }
 
   @Override
-  public void write(byte[] bytes, Runnable onConsumed, Runnable onDiscarded) {
-    enqueue(new Segment(new ByteArrayInputStream(bytes), bytes.length, onConsumed, onDiscarded, 0));
+  public void write(ByteString bytes, Runnable onConsumed, Runnable onDiscarded) {
+    enqueue(new Segment(bytes.newInput(), bytes.size(), onConsumed, onDiscarded, 0));
   }
 
   private void enqueue(Segment segment) {
@@ -190,7 +190,10 @@ final class GatewayResponseWriter implements CallStream {
   /// Fails the call immediately.
   void fail(Status status) {
     discard();
-    finish(status);
+    if (!hasFailed) {
+      hasFailed = true;
+      finish(status);
+    }
   }
 
   /// Discards queued messages because the call has closed.
@@ -219,6 +222,9 @@ final class GatewayResponseWriter implements CallStream {
 
   @Override
   public void onTick(Runnable action) {
+    if (isClosed) {
+      return;
+    }
     long millis = TICK_INTERVAL.toMillis();
     Future<?> tickTask =
         exchange.loop().scheduleWithFixedDelay(action, millis, millis, TimeUnit.MILLISECONDS);
@@ -226,7 +232,34 @@ final class GatewayResponseWriter implements CallStream {
   }
 
   @Override
-  public void reset() {
+  public Wait waitingFor() {
+    if (hasPendingData()) {
+      return Wait.READER;
+    }
+    return exchange.body().isWaitingForMemory() ? Wait.MEMORY : Wait.NOTHING;
+  }
+
+  @Override
+  public long position() {
+    return exchange.position();
+  }
+
+  @Override
+  public void releaseRequest() {
+    exchange.body().releaseReservation();
+  }
+
+  @Override
+  public void abort(Status status) {
+    if (headersSent) {
+      exchange.abort();
+    } else if (!isClosed) {
+      fail(status);
+    }
+  }
+
+  /// Aborts the exchange, so that the client can tell that the response is incomplete. Thread-safe.
+  void reset() {
     exchange.loop().execute(exchange::abort);
   }
 

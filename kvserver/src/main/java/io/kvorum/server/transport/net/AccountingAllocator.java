@@ -24,6 +24,12 @@ final class AccountingAllocator extends AbstractByteBufAllocator {
   /// The maximum HTTP/2 frame header size, including the pad length and priority fields.
   private static final int FRAME_HEADER_BYTES = 15;
 
+  /// Enough for a message's length and a response header.
+  private static final int PREFIX_BYTES = 128;
+
+  private static final ThreadLocal<Boolean> IS_SENDING_PREFIX =
+      ThreadLocal.withInitial(() -> false);
+
   private final ByteBufAllocator pool = ByteBufAllocator.DEFAULT;
   private final ByteBuffer empty = Unpooled.EMPTY_BUFFER.nioBuffer();
   private final Channel channel;
@@ -48,6 +54,25 @@ final class AccountingAllocator extends AbstractByteBufAllocator {
     return initialCapacity <= FRAME_HEADER_BYTES && channel.isWritable()
         ? pool.directBuffer(initialCapacity)
         : super.buffer(initialCapacity);
+  }
+
+  /// Runs a task for which grpc-java gets less than it asks for. Its framer allows that, and asks
+  /// again when a buffer is full.
+  static void withSmallMessageBuffers(Runnable task) {
+    IS_SENDING_PREFIX.set(true);
+    try {
+      task.run();
+    } finally {
+      IS_SENDING_PREFIX.set(false);
+    }
+  }
+
+  /// grpc-java uses this overload for messages.
+  @Override
+  public ByteBuf buffer(int initialCapacity, int maxCapacity) {
+    return initialCapacity > PREFIX_BYTES && IS_SENDING_PREFIX.get()
+        ? super.buffer(PREFIX_BYTES, maxCapacity)
+        : super.buffer(initialCapacity, maxCapacity);
   }
 
   @Override

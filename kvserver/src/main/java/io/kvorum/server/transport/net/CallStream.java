@@ -1,6 +1,7 @@
 package io.kvorum.server.transport.net;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.server.pipeline.admission.CallAccount;
@@ -16,12 +17,13 @@ import java.util.function.Consumer;
 /// message, it is therefore given only the length and a prefix. The rest is written here, subject
 /// to flow control, and nothing else may be sent on the call in the meantime.
 public interface CallStream {
-  /// The interval at which call deadlines are checked. There is one timer per connection, because a
-  /// timer per call adds measurable overhead to a put.
-  Duration TICK_INTERVAL = Duration.ofSeconds(10);
+  /// How long a client can hold resources without making any progress. Longer than TCP takes to
+  /// recover from several losses in a row on a congested link.
+  Duration STALL_TIMEOUT = Duration.ofMinutes(1);
 
-  /// A call is aborted if the client stalls it for this many ticks (30 to 40 s).
-  int DEADLINE_TICKS = 4;
+  /// The interval at which calls are checked for progress. There is one timer per connection,
+  /// because a timer per call adds measurable overhead to a put.
+  Duration TICK_INTERVAL = Duration.ofSeconds(10);
 
   /// The context key for the stream. The transport sets it while it is starting the call.
   Context.Key<CallStream> CONTEXT_KEY = Context.key("kvorum-opening-stream");
@@ -30,8 +32,19 @@ public interface CallStream {
   enum Rejection {
     /// The client has exceeded its memory share.
     OVER_BUDGET,
-    /// A message was not fully received within [#DEADLINE_TICKS].
-    TIMED_OUT
+    /// The memory for an incomplete message has been given to another client.
+    PREEMPTED
+  }
+
+  /// What keeps a stream's bytes from moving.
+  enum Wait {
+    NOTHING,
+    /// The member has no memory for the rest of a large request yet.
+    MEMORY,
+    /// The client has sent only a part of a message.
+    REST_OF_REQUEST,
+    /// The client has not read everything that was sent.
+    READER
   }
 
   /// An encoded message that may contain only a prefix, with the rest sent through [#write]. Such
@@ -50,10 +63,13 @@ public interface CallStream {
   /// Returns the account that the call is charged to.
   CallAccount account();
 
-  /// Returns how long the first request waited in the client behind those of other calls.
-  default long queuedNanos() {
-    return 0;
-  }
+  Wait waitingFor();
+
+  /// Returns a number that changes whenever the client sends or reads any of the stream's bytes.
+  long position();
+
+  /// Releases the reservation for a large request before the call ends, as a long-lived one must.
+  void releaseRequest();
 
   /// Sets the listener that fails the call when its input is rejected. It runs on the event loop,
   /// immediately if the input has already been rejected.
@@ -63,13 +79,21 @@ public interface CallStream {
   /// closed.
   void onTick(Runnable action);
 
-  /// Writes the next bytes of the message. Runs `onWritten` once they are written to the network,
-  /// or `onClosed` if the call closes first. Thread-safe.
-  void write(byte[] bytes, Runnable onWritten, Runnable onClosed);
+  /// Runs `send`, which passes the prefix of a message to gRPC.
+  default void sendPrefix(Runnable send) {
+    send.run();
+  }
 
-  /// Resets the stream and discards unsent data. Clients treat this as a broken connection and
-  /// retry. gRPC must be notified separately.
-  void reset();
+  /// Writes the next bytes of the message, without copying them until they can be sent. Runs
+  /// `onWritten` once they are written to the network, or `onClosed` if the call closes first.
+  /// Thread-safe.
+  void write(ByteString bytes, Runnable onWritten, Runnable onClosed);
+
+  /// Ends the stream at once and discards unsent data, in a way that clients retry. gRPC must be
+  /// notified separately. Must be called on the event loop.
+  ///
+  /// @param status what the client receives, if it can still be reached
+  void abort(Status status);
 
   /// Sends a status on a stream that gRPC is about to reset, unless data is still queued. A proxy
   /// would report the bare reset as a failure of the server.

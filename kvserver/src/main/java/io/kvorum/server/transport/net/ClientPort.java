@@ -151,7 +151,7 @@ public final class ClientPort implements AutoCloseable {
         .maxInboundMessageSize(limits.maxMessageBytes())
         .maxInboundMetadataSize(PortLimits.MAX_HEADER_BYTES)
         .maxConcurrentCallsPerConnection(limits.maxStreamsPerConnection())
-        .flowControlWindow(PortLimits.FLOW_CONTROL_WINDOW_BYTES)
+        .flowControlWindow(PortLimits.STREAM_WINDOW_BYTES)
         .maxRstFramesPerWindow(PortLimits.MAX_RESETS, PortLimits.RESET_WINDOW_SECONDS);
   }
 

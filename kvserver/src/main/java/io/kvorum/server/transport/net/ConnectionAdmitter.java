@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.server.pipeline.admission.ClientBudget;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
 import io.kvorum.server.pipeline.admission.ConnectionActivity;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;
@@ -91,7 +92,11 @@ final class ConnectionAdmitter {
         .computeIfAbsent(loop, key -> new ReadScheduler(loop, System::nanoTime))
         .register(channel, account);
     openChannels.add(channel);
-    Future<?> deadline = loop.schedule(abort, prefaceTimeout.toNanos(), TimeUnit.NANOSECONDS);
+    Future<?> deadline =
+        loop.schedule(
+            () -> refuse(channel, Refusals.Reason.STALLED),
+            prefaceTimeout.toNanos(),
+            TimeUnit.NANOSECONDS);
     Optional<Channel> evicted = addPending(channel, new PendingState(activity.host(), deadline));
     channel
         .closeFuture()
@@ -101,10 +106,16 @@ final class ConnectionAdmitter {
               account.close();
             });
     hook.accept(channel);
-    evicted.ifPresent(LingeringCloseHandler::closeNow);
+    evicted.ifPresent(oldest -> refuse(oldest, Refusals.Reason.CONNECTIONS));
     if (isAborted) {
       loop.execute(() -> ClientPort.reset(channel));
     }
+  }
+
+  /// Closes an admitted connection, and records why. Thread-safe.
+  static void refuse(Channel channel, Refusals.Reason reason) {
+    getAccount(channel).recordRefusal(reason);
+    LingeringCloseHandler.closeNow(channel);
   }
 
   /// Resets all open connections, and any that are admitted later.

@@ -1,14 +1,20 @@
 package io.kvorum.server.transport.net;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.time.Duration;
 import java.util.concurrent.Future;
@@ -18,9 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The HTTP/2 stream of a gRPC call, below the grpc-java layer.
 ///
-/// Tracks the length prefixes of inbound messages. A message that spans several frames is charged
-/// in full as soon as its length is known, and must arrive within a deadline. A client that sends
-/// too many such messages concurrently is therefore rejected before they are buffered.
+/// Tracks the length prefixes of inbound messages, and gives a large one flow-control credit only
+/// once it has a [RequestReservation].
 ///
 /// Confined to the connection's event loop.
 final class GrpcStream implements CallStream {
@@ -36,14 +41,12 @@ final class GrpcStream implements CallStream {
   private final Http2ConnectionEncoder encoder;
   private final Http2Stream stream;
   private final CallAccount account;
-  private final ClientSendQueue sendQueue;
-  private final long bytesBeforeHeaders;
   private final InboundState inboundState = new InboundState();
   private Consumer<Rejection> rejectionListener = rejection -> {};
   private @Nullable Rejection rejection; // null unless the input was rejected
   private Runnable tickAction = () -> {};
-  private boolean hasData;
-  private long queuedNanos;
+  private @Nullable RequestReservation reservation; // for the latest large message
+  private long position;
 
   /// The parse position in the current message, and the amount charged for it.
   private static final class InboundState {
@@ -51,35 +54,26 @@ final class GrpcStream implements CallStream {
     long length;
     long remainingBytes;
     long frames;
-    int ticks;
     long queuedFrames; // frames of complete messages not yet requested by the handler
     long chargedBytes;
-    long reservedBytes; // the part of the charge that is not allocated yet
-    long lastFrameNanos = System.nanoTime();
+    boolean isLarge;
+    boolean hasReservation;
   }
 
   GrpcStream(
       ChannelHandlerContext context,
       Http2ConnectionEncoder encoder,
       Http2Stream stream,
-      CallAccount account,
-      ClientSendQueue sendQueue) {
+      CallAccount account) {
     this.context = context;
     this.encoder = encoder;
     this.stream = stream;
     this.account = account;
-    this.sendQueue = sendQueue;
-    this.bytesBeforeHeaders = sendQueue.receivedBytes();
   }
 
   @Override
   public CallAccount account() {
     return account;
-  }
-
-  @Override
-  public long queuedNanos() {
-    return queuedNanos;
   }
 
   @Override
@@ -98,39 +92,85 @@ final class GrpcStream implements CallStream {
     if (rejection != null) {
       return false;
     }
-    long nowNanos = System.nanoTime();
-    if (!hasData) {
-      hasData = true;
-      queuedNanos = sendQueue.onMessage(inboundState.lastFrameNanos, bytesBeforeHeaders, nowNanos);
-    }
-    inboundState.lastFrameNanos = nowNanos;
-    sendQueue.onData(data.readableBytes());
-    boolean startsMessage = advance(data);
+    position += data.readableBytes();
+    advance(data, maxMessageBytes);
     // Each frame still queued for the handler has at least one unconsumed byte.
     inboundState.queuedFrames =
         Math.min(inboundState.queuedFrames, unconsumedBytes() - data.readableBytes());
-    long reservedBytes =
-        inboundState.remainingBytes > 0 && inboundState.length <= maxMessageBytes
-            ? inboundState.length
-                + inboundState.remainingBytes // the decoded message plus the buffers yet to arrive
-            : 0;
     long extraFrames = Math.max(0, inboundState.frames + inboundState.queuedFrames - 1);
-    long bytes = reservedBytes + extraFrames * FRAME_OVERHEAD_BYTES;
-    long delta = bytes - inboundState.chargedBytes;
-    if (!startsMessage || reservedBytes <= SMALL_MESSAGE_BYTES) {
-      account.charge(delta);
-    } else if (!account.tryCharge(delta)) {
+    account.charge(extraFrames * FRAME_OVERHEAD_BYTES - inboundState.chargedBytes);
+    inboundState.chargedBytes = extraFrames * FRAME_OVERHEAD_BYTES;
+    if (inboundState.remainingBytes == 0 || inboundState.length <= SMALL_MESSAGE_BYTES) {
+      return true;
+    }
+    if (!isGranted() && !account.tryCharge(0)) {
       reject(Rejection.OVER_BUDGET);
       return false;
     }
-    inboundState.chargedBytes = bytes;
-    inboundState.reservedBytes = reservedBytes;
+    if (inboundState.isLarge
+        && !inboundState.hasReservation
+        && flowControl().windowSize(stream) <= PortLimits.STREAM_WINDOW_BYTES / 2) {
+      reserve();
+    }
     return true;
   }
 
-  /// Advances over a frame's payload. Returns whether it completed a length prefix.
-  private boolean advance(ByteBuf data) {
-    boolean completesPrefix = false;
+  /// Returns whether the last frame has ended in the middle of a message.
+  boolean isWithinMessage() {
+    return inboundState.prefixBytes > 0;
+  }
+
+  private boolean isGranted() {
+    return inboundState.hasReservation && reservation != null && reservation.isGranted();
+  }
+
+  private void reserve() {
+    releaseReservation();
+    inboundState.hasReservation = true;
+    reservation =
+        new RequestReservation(
+            account, inboundState.length, context.executor(), this::onGranted, this::onPreempted);
+  }
+
+  private void onGranted() {
+    if (inboundState.hasReservation) {
+      setWindow((int) inboundState.length);
+      context.channel().flush();
+    }
+  }
+
+  private void onPreempted() {
+    if (inboundState.hasReservation && rejection == null) {
+      account.recordRefusal(Refusals.Reason.PREEMPTED);
+      reject(Rejection.PREEMPTED);
+    }
+  }
+
+  /// Sets how much credit Netty keeps the client supplied with. At zero, it returns none.
+  private void setWindow(int bytes) {
+    try {
+      flowControl().incrementWindowSize(stream, bytes - flowControl().initialWindowSize(stream));
+    } catch (Http2Exception e) {
+      throw new IllegalStateException("the window has overflowed", e);
+    }
+  }
+
+  @Override
+  public void releaseRequest() {
+    if (!inboundState.hasReservation) { // otherwise it belongs to the next message
+      releaseReservation();
+    }
+  }
+
+  private void releaseReservation() {
+    if (reservation != null) {
+      reservation.release();
+      reservation = null;
+    }
+  }
+
+  /// Advances over a frame's payload.
+  private void advance(ByteBuf data, int maxMessageBytes) {
     inboundState.frames++;
     for (int index = data.readerIndex(); index < data.writerIndex(); ) {
       if (inboundState.prefixBytes < PREFIX_BYTES) {
@@ -139,7 +179,12 @@ final class GrpcStream implements CallStream {
             inboundState.prefixBytes++ == 0 ? 0 : (inboundState.length << Byte.SIZE) | next;
         if (inboundState.prefixBytes == PREFIX_BYTES) {
           inboundState.remainingBytes = inboundState.length;
-          completesPrefix = true;
+          inboundState.isLarge =
+              RequestReservation.isLarge(inboundState.length)
+                  && inboundState.length <= maxMessageBytes;
+          if (inboundState.isLarge) {
+            setWindow(0);
+          }
         }
       } else {
         int skipped = (int) Math.min(inboundState.remainingBytes, data.writerIndex() - index);
@@ -150,14 +195,17 @@ final class GrpcStream implements CallStream {
         onMessageComplete();
       }
     }
-    return completesPrefix;
   }
 
   private void onMessageComplete() {
     inboundState.prefixBytes = 0;
     inboundState.queuedFrames += inboundState.frames;
     inboundState.frames = 0;
-    inboundState.ticks = 0;
+    inboundState.hasReservation = false;
+    if (inboundState.isLarge) {
+      inboundState.isLarge = false;
+      setWindow(PortLimits.STREAM_WINDOW_BYTES);
+    }
   }
 
   @Override
@@ -165,48 +213,63 @@ final class GrpcStream implements CallStream {
     tickAction = action;
   }
 
-  /// Enforces deadlines. Time during which the handler is not reading does not count, because flow
-  /// control may be what is delaying the message.
   void tick() {
-    if (inboundState.prefixBytes > 0
-        && unconsumedBytes() == 0
-        && ++inboundState.ticks == DEADLINE_TICKS) {
-      reject(Rejection.TIMED_OUT);
-    }
     tickAction.run();
   }
 
-  /// Rejects the call if it holds memory for a message of which nothing has arrived since then.
-  void rejectIfSilentSince(long nanos) {
-    if (inboundState.lastFrameNanos - nanos >= 0 || unconsumedBytes() > 0) {
-      return;
+  /// While the handler is not reading, flow control may be what is delaying a message.
+  @Override
+  public Wait waitingFor() {
+    if (encoder.flowController().hasFlowControlled(stream)) {
+      return Wait.READER;
     }
-    if (!stream.state().localSideOpen()) {
-      reset(Http2Error.NO_ERROR); // it has its status, but the client keeps the stream open
-    } else if (rejection == null
-        && (!hasData || inboundState.reservedBytes > SMALL_MESSAGE_BYTES)) {
-      reject(Rejection.OVER_BUDGET);
+    if (rejection == null && inboundState.hasReservation && !isGranted()) {
+      return Wait.MEMORY;
     }
+    return isWithinMessage() && unconsumedBytes() == 0 ? Wait.REST_OF_REQUEST : Wait.NOTHING;
+  }
+
+  /// A response that has credit waits for the connection, whose progress then counts as its own.
+  @Override
+  public long position() {
+    return waitingFor() == Wait.READER && encoder.flowController().windowSize(stream) > 0
+        ? position + account.connection().freedBufferBytes()
+        : position;
+  }
+
+  void onWindowUpdate(int bytes) {
+    position += bytes;
+  }
+
+  private Http2LocalFlowController flowControl() {
+    return encoder.connection().local().flowController();
   }
 
   private int unconsumedBytes() {
-    return encoder.connection().local().flowController().unconsumedBytes(stream);
+    return flowControl().unconsumedBytes(stream);
   }
 
   /// Discards the rest of the call's input.
   private void reject(Rejection reason) {
-    account.charge(-inboundState.reservedBytes);
-    inboundState.reservedBytes = 0;
+    releaseReservation();
     rejection = reason;
     rejectionListener.accept(reason);
   }
 
   void onClosed() {
+    releaseReservation();
     account.finish();
   }
 
+  /// grpc-java allocates a buffer for the whole message, up to 1 MiB, and would keep it until the
+  /// client has read the prefix.
   @Override
-  public void write(byte[] bytes, Runnable onWritten, Runnable onClosed) {
+  public void sendPrefix(Runnable send) {
+    AccountingAllocator.withSmallMessageBuffers(send);
+  }
+
+  @Override
+  public void write(ByteString bytes, Runnable onWritten, Runnable onClosed) {
     // gRPC writes its prefix in a task that may not be queued yet, and this write must come after
     // it.
     context
@@ -214,16 +277,8 @@ final class GrpcStream implements CallStream {
         .execute(() -> context.executor().execute(() -> writeNow(bytes, onWritten, onClosed)));
   }
 
-  private void writeNow(byte[] bytes, Runnable onWritten, Runnable onClosed) {
-    ByteBuf data;
-    try {
-      data = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
-    } catch (OutOfMemoryError e) {
-      // Direct memory is exhausted. The writer is blocked until one of its callbacks runs.
-      reset();
-      onClosed.run();
-      return;
-    }
+  private void writeNow(ByteString bytes, Runnable onWritten, Runnable onClosed) {
+    ByteBuf data = Unpooled.wrappedBuffer(bytes.asReadOnlyByteBuffer());
     ChannelFuture writeFuture =
         encoder.writeData(context, stream.id(), data, 0, false, context.newPromise());
     writeFuture.addListener(
@@ -231,16 +286,35 @@ final class GrpcStream implements CallStream {
           if (result.isSuccess()) {
             onWritten.run();
           } else {
-            reset();
+            reset(Http2Error.INTERNAL_ERROR);
             onClosed.run();
           }
         });
     context.channel().flush(); // via the HTTP/2 handler, which applies flow control
   }
 
+  /// In the middle of a message, grpc-go reports every status as `Internal: unexpected EOF`, which
+  /// etcd's client retries only for a watch. It reports a closed connection as `UNAVAILABLE`. So
+  /// the connection is closed, unless the client is reading all of it except for this stream, which
+  /// a unary call in Go never does.
   @Override
-  public void reset() {
-    reset(Http2Error.INTERNAL_ERROR);
+  public void abort(Status status) {
+    if (encoder.connection().stream(stream.id()) == null) {
+      return;
+    }
+    Http2RemoteFlowController responses = encoder.flowController();
+    boolean isOnlyStreamBlocked =
+        responses.windowSize(stream) <= 0
+            && responses.windowSize(encoder.connection().connectionStream()) > 0
+            && context.channel().isWritable();
+    if (responses.hasFlowControlled(stream) && !isOnlyStreamBlocked) {
+      LingeringCloseHandler.closeNow(context.channel());
+      return;
+    }
+    if (canSendTrailers()) {
+      writeTrailers(status);
+    }
+    reset(Http2Error.NO_ERROR);
   }
 
   private void reset(Http2Error error) {
@@ -253,12 +327,20 @@ final class GrpcStream implements CallStream {
 
   @Override
   public void sendStatusBeforeReset(Status status) {
-    if (!stream.state().localSideOpen()
-        || stream.isResetSent()
-        || stream.isTrailersSent()
-        || encoder.flowController().hasFlowControlled(stream)) {
-      return;
+    if (canSendTrailers() && !encoder.flowController().hasFlowControlled(stream)) {
+      writeTrailers(status);
+      // Netty omits gRPC's own reset if this one has not been flushed yet.
+      var unused =
+          encoder.writeRstStream(
+              context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
     }
+  }
+
+  private boolean canSendTrailers() {
+    return stream.state().localSideOpen() && !stream.isResetSent() && !stream.isTrailersSent();
+  }
+
+  private void writeTrailers(Status status) {
     Http2Headers trailers =
         new DefaultHttp2Headers()
             .setInt("grpc-status", status.getCode().value())
@@ -271,10 +353,6 @@ final class GrpcStream implements CallStream {
         encoder
             .frameWriter()
             .writeHeaders(context, stream.id(), trailers, 0, true, context.newPromise());
-    // Netty omits gRPC's own reset if this one has not been flushed yet.
-    unused =
-        encoder.writeRstStream(
-            context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -29,6 +30,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.HttpConversionUtil;
@@ -45,15 +47,16 @@ import org.jspecify.annotations.Nullable;
 final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private static final AsciiString GRPC = AsciiString.cached("application/grpc");
   private static final HttpVersion HTTP_2 = new HttpVersion("HTTP", 2, 0, true);
-  private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /// The payload of the [RequestWindow]'s pings, which tells them apart from grpc-java's.
+  private static final long WINDOW_PING = 0x77696e646f77L;
 
   private final Http2ConnectionEncoder encoder;
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey streamKey; // a GrpcStream or an HttpStream
   private final HttpExchange.ListenerContext http;
   private final ConnectionAdmitter admitter;
-  private final ClientSendQueue sendQueue = new ClientSendQueue(System.nanoTime());
-  private long lastStallCheckNanos = System.nanoTime();
+  private final RequestWindow window = new RequestWindow();
   private long frameWindowStartNanos = System.nanoTime();
   private int allStreamsFrames; // since then
   private @Nullable Future<?> tickTask; // null until the first call
@@ -85,8 +88,9 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
       throws Http2Exception {
     admitter.clearPending(context.channel());
+    applyWindow();
     if (settings.initialWindowSize() != null) {
-      countAllStreamsFrame();
+      countAllStreamsFrame(context);
     }
     super.onSettingsRead(context, settings);
   }
@@ -95,12 +99,12 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   public void onGoAwayRead(
       ChannelHandlerContext context, int lastStreamId, long errorCode, ByteBuf debugData)
       throws Http2Exception {
-    countAllStreamsFrame();
+    countAllStreamsFrame(context);
     super.onGoAwayRead(context, lastStreamId, errorCode, debugData);
   }
 
   /// Closes the connection if it exceeds [PortLimits#MAX_ALL_STREAMS_FRAMES].
-  private void countAllStreamsFrame() throws Http2Exception {
+  private void countAllStreamsFrame(ChannelHandlerContext context) throws Http2Exception {
     long nowNanos = System.nanoTime();
     if (nowNanos - frameWindowStartNanos
         > TimeUnit.SECONDS.toNanos(PortLimits.RESET_WINDOW_SECONDS)) {
@@ -109,6 +113,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     }
     if (connection.numActiveStreams() > PortLimits.FEW_STREAMS
         && ++allStreamsFrames > PortLimits.MAX_ALL_STREAMS_FRAMES) {
+      ConnectionAdmitter.getAccount(context.channel()).recordRefusal(Refusals.Reason.FLOOD);
       throw Http2Exception.connectionError(
           Http2Error.ENHANCE_YOUR_CALM, "too many SETTINGS or GOAWAY frames");
     }
@@ -122,6 +127,34 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     if (http.tls().isEmpty()) {
       super.onPingRead(context, data);
     }
+  }
+
+  @Override
+  public void onPingAckRead(ChannelHandlerContext context, long data) throws Http2Exception {
+    if (data == WINDOW_PING) {
+      window.onPingAck(ReadScheduler.drainCount(context.channel()));
+      applyWindow();
+    } else {
+      super.onPingAckRead(context, data);
+    }
+  }
+
+  /// Credit that the client already has cannot be taken back, so a smaller window takes effect as
+  /// that is used up.
+  private void applyWindow() throws Http2Exception {
+    Http2LocalFlowController requests = connection.local().flowController();
+    Http2Stream all = connection.connectionStream();
+    requests.incrementWindowSize(all, window.bytes() - requests.initialWindowSize(all));
+  }
+
+  @Override
+  public void onWindowUpdateRead(ChannelHandlerContext context, int streamId, int increment)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    if (stream != null && stream.getProperty(streamKey) instanceof GrpcStream call) {
+      call.onWindowUpdate(increment);
+    }
+    super.onWindowUpdateRead(context, streamId, increment);
   }
 
   @Override
@@ -158,11 +191,10 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       case GrpcStream grpcStream ->
           throw streamError(streamId, Http2Error.PROTOCOL_ERROR, "unexpected request trailers");
       case null, default -> {
-        rejectStalledCalls(account);
         CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null && isGrpc(type)) {
           account.activity().recordUserAgent(headers.get(HttpHeaderNames.USER_AGENT));
-          GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall(), sendQueue);
+          GrpcStream call = new GrpcStream(context, encoder, stream, account.openCall());
           stream.setProperty(streamKey, call);
           startTickTask(context);
           startCall(context, call, streamId, headers, endOfStream);
@@ -183,17 +215,6 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
                   () -> calls().forEach(GrpcStream::tick), millis, millis, TimeUnit.MILLISECONDS);
       context.channel().closeFuture().addListener(future -> task.cancel(false));
       tickTask = task;
-    }
-  }
-
-  /// Behind a proxy, messages that one client only announces would use up the memory of all.
-  private void rejectStalledCalls(ConnectionAccount account) {
-    long cutoffNanos = System.nanoTime() - STALL_NANOS;
-    if (lastStallCheckNanos - cutoffNanos < 0
-        && (account.isUnderPressure()
-            || !account.fitsWithinSoftLimit(2 * account.chargedBytes()))) {
-      lastStallCheckNanos = System.nanoTime();
-      calls().forEach(call -> call.rejectIfSilentSince(cutoffNanos));
     }
   }
 
@@ -254,6 +275,9 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Http2Stream stream = connection.stream(streamId);
     int frameBytes = data.readableBytes() + padding;
+    if (window.onData(frameBytes, ReadScheduler.drainCount(context.channel()))) {
+      var unused = encoder.writePing(context, false, WINDOW_PING, context.newPromise());
+    }
     if (stream == null
         || ConnectionAdmitter.getAccount(context.channel()).isClosed()
         || (!data.isReadable() && !endOfStream)) { // grpc-java would queue even an empty frame
@@ -261,7 +285,9 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     }
     return switch (stream.<Object>getProperty(streamKey)) {
       case GrpcStream call when call.accept(data, http.maxBodyBytes()) ->
-          super.onDataRead(context, streamId, data, padding, endOfStream);
+          call.isWithinMessage()
+              ? forwardCopy(context, streamId, data, padding, endOfStream)
+              : super.onDataRead(context, streamId, data, padding, endOfStream);
       case HttpStream request -> {
         request.unconsumedBytes += frameBytes;
         request.exchange.body().add(data, endOfStream);
@@ -269,6 +295,19 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       }
       case null, default -> frameBytes;
     };
+  }
+
+  /// grpc-java keeps a frame until its message is complete, which can take long. As a slice, the
+  /// frame would keep a whole read buffer, of up to sixteen times its size.
+  private int forwardCopy(
+      ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean endOfStream)
+      throws Http2Exception {
+    ByteBuf copy = context.alloc().directBuffer(data.readableBytes()).writeBytes(data);
+    try {
+      return super.onDataRead(context, streamId, copy, padding, endOfStream);
+    } finally {
+      copy.release();
+    }
   }
 
   // RST_STREAM frames always go to grpc-java, which counts them and ignores unknown streams.
@@ -367,6 +406,16 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
       } catch (Http2Exception e) {
         throw new IllegalStateException(e); // more bytes were consumed than received
       }
+    }
+
+    @Override
+    public void expect(int bytes) {
+      try {
+        connection.local().flowController().incrementWindowSize(stream, bytes);
+      } catch (Http2Exception e) {
+        throw new IllegalStateException("the window has overflowed", e);
+      }
+      context.flush();
     }
 
     /// Resets the stream if the client is still sending, since the rest of the request is not

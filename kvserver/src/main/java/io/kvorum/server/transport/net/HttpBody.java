@@ -1,5 +1,7 @@
 package io.kvorum.server.transport.net;
 
+import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -15,12 +17,14 @@ import org.jspecify.annotations.Nullable;
 /// handler reads.
 ///
 /// Unread bytes are held in a buffer that is charged to the connection. The request is rejected
-/// with 413 if its content length or the buffered bytes exceed the port's limit.
+/// with 413 if its content length or the buffered bytes exceed the port's limit. A large body of
+/// known length is read only once it has a [RequestReservation].
 ///
 /// Confined to the connection's event loop.
 public final class HttpBody {
   private final HttpRequest head;
   private final HttpExchange.Transport transport;
+  private final CallAccount account;
   private final int maxBytes;
   private final Consumer<SimpleHttpResponse> onReject;
 
@@ -29,7 +33,8 @@ public final class HttpBody {
 
   private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
   private @Nullable Consumer<ByteBuffer> reader; // null unless a read is pending
-  private boolean isReserved;
+  private @Nullable RequestReservation reservation; // null unless the body is large
+  private long receivedBytes;
   private boolean isDelivering;
   private boolean isComplete;
   private boolean isDiscarded;
@@ -37,10 +42,12 @@ public final class HttpBody {
   HttpBody(
       HttpRequest head,
       HttpExchange.Transport transport,
+      CallAccount account,
       int maxBytes,
       Consumer<SimpleHttpResponse> onReject) {
     this.head = head;
     this.transport = transport;
+    this.account = account;
     this.maxBytes = maxBytes;
     this.onReject = onReject;
     this.expectsContinue = HttpUtil.is100ContinueExpected(head);
@@ -50,7 +57,7 @@ public final class HttpBody {
   /// position. If it consumes none, it is called again as more bytes arrive, until the body ends.
   /// To read a body incrementally, call this method once per message.
   public void read(Consumer<ByteBuffer> callback) {
-    if (HttpUtil.getContentLength(head, 0L) > maxBytes) {
+    if (contentLength() > maxBytes) {
       rejectTooLarge();
     } else if (!isDiscarded) {
       reader = callback;
@@ -117,6 +124,20 @@ public final class HttpBody {
       rejectTooLarge();
       return;
     }
+    if (reservation == null
+        && RequestReservation.isLarge(contentLength())
+        && buffer.readableBytes() >= PortLimits.STREAM_WINDOW_BYTES / 2) {
+      reservation =
+          new RequestReservation(
+              account,
+              contentLength(),
+              transport.context().executor(),
+              this::onGranted,
+              this::onPreempted);
+    }
+    if (isWaitingForMemory()) {
+      return;
+    }
     if (expectsContinue) {
       expectsContinue = false;
       var unused =
@@ -127,6 +148,44 @@ public final class HttpBody {
     transport.requestRead();
   }
 
+  private long contentLength() {
+    return HttpUtil.getContentLength(head, 0L);
+  }
+
+  private void onGranted() {
+    if (!isDiscarded && !isComplete) {
+      int remainingBytes = (int) Math.max(0, contentLength() - receivedBytes);
+      if (buffer.isReadable()) {
+        buffer.capacity(buffer.writerIndex() + remainingBytes);
+      }
+      transport.expect(remainingBytes);
+      transport.requestRead();
+    }
+  }
+
+  private void onPreempted() {
+    if (!isDiscarded && !isComplete) {
+      account.recordRefusal(Refusals.Reason.PREEMPTED);
+      onReject.accept(SimpleHttpResponse.TOO_MANY_REQUESTS);
+    }
+  }
+
+  /// Returns whether the member has stopped reading, until it has memory for the whole body.
+  public boolean isWaitingForMemory() {
+    return reservation != null && !reservation.isGranted() && !isDiscarded && !isComplete;
+  }
+
+  /// Releases the memory that was reserved for the body, once all of it has arrived.
+  public void releaseReservation() {
+    if (reservation != null && (isComplete || isDiscarded)) {
+      reservation.release();
+    }
+  }
+
+  long receivedBytes() {
+    return receivedBytes;
+  }
+
   private void rejectTooLarge() {
     onReject.accept(
         SimpleHttpResponse.text(413, "request body is limited to %d bytes\n".formatted(maxBytes)));
@@ -135,32 +194,19 @@ public final class HttpBody {
   /// Appends bytes received from the client.
   void add(ByteBuf data, boolean isLast) {
     isComplete |= isLast;
+    receivedBytes += data.readableBytes();
     if (isDiscarded) {
       drainRemaining();
       return;
     }
     if (data.isReadable()) {
-      if (!reserve()) {
+      if ((reservation == null || isWaitingForMemory()) && !account.tryCharge(0)) {
         onReject.accept(SimpleHttpResponse.TOO_MANY_REQUESTS);
         return;
       }
       append(data);
     }
     deliver();
-  }
-
-  /// Preallocates the buffer for a body of known length, if both it and the decoded request fit in
-  /// the client's share. This rejects the request early rather than evicting the client midway.
-  private boolean reserve() {
-    long length = Math.min(HttpUtil.getContentLength(head, 0L), maxBytes);
-    if (!isReserved && length > 0) {
-      if (!ConnectionAdmitter.getAccount(transport.context().channel()).canAllocate(2 * length)) {
-        return false;
-      }
-      buffer = transport.context().alloc().directBuffer((int) length);
-    }
-    isReserved = true;
-    return true;
   }
 
   /// Copies the bytes, because a body can arrive in tiny chunks. The buffer at least doubles when

@@ -94,6 +94,9 @@ public final class HttpExchange {
     /// Requests more of the body from the client.
     void requestRead();
 
+    /// Allows the client to send this much more of the body without waiting for [#requestRead].
+    default void expect(int bytes) {}
+
     /// Called when the response has been fully written.
     void onResponseSent();
 
@@ -121,6 +124,7 @@ public final class HttpExchange {
   private State state = State.PENDING;
   private boolean isTracked = true; // whether it is counted as an in-flight request
   private int unsentBytes;
+  private long sentBytes;
   private long remainingChunkBytes;
   private Runnable readyAction = () -> {};
   private Runnable cancelAction = () -> {};
@@ -130,8 +134,9 @@ public final class HttpExchange {
     this.head = head;
     this.request = RequestHead.of(head);
     this.transport = transport;
-    this.body = new HttpBody(head, transport, listenerContext.maxBodyBytes(), this::reject);
     this.account = ConnectionAdmitter.getAccount(transport.context().channel()).openCall();
+    this.body =
+        new HttpBody(head, transport, account, listenerContext.maxBodyBytes(), this::reject);
     account.connection().activity().recordUserAgent(request.headers().get("user-agent"));
     account.charge(PortLimits.requestHeapBytes(head.headers()) + 2L * head.uri().length());
     listenerContext.inFlight().increment();
@@ -141,7 +146,7 @@ public final class HttpExchange {
   void start() {
     if (request.equals(RequestHead.MALFORMED)) {
       reject(BAD_REQUEST);
-    } else if (!account.connection().canAllocate(0)) {
+    } else if (!account.tryCharge(0)) {
       reject(SimpleHttpResponse.TOO_MANY_REQUESTS);
     } else {
       listenerContext.handler().handle(this);
@@ -380,9 +385,15 @@ public final class HttpExchange {
   private void onBytesSent(int bytes) {
     boolean wasReady = isReady();
     unsentBytes -= bytes;
+    sentBytes += bytes;
     if (!wasReady && isReady()) {
       readyAction.run();
     }
+  }
+
+  /// See [CallStream#position].
+  public long position() {
+    return body.receivedBytes() + sentBytes;
   }
 
   /// Completes a streamed response.
@@ -428,7 +439,7 @@ public final class HttpExchange {
   /// Returns whether the exchange is blocked on the client, which may have disconnected.
   boolean isWaitingForClient() {
     return switch (state) {
-      case PENDING -> body.hasPendingRead();
+      case PENDING -> body.hasPendingRead() && !body.isWaitingForMemory();
       case STREAMING -> unsentBytes > 0;
       case COMPLETE, CANCELLED -> true;
     };
@@ -438,6 +449,7 @@ public final class HttpExchange {
   void onClosed() {
     account.finish();
     body.discard();
+    body.releaseReservation();
     untrack();
     if (state == State.PENDING || state == State.STREAMING) {
       cancel();

@@ -6,6 +6,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.kvorum.server.pipeline.admission.FairExecutor;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.tls.Tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -157,6 +158,10 @@ record HttpProtocolNegotiator(
       if (prefixLength == HTTP_2_PREFIX.length && !defaultContext.handler().acceptsHttp2()) {
         in.skipBytes(in.readableBytes());
         LingeringCloseHandler.closeNow(context.channel());
+      } else if (prefixLength == HTTP_2_PREFIX.length
+          && ConnectionAdmitter.getAccount(context.channel()).mustBackOff()) {
+        in.skipBytes(in.readableBytes());
+        ConnectionAdmitter.refuse(context.channel(), Refusals.Reason.CONNECTIONS);
       } else if (prefixLength == HTTP_2_PREFIX.length) {
         switchToHttp2(context);
       }

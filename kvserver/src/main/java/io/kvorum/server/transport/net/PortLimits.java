@@ -17,8 +17,8 @@ import java.util.Map;
 
 /// Limits for the client port.
 ///
-/// @param maxConnections the maximum number of open connections; when it is exceeded, a connection
-///   is evicted from the tenant that has the most
+/// @param maxConnections the maximum number of open connections, including the reserve for probes
+///   and operators
 /// @param memoryBytes the memory shared by all clients (decision 13)
 /// @param maxStreamsPerConnection the maximum number of concurrent HTTP/2 streams per connection
 /// @param maxMessageBytes the maximum inbound gRPC message size
@@ -49,10 +49,10 @@ public record PortLimits(
   /// The maximum size of a request's headers. A JWT takes a few KiB.
   static final int MAX_HEADER_BYTES = 64 << 10;
 
-  /// The HTTP/2 flow-control window, per stream and per connection. It bounds the requests that
-  /// wait in a socket, and thus the delay of the credit for watch events, which arrives behind
-  /// them.
-  static final int FLOW_CONTROL_WINDOW_BYTES = 256 << 10;
+  /// The HTTP/2 flow-control window of a stream, as in grpc-go. This much of every request can
+  /// arrive before the member has agreed to it, so a larger one would let fewer uploads wait. A
+  /// longer request gets all of its credit at once ([RequestReservation]).
+  static final int STREAM_WINDOW_BYTES = 64 << 10;
 
   /// The maximum number of stream resets per connection in [#RESET_WINDOW_SECONDS]. Far above the
   /// rate of a client that cancels every call, and far below that of a rapid reset attack.
@@ -86,8 +86,6 @@ public record PortLimits(
 
   private static final int MIN_CONNECTIONS = 512;
 
-  private static final Duration PREFACE_TIMEOUT = Duration.ofSeconds(10);
-
   /// Derives the limits from the configuration, the heap size and the file descriptor limit.
   ///
   /// @throws IOException if the file descriptor limit leaves no room for clients
@@ -105,7 +103,7 @@ public record PortLimits(
             config.get(GRPC_KEEPALIVE_INTERVAL),
             config.get(GRPC_KEEPALIVE_TIMEOUT)),
         config.get(SOCKET_REUSE_PORT),
-        PREFACE_TIMEOUT,
+        CallStream.STALL_TIMEOUT,
         config.requestTimeout());
   }
 

@@ -12,6 +12,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
+import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.UncheckedBooleanSupplier;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +31,7 @@ import java.util.function.LongSupplier;
 ///
 /// Confined to the event loop.
 final class ReadScheduler {
+  private static final AttributeKey<Reader> READER = AttributeKey.valueOf("reader");
   private static final long QUANTUM_NANOS = 1_000_000;
 
   private static final int MIN_READ_BYTES = 2 << 10;
@@ -56,6 +58,13 @@ final class ReadScheduler {
     Reader reader = new Reader(channel, account);
     channel.config().setRecvByteBufAllocator(() -> new CappedRecvHandle(reader));
     channel.pipeline().addFirst(reader);
+    channel.attr(READER).set(reader);
+  }
+
+  /// Returns how many of a connection's reads have left its socket empty. While this does not
+  /// change, the event loop is behind the client. Must be called on the channel's event loop.
+  static long drainCount(Channel channel) {
+    return channel.attr(READER).get().drainCount;
   }
 
   /// Runs a task of a call in its connection's next turn, unless the connection has been closed.
@@ -107,6 +116,7 @@ final class ReadScheduler {
     private int maxReadBytes = MIN_READ_BYTES;
     private int readBytes; // in the current loop iteration
     private long processingNanos; // time spent processing those bytes
+    private long drainCount;
     private boolean isSuspended;
     private boolean wasAutoRead;
     private boolean isReadPending;
@@ -125,7 +135,9 @@ final class ReadScheduler {
         LingeringCloseHandler.closeNow(channel);
         return;
       }
-      readBytes += ((ByteBuf) message).readableBytes();
+      ByteBuf bytes = (ByteBuf) message;
+      readBytes += bytes.readableBytes();
+      drainCount += bytes.isWritable() ? 1 : 0;
       long startNanos = nanoClock.getAsLong();
       context.fireChannelRead(message);
       processingNanos += nanoClock.getAsLong() - startNanos;

@@ -107,44 +107,6 @@ class ClientBudgetTest {
   }
 
   @Test
-  void allSlotsTaken_anotherAddressConnects_evictsIdleConnectionOfTopAddress() {
-    anonymous("10.0.0.2");
-    for (int i = 0; i < 6; i++) {
-      budget.open("10.0.0.1", () -> evicted.add("busy")).openCall();
-    }
-    budget.open("10.0.0.1", () -> evicted.add("idle")).openCall().finish();
-
-    anonymous("10.0.0.3");
-
-    assertThat(evicted).containsExactly("idle");
-  }
-
-  @Test
-  void oneUserTakesEverySlot_anotherAuthenticates_getsOne() {
-    for (int i = 0; i < 7; i++) {
-      user("greedy");
-    }
-
-    ConnectionAccount light = user("modest");
-
-    assertThat(light.isClosed()).isFalse();
-    assertThat(evicted).containsExactly("greedy");
-  }
-
-  @Test
-  void anonymousFlood_slotsRunOut_neverDisplacesUsers() {
-    for (int i = 0; i < 7; i++) {
-      user("alice");
-    }
-
-    for (int i = 0; i < 20; i++) {
-      anonymous("10.0.0.1");
-    }
-
-    assertThat(evicted).hasSize(19).containsOnly("10.0.0.1");
-  }
-
-  @Test
   void randomOperations_stayWithinLimitAndLeakNothing() {
     SplittableRandom random = new SplittableRandom(17);
     List<CallAccount> calls = new ArrayList<>();

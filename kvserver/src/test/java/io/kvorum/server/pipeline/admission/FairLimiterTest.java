@@ -55,18 +55,56 @@ class FairLimiterTest {
   }
 
   @Test
-  void queuedOperation_hasUsedHalfOfItsTimeout_isRejected() {
+  void stallThatLeavesATenthOfTheTimeout_rejectsNothing() {
     submit(heavy, "running", 100);
-    try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-        var call = Context.current().withDeadlineAfter(10, TimeUnit.SECONDS, timer)) {
-      call.run(() -> submit(heavy, "impatient", 100));
-      submit(heavy, "patient", 100);
-      clock.advance(Duration.ofSeconds(5));
+    submitWithTimeout(Duration.ofSeconds(100), () -> submit(heavy, "patient", 100));
+    submitWithTimeout(Duration.ofSeconds(90), () -> submit(heavy, "impatient", 100));
+    clock.advance(Duration.ofSeconds(85));
 
-      limiter.release(100);
-    }
+    limiter.release(100);
 
     assertThat(events).containsExactly("running started", "impatient rejected", "patient started");
+  }
+
+  @Test
+  void twiceTheCapacity_onceACallIsLate_newestGoFirstUntilTheBacklogIsGone() {
+    submit(heavy, "running", 100);
+    List.of("late", "a", "b", "c")
+        .forEach(
+            name -> {
+              submit(heavy, name, 100);
+              clock.advance(Duration.ofMillis(1_750));
+            });
+
+    for (int i = 0; i < 3; i++) {
+      limiter.release(100);
+    }
+    submit(heavy, "d", 100);
+    submit(heavy, "e", 100);
+    limiter.release(100);
+
+    assertThat(events.subList(1, events.size()))
+        .containsExactly("late rejected", "c started", "b started", "a started", "d started");
+  }
+
+  @Test
+  void throttle_delaysAnOperation_isRecorded() {
+    FairLimiter throttled = new FairLimiter(100, Duration.ofSeconds(7), clock, () -> 10);
+
+    throttled.submit(heavy, 10, operation("first"));
+    throttled.submit(heavy, 10, operation("second"));
+    assertThat(budget.refusals().count(Refusals.Reason.THROTTLED)).isOne();
+    throttled.tick(100);
+
+    assertThat(events).containsExactly("first started", "second started");
+  }
+
+  private static void submitWithTimeout(Duration timeout, Runnable submission) {
+    try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        var call =
+            Context.current().withDeadlineAfter(timeout.toSeconds(), TimeUnit.SECONDS, timer)) {
+      call.run(submission);
+    }
   }
 
   @Test
@@ -84,19 +122,20 @@ class FairLimiterTest {
   }
 
   private void submit(CallAccount call, String name, long cost) {
-    limiter.submit(
-        call,
-        cost,
-        new FairLimiter.Operation() {
-          @Override
-          public void start() {
-            events.add(name + " started");
-          }
+    limiter.submit(call, cost, operation(name));
+  }
 
-          @Override
-          public void reject() {
-            events.add(name + " rejected");
-          }
-        });
+  private FairLimiter.Operation operation(String name) {
+    return new FairLimiter.Operation() {
+      @Override
+      public void start() {
+        events.add(name + " started");
+      }
+
+      @Override
+      public void reject() {
+        events.add(name + " rejected");
+      }
+    };
   }
 }

@@ -14,7 +14,6 @@ import io.kvorum.replica.command.ApplyResult.DeferredRead;
 import io.kvorum.replica.kv.TxnRequests;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
-import io.kvorum.server.pipeline.admission.ReadBudget;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -35,7 +34,7 @@ class DeferredReadHandlerIT {
 
   @BeforeEach
   void setUp() throws Exception {
-    fixture = new ApiServerFixture(directory.resolve("db"), ReadBudget.Limits.ofBytes(1 << 20));
+    fixture = new ApiServerFixture(directory.resolve("db"), 1 << 20);
     fixture.put("a", ByteString.copyFrom(new byte[VALUE_BYTES]));
     fixture.put("b", ByteString.copyFrom(new byte[VALUE_BYTES]));
     fixture.commands.apply(

@@ -100,7 +100,7 @@ class KeyValueBufferTest {
 
   private ByteString written(long from, long to) throws IOException {
     return new LargeResponse(List.of(new LargeResponse.Segment.Buffered(buffered, from, to)))
-        .toByteString();
+        .readPiece((int) (to - from));
   }
 
   private static ByteString message(List<StoredKeyValue> keyValues) {

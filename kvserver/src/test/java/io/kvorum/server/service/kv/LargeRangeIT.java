@@ -19,22 +19,19 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.kv.TxnRequests;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
-import io.kvorum.server.pipeline.admission.ReadBudget;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests unary responses that consume much of the read budget.
+/// Tests unary responses that consume much of the read budget. The fixture's transport cannot send
+/// them in pieces, so they wait for memory, as sorted ones always do. See also `SlowClientsIT`.
 class LargeRangeIT {
   private static final int VALUE_BYTES = 64 << 10;
   private static final int KEYS = 128;
@@ -48,8 +45,7 @@ class LargeRangeIT {
 
   @BeforeEach
   void setUp() throws Exception {
-    fixture =
-        new ApiServerFixture(directory.resolve("db"), ReadBudget.Limits.ofBytes(BUDGET_BYTES));
+    fixture = new ApiServerFixture(directory.resolve("db"), BUDGET_BYTES);
     SplittableRandom random = new SplittableRandom(5);
     byte[] value = new byte[VALUE_BYTES];
     for (int i = 0; i < KEYS; i++) {
@@ -79,7 +75,7 @@ class LargeRangeIT {
     long peakReserved = 0;
     for (Future<RangeResponse> response : responses) {
       while (!response.isDone()) {
-        peakReserved = Math.max(peakReserved, fixture.budget.reservedBytes());
+        peakReserved = Math.max(peakReserved, fixture.budget.used().bytes());
         Thread.onSpinWait();
       }
       assertThat(response.get().getKvsCount()).isEqualTo(KEYS);
@@ -148,31 +144,7 @@ class LargeRangeIT {
 
     assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(status.getDescription()).contains("exceeds the read budget of " + BUDGET_BYTES);
-    assertThat(fixture.budget.reservedBytes()).isZero();
-  }
-
-  @Test
-  void slowConsumers_blockOthersUntilResetByTimeout() throws Exception {
-    StalledCall first = new StalledCall(fixture.newChannel());
-    StalledCall second = new StalledCall(fixture.newChannel());
-    awaitReserved(2 * RESPONSE_BYTES);
-    Future<RangeResponse> waiting =
-        Calls.start(() -> KVGrpc.newBlockingStub(fixture.channel()).range(ALL));
-    awaitWaiting(1);
-
-    fixture.clock.advance(Duration.ofSeconds(29));
-    fixture.budget.tick();
-    assertThat(waiting.isDone()).isFalse();
-    fixture.clock.advance(Duration.ofHours(1));
-    fixture.budget.tick();
-
-    awaitNothingReserved();
-    assertThat(Calls.failureOf(() -> join(waiting)).getDescription())
-        .as("the response timed out in the queue")
-        .isEqualTo("etcdserver: too many requests");
-    assertThat(KVGrpc.newBlockingStub(fixture.channel()).range(ALL).getKvsCount()).isEqualTo(KEYS);
-    first.channel.shutdownNow();
-    second.channel.shutdownNow();
+    assertThat(fixture.budget.used().bytes()).isZero();
   }
 
   @Test
@@ -194,7 +166,7 @@ class LargeRangeIT {
   }
 
   @Test
-  void responseWaitingForMemory_canceled_releasesBuffers() throws Exception {
+  void responseWaitingForMemory_holdsNoBuffers() throws Exception {
     StalledCall first = new StalledCall(fixture.newChannel());
     StalledCall second = new StalledCall(fixture.newChannel());
     awaitReserved(2 * RESPONSE_BYTES);
@@ -204,36 +176,25 @@ class LargeRangeIT {
     }
     StalledCall waiting = new StalledCall(fixture.newChannel());
     awaitWaiting(1);
-    assertThat(fixture.kv.buffers.inUseCount()).isPositive();
+    assertThat(fixture.kv.buffers.inUseCount()).isZero();
 
     waiting.call.cancel("no longer wanted", null);
 
     awaitWaiting(0);
-    assertThat(fixture.kv.buffers.inUseCount()).isZero();
     List.of(first, second, waiting).forEach(stalled -> stalled.channel.shutdownNow());
     awaitNothingReserved();
   }
 
   private void awaitReserved(long bytes) {
-    Calls.await(() -> fixture.budget.reservedBytes() >= bytes);
+    Calls.await(() -> fixture.budget.used().bytes() >= bytes);
   }
 
   private void awaitNothingReserved() {
-    Calls.await(() -> fixture.budget.reservedBytes() == 0);
+    Calls.await(() -> fixture.budget.used().bytes() == 0);
   }
 
   private void awaitWaiting(int count) {
     Calls.await(() -> fixture.budget.waitingCount() == count);
-  }
-
-  private static void join(Future<RangeResponse> response) {
-    try {
-      response.get(20, TimeUnit.SECONDS);
-    } catch (ExecutionException e) {
-      throw Status.fromThrowable(e).asRuntimeException();
-    } catch (InterruptedException | TimeoutException e) {
-      throw new AssertionError(e);
-    }
   }
 
   /// A call whose client never reads the response from the connection.

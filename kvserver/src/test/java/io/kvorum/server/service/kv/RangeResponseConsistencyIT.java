@@ -83,7 +83,7 @@ class RangeResponseConsistencyIT {
           .as("round %d: %s", round, request)
           .isTrue();
     }
-    assertThat(fixture.budget.reservedBytes()).isZero();
+    assertThat(fixture.budget.used().bytes()).isZero();
   }
 
   /// Case 73.

@@ -30,8 +30,6 @@ class LargeRevisionStreamingIT {
   private static final int KEYS = 20_000;
   private static final int FRAGMENT_BYTES = 2 << 20;
   private static final String VALUE = "v".repeat(200);
-  private static final WatchEventWriter.SlowConsumerPolicy SHORT_TIMEOUT_POLICY =
-      new WatchEventWriter.SlowConsumerPolicy(Duration.ofSeconds(1), 1 << 30);
 
   @TempDir private Path directory;
   private WatchTestMember member;
@@ -39,7 +37,8 @@ class LargeRevisionStreamingIT {
 
   @BeforeEach
   void open() throws Exception {
-    open(WatchEventWriter.SlowConsumerPolicy.DEFAULT);
+    member = new WatchTestMember(directory, Duration.ofMinutes(10));
+    channel = member.connect();
     long _ =
         member.write(
             txn -> {
@@ -47,11 +46,6 @@ class LargeRevisionStreamingIT {
                 txn.put(bytes(name(key)), bytes(VALUE), 0);
               }
             });
-  }
-
-  private void open(WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy) throws Exception {
-    member = new WatchTestMember(directory, Duration.ofMinutes(10), slowConsumerPolicy);
-    channel = member.connect();
   }
 
   @AfterEach
@@ -167,22 +161,20 @@ class LargeRevisionStreamingIT {
   }
 
   @Test
-  void slowConsumer_timeoutElapses_isResetAndCanResume() throws Exception {
-    close();
-    open(SHORT_TIMEOUT_POLICY);
+  void slowConsumer_snapshotIsPreempted_endsWithARetryableStatusAndCanResume() throws Exception {
     WatchTestClient stalled = openWatch(range("k", "l").setPrevKv(true), 1);
     WatchTestClient other = openWatch(key("other"), UNBOUNDED);
 
     long revision = deleteAll();
     member.awaitSentEvents(KEYS);
+    member.put("other", "");
+    assertThat(other.next().getEventsCount()).isEqualTo(1);
+    member.put("other", "replaced");
+    member.preemptSnapshots();
     member.awaitNoOpenReads();
     stalled.request(UNBOUNDED);
-    member.put("other", "");
 
-    assertThat(stalled.awaitClose().getCode()).isEqualTo(Status.Code.INTERNAL);
-    assertThat(other.next().getEventsCount()).isEqualTo(1);
-    close();
-    open(WatchEventWriter.SlowConsumerPolicy.DEFAULT);
+    assertThat(stalled.awaitClose().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     WatchTestClient resumed =
         openWatch(range("k", "l").setPrevKv(true).setStartRevision(revision), UNBOUNDED);
     assertAllDeleted(resumed.next().getEventsList(), revision, true);

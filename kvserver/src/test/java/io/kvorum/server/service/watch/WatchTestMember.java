@@ -22,7 +22,8 @@ import io.kvorum.server.pipeline.FixedServingState;
 import io.kvorum.server.pipeline.ReadIndexBarrier;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.StreamResetTracer;
-import io.kvorum.server.pipeline.admission.ReadBudget;
+import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.pipeline.admission.SnapshotPins;
 import io.kvorum.server.pipeline.api.RpcTable;
 import io.kvorum.server.transport.net.ClientPort;
 import io.kvorum.server.transport.net.ListenerSpec;
@@ -67,19 +68,13 @@ final class WatchTestMember implements AutoCloseable {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final MvccStore store;
   private final WatchHub hub;
+  private final SnapshotPins snapshotPins;
   private final ClientPort port;
 
   WatchTestMember(Path directory, Duration progressInterval) throws IOException {
-    this(directory, progressInterval, WatchEventWriter.SlowConsumerPolicy.DEFAULT);
-  }
-
-  WatchTestMember(
-      Path directory,
-      Duration progressInterval,
-      WatchEventWriter.SlowConsumerPolicy slowConsumerPolicy)
-      throws IOException {
     store = MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20));
     hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
+    snapshotPins = new SnapshotPins(store::replacedBytes, 0);
     WatchService service =
         new WatchService(
             hub,
@@ -88,8 +83,8 @@ final class WatchTestMember implements AutoCloseable {
             new ProgressNotifyScheduler(timer, () -> 0.5, progressInterval),
             new WatchService.SendOptions(
                 new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(),
-                slowConsumerPolicy,
-                new ReadBudget(ReadBudget.Limits.forWatches(32 << 20), System::nanoTime)),
+                new MemoryBudget(new MemoryBudget.Size(32 << 20, 32 << 20), System::nanoTime),
+                snapshotPins),
             new AccessControl(
                 store,
                 new SimpleTokenProvider(TIMEOUT, System::nanoTime),
@@ -139,6 +134,11 @@ final class WatchTestMember implements AutoCloseable {
       assertThat(System.nanoTime() - startNanos).isLessThan(TIMEOUT.toNanos());
       Thread.onSpinWait();
     }
+  }
+
+  /// Ends the streams that hold a snapshot from before the latest overwrite.
+  void preemptSnapshots() {
+    snapshotPins.tick();
   }
 
   WatchHub hub() {

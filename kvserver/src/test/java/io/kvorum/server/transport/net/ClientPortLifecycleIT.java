@@ -156,29 +156,20 @@ class ClientPortLifecycleIT {
   }
 
   @Test
-  void connectionLimitReached_newClient_evictsOldestIdleConnection() throws Exception {
+  void connectionLimitReached_probesKeepArriving_establishedClientStays() throws Exception {
     try (TestPort port = new TestPort(TestPort.withConnections(2), OK);
-        Socket first = port.connect();
-        Socket second = port.connect()) {
-      assertThat(sendRequest(first)).startsWith("HTTP/1.1 200");
-      assertThat(sendRequest(second)).startsWith("HTTP/1.1 200");
+        Socket established = port.connect()) {
+      assertThat(sendRequest(established)).startsWith("HTTP/1.1 200");
 
-      try (Socket third = port.connect()) {
-        assertThat(sendRequest(third)).startsWith("HTTP/1.1 200");
+      try (Socket first = port.connect()) {
+        assertThat(sendRequest(first)).startsWith("HTTP/1.1 200");
+        try (Socket second = port.connect()) {
+          assertThat(sendRequest(second)).startsWith("HTTP/1.1 200");
+        }
+        assertThat(first.getInputStream().read()).isNegative();
       }
 
-      assertThat(first.getInputStream().read()).isNegative();
-      assertThat(sendRequest(second)).startsWith("HTTP/1.1 200");
-    }
-  }
-
-  @Test
-  void slotHeldBySilentClient_newClient_evictsIt() throws Exception {
-    try (TestPort port = new TestPort(TestPort.withConnections(1), OK);
-        Socket silent = port.connect();
-        Socket activeClient = port.connect()) {
-      assertThat(silent.getInputStream().read()).isNegative();
-      assertThat(sendRequest(activeClient)).startsWith("HTTP/1.1 200");
+      assertThat(sendRequest(established)).startsWith("HTTP/1.1 200");
     }
   }
 

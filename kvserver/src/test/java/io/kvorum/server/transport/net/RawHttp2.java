@@ -124,7 +124,7 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   void sendPartialBody(int stream, int bytes) throws IOException {
-    int window = PortLimits.FLOW_CONTROL_WINDOW_BYTES;
+    int window = PortLimits.STREAM_WINDOW_BYTES;
     for (int left = bytes; left > 0; ) {
       int next = Math.min(left, 16_000);
       while (window < next) {

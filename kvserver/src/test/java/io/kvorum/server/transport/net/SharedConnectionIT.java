@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -84,46 +85,36 @@ class SharedConnectionIT {
   }
 
   @Test
-  void announcedMessagesFillTheBudget_neverArrive_otherCallsAreServed() throws Exception {
-    int length = 32 << 10;
-    for (int i = 0; i < BUDGET_BYTES / (2 * length); i++) {
+  void announcedMessagesExceedTheBudget_neverArrive_otherCallsAreServed() throws Exception {
+    for (int i = 0; i < 500; i++) {
+      int length = i % 2 == 0 ? 32 << 10 : 1 << 20;
       start("KV/Put");
       proxy.send(RawHttp2.DATA, 0, stream, ByteBuffer.allocate(5).putInt(1, length).array());
     }
 
-    await().atMost(CallStream.TICK_INTERVAL.multipliedBy(2)).until(this::put, "0"::equals);
+    assertThat(put()).isEqualTo("0");
   }
 
   @Test
+  @Tag("full")
   void headersFillTheBudget_messagesNeverArrive_otherCallsAreServed() throws Exception {
     for (int i = 0; i < 700; i++) {
       start("KV/Put", "padding", "x".repeat(8 << 10));
     }
 
-    await().atMost(CallStream.TICK_INTERVAL.multipliedBy(2)).until(this::put, "0"::equals);
+    await()
+        .atMost(CallStream.STALL_TIMEOUT.multipliedBy(2))
+        .pollInterval(Duration.ofSeconds(1))
+        .until(this::put, "0"::equals);
   }
 
   @Test
-  void idleCalls_pastAThirdOfTheirTimeout_neitherTheyNorOthersAreRejected() throws Exception {
-    openCallsAndWait();
-
-    for (int idle = 1; idle < 9; idle += 2) {
-      assertThat(finishPut(idle, 1)).isEqualTo("0");
-    }
-    for (int i = 0; i < 20; i++) {
-      start("KV/Put", "grpc-timeout", "6S");
-      assertThat(finishPut(stream, 2_000)).isEqualTo("0");
-    }
-    assertThat(finishPut(9, 1)).isEqualTo("0");
-  }
-
-  @Test
-  void queuedCalls_messagesArriveLateBehindOthers_areRejectedWithAStatus() throws Exception {
+  void queuedCalls_messagesArriveLateBehindOthers_areServed() throws Exception {
     openCallsAndWait();
 
     assertThat(finishPut(1, 10_000)).isEqualTo("0");
     assertThat(finishPut(3, 10_000)).isEqualTo("0");
-    assertThat(finishPut(5, 10_000)).isEqualTo("8");
+    assertThat(finishPut(5, 10_000)).isEqualTo("0");
     assertThat(put()).isEqualTo("0");
   }
 

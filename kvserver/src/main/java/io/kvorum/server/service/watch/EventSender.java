@@ -1,0 +1,10 @@
+package io.kvorum.server.service.watch;
+
+/// Writes the events of one message directly to a watch call's stream, as fast as the client reads
+/// them. Nothing else may be sent on the call until it finishes. Confined to the call's event loop.
+sealed interface EventSender permits SharedEventSender, LargeRevisionSender {
+  void start();
+
+  /// Releases the events after the call has closed.
+  void abort();
+}
