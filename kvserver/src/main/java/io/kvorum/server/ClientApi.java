@@ -142,6 +142,7 @@ final class ClientApi {
         new ReadIndexBarrier(
             metrics.requests().instrumentReads(readIndex), replica, server.clients.loops());
     var access = new AccessControl(store, tokens, config.get(CLIENT_CERT_AUTH), reads);
+    metrics.member().registerDelay(() -> applyDelayNanos() + member.watches.dispatchDelayNanos());
     boolean isThrottled = config.get(WRITE_THROTTLE);
     WriteExecutor.Submitter submitter =
         WriteExecutor.pipeline(

@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +38,7 @@ import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -159,6 +161,26 @@ class MemberMetricsIT {
     Set<String> unchanged = new TreeSet<>(before.counters());
     unchanged.removeIf(counter -> after.total(counter) > before.total(counter));
     assertThat(unchanged).isSubsetOf(IDLE_COUNTERS);
+  }
+
+  @Test
+  void throttleOff_burstOfWrites_stillReportsTheDelay(@TempDir Path other) throws Exception {
+    try (var member = new RunningMember(other, it -> it.set("kvorum-write-throttle", "false"))) {
+      var kv = KVGrpc.newFutureStub(member.channel());
+      PutRequest put = PutRequest.newBuilder().setKey(KEY).setValue(KEY).build();
+
+      await("a scrape while writes are being applied")
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> {
+                var burst = Stream.generate(() -> kv.put(put)).limit(500).toList();
+                boolean isDelayed = false;
+                while (!isDelayed && !burst.getLast().isDone()) {
+                  isDelayed = member.metric("kvorum_server_delay_seconds") > 0;
+                }
+                return isDelayed;
+              });
+    }
   }
 
   /// Blocks until all weakly reachable objects have been collected.

@@ -2,6 +2,7 @@ package io.kvorum.server.health;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.AutomaticActions;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.tls.Tls;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +30,7 @@ public final class HealthRecorder {
   private volatile List<Leadership> leaderships = List.of(); // newest first
   private volatile OptionalLong downloadNanos = OptionalLong.empty();
   private volatile Supplier<Latencies> latencies = () -> new Latencies(Map.of(), Map.of());
+  private volatile Supplier<List<Refusals.Summary>> refusals = List::of;
 
   /// The numbers of requests since the member started, by their bucket's upper bound in
   /// microseconds.
@@ -89,6 +91,10 @@ public final class HealthRecorder {
     latencies = histograms;
   }
 
+  public void register(Refusals source) {
+    refusals = source::summaries;
+  }
+
   public void register(Tls tls) {
     certificates.add(tls);
   }
@@ -116,6 +122,10 @@ public final class HealthRecorder {
 
   Latencies latencies() {
     return latencies.get();
+  }
+
+  List<Refusals.Summary> refusals() {
+    return refusals.get();
   }
 
   public List<Leadership> leaderships() {

@@ -24,6 +24,7 @@ import io.kvorum.replica.proto.peer.HealthReportRequest;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.tls.Tls;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -170,6 +171,7 @@ public final class HealthReporter {
             .setAuthEnabled(sources.store().auth(AuthState::of).isEnabled())
             .addAllRepairingPeers(
                 sources.connections().repairing().stream().map(MemberId::value).toList())
+            .addAllRefusals(recorder.refusals().stream().map(HealthReporter::refusals).toList())
             .addAllActions(recorder.actions().summaries().stream().map(this::actions).toList());
     recorder
         .downloadNanos()
@@ -184,6 +186,15 @@ public final class HealthReporter {
         .setCount(summary.count())
         .setAgeMillis(recorder.millisSince(summary.latestNanos()))
         .setDescription(summary.latestDescription())
+        .build();
+  }
+
+  private static HealthReport.Refusals refusals(Refusals.Summary summary) {
+    return HealthReport.Refusals.newBuilder()
+        .setReason(summary.reason().label())
+        .setCount(summary.count())
+        .setAgeMillis(summary.lastAge().toMillis())
+        .setTenant(summary.lastTenant())
         .build();
   }
 

@@ -26,9 +26,11 @@ final class Diagnosis {
   /// ordered so that causes come before their effects.
   ///
   /// @param historySource empty if the history is small, or if the caller may not see every key
+  /// @param isRoot whether the caller may see who the other clients are
   static DoctorResponse of(
       ClusterReport cluster,
       Optional<HistoryBreakdown.Source> historySource,
+      boolean isRoot,
       List<Findings> featureFindings) {
     QuorumCheck quorum = new QuorumCheck(cluster);
     List<Findings> checks =
@@ -47,6 +49,8 @@ final class Diagnosis {
                 StorageChecks.history(cluster, historySource),
                 StorageChecks.compaction(cluster),
                 StorageChecks.undo(cluster),
+                StorageChecks.snapshot(cluster),
+                RefusalCheck.refusals(cluster, isRoot),
                 ActionCheck.actions(cluster),
                 FeatureCheck.failures(cluster)));
     checks.addAll(featureFindings);

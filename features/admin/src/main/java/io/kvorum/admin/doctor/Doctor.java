@@ -117,6 +117,7 @@ public final class Doctor {
     return Diagnosis.of(
             cluster,
             history.flatMap(HistorySourceMonitor::source).filter(source -> isRoot),
+            isRoot,
             member.diagnose(cluster))
         .toBuilder()
         .setHeader(context.headers().at(context.store().currentRevision()))

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Checks the alarms, the storage quota, the history, and the undo window.
+/// Checks the alarms, the storage quota, the history, the undo window, and the snapshot size.
 final class StorageChecks {
   private static final int QUOTA_WARNING_PERCENT = 80;
   private static final int QUOTA_CRITICAL_PERCENT = 95;
@@ -184,6 +184,29 @@ final class StorageChecks {
               "Give the member a larger disk, or lower --undo-window-bytes.");
       case TIME, UNRECOGNIZED -> findings.addOkIfEmpty(reach);
     }
+  }
+
+  /// Estimates what a joining member downloads. Each member has its own undo window and can become
+  /// the sender, so the largest one counts. The size of the files would miss the writes that have
+  /// not been flushed yet, which can be all of a small store.
+  static Findings snapshot(ClusterReport cluster) {
+    Findings findings = new Findings("snapshot");
+    cluster.reports().stream()
+        .max(Comparator.comparingLong(StorageChecks::snapshotBytes))
+        .ifPresent(
+            largest ->
+                findings.addOkIfEmpty(
+                    "A joining member downloads a snapshot of about %s before compression, including %s for the undo window."
+                        .formatted(size(snapshotBytes(largest)), size(undoBytes(largest)))));
+    return findings;
+  }
+
+  private static long snapshotBytes(HealthReport report) {
+    return report.getHealth().getSizeBytes() + undoBytes(report);
+  }
+
+  private static long undoBytes(HealthReport report) {
+    return report.getHistory().getUndoWindow().getSizeBytes();
   }
 
   /// Goes by the compactions that have happened, since a client such as Kubernetes can request

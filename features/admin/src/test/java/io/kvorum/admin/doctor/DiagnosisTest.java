@@ -20,6 +20,7 @@ import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.DiagnosticCheck;
+import io.kvorum.server.pipeline.admission.Refusals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -107,10 +108,15 @@ class DiagnosisTest {
   }
 
   private DoctorResponse diagnose() {
+    return diagnose(/* isRoot= */ true);
+  }
+
+  private DoctorResponse diagnose(boolean isRoot) {
     ClusterReport cluster = cluster();
     return Diagnosis.of(
         cluster,
         Optional.empty(),
+        isRoot,
         FEATURE_CHECKS.stream().map(it -> it.diagnose(cluster)).toList());
   }
 
@@ -204,6 +210,8 @@ class DiagnosisTest {
             "quota: The store uses 1.0 MiB, which is 1% of the 100.0 MiB quota of n1.",
             "compaction: The history is compacted automatically.",
             "undo: Undo reaches back to revision 17, 24 hours ago.",
+            "snapshot: A joining member downloads a snapshot of about 1.0 MiB before compression, including 0 bytes for the undo window.",
+            "refusals: No member that responds has refused a client in the last hour.",
             "backup: The latest known backup was downloaded from n1 3 minutes ago.",
             "certificates: The first certificate expires in 14 days.",
             "tls: All client and peer traffic that crosses the network uses TLS.",
@@ -217,6 +225,86 @@ class DiagnosisTest {
     assertThat(diagnose().getFindings(0).getMessage())
         .isEqualTo(
             "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 was cut short to free disk space.");
+  }
+
+  @Test
+  void undoWindowsDiffer_diagnosed_showsTheLargestSnapshot() {
+    change(2, "history { undo_window { size_bytes: 5242880 } }");
+    change(3, "history { undo_window { size_bytes: 35651584 } }");
+
+    assertThat(problems()).isEmpty();
+    assertThat(diagnose().getFindingsList())
+        .extracting(Finding::getMessage)
+        .contains(
+            "A joining member downloads a snapshot of about 35.0 MiB before compression, including 34.0 MiB for the undo window.");
+  }
+
+  private void refuse(int id, String reason, long count, Duration age) {
+    change(
+        id,
+        "refusals { reason: '%s' count: %d age_millis: %d tenant: 'user alice' }"
+            .formatted(reason, count, age.toMillis()));
+  }
+
+  @Test
+  void ongoingRefusals_diagnosed_warnsAndNamesTheTenant() {
+    refuse(3, "overload", 17, Duration.ofSeconds(59));
+
+    assertOnlyProblem(
+        WARNING,
+        "refusals",
+        "n3 rejected a call because it was overloaded. It has done so 17 times since it started, most recently 59 seconds ago, to user alice.",
+        "kvorum ctl top");
+  }
+
+  @Test
+  void refusals_diagnosedWithoutTheRootRole_hidesTheTenant() {
+    refuse(3, "memory", 17, Duration.ofSeconds(5));
+
+    DoctorResponse response = diagnose(/* isRoot= */ false);
+
+    assertThat(response.getFindings(0).getMessage()).endsWith("most recently 5 seconds ago.");
+    assertThat(response.toString()).doesNotContain("alice");
+  }
+
+  @Test
+  void everyReason_diagnosed_warnsOnlyAboutShortages() {
+    for (Refusals.Reason reason : Refusals.Reason.values()) {
+      refuse(1, reason.label(), 5000, Duration.ZERO);
+    }
+
+    assertThat(problems()).hasSameSizeAs(Refusals.Reason.values());
+    assertThat(diagnose().getFindingsList())
+        .filteredOn(finding -> finding.getSeverity() == WARNING)
+        .map(Finding::getMessage)
+        .satisfiesExactly(
+            message -> assertThat(message).contains("memory for clients was full"),
+            message -> assertThat(message).contains("overloaded"),
+            message -> assertThat(message).contains("connection limit"),
+            message -> assertThat(message).contains("to free the memory or disk space"));
+  }
+
+  @Test
+  void pastRefusals_diagnosed_areNotedForAnHour() {
+    refuse(1, "memory", 17, Duration.ofHours(1));
+    refuse(3, "connections", 1, Duration.ofMinutes(1));
+
+    assertOnlyProblem(INFO, "refusals", "n3 refused or closed a connection", "leaks connections");
+  }
+
+  @Test
+  void throttledWrites_diagnosed_areNotedOnlyIfThereAreMany() {
+    refuse(1, "throttled", 99, Duration.ZERO);
+    refuse(3, "throttled", 100, Duration.ZERO);
+
+    assertOnlyProblem(INFO, "refusals", "n3 delayed a write", "kvorum ctl top");
+  }
+
+  @Test
+  void newerReleaseHasAnotherReason_diagnosed_isANote() {
+    refuse(3, "novel", 17, Duration.ZERO);
+
+    assertOnlyProblem(INFO, "refusals", "n3 refused a client (novel)", "log");
   }
 
   @Test

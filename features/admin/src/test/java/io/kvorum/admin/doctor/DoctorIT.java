@@ -48,6 +48,7 @@ import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import io.kvorum.server.pipeline.Calls;
 import io.kvorum.server.transport.tls.TestCa;
 import io.netty.pkitesting.CertificateBuilder;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -272,6 +273,33 @@ class DoctorIT {
       assertThat(message(full, "compaction", OK)).endsWith("revision " + revision + ".");
       assertThat(message(full, "quota", OK)).contains("43%");
       assertThat(message(full, "backup", OK)).contains("downloaded from alone");
+    }
+  }
+
+  @Test
+  void connectionLimitExceeded_examined_namesTheClientOnlyToRoot() throws Exception {
+    List<Socket> sockets = new ArrayList<>();
+    try (RunningMember member =
+        new RunningMember(
+            directory, builder -> builder.features(FEATURES).set("kvorum-max-connections", "8"))) {
+      Channel channel = withToken(member.channel(), enableAuth(member.channel()));
+      assertThat(messages(doctor(channel, ANONYMOUS), "refusals", OK)).hasSize(1);
+
+      for (int i = 0; i < 32; i++) {
+        sockets.add(member.connect());
+      }
+
+      DoctorResponse forAlice =
+          awaitDiagnosis(channel, ANONYMOUS, it -> messages(it, "refusals", OK).isEmpty());
+      assertThat(message(forAlice, "refusals", WARNING))
+          .contains("at its connection limit")
+          .endsWith(" ago.");
+      assertThat(message(doctor(channel, password("root", "pw")), "refusals", WARNING))
+          .endsWith(" ago, to 127.0.0.1.");
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
     }
   }
 

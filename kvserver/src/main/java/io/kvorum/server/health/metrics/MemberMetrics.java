@@ -27,6 +27,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// The metrics that read a member's components, and that exist only until [#detach]. Thread-safe.
@@ -296,6 +297,14 @@ public final class MemberMetrics {
         "kvorum_scrub_last_success_timestamp_seconds",
         "Unix time of the latest scrub that found no damage, or else of the member's creation.",
         () -> scrubber.lastSuccessMillis() / 1e3);
+  }
+
+  /// Registers the gauge for the delay that drives the write throttle.
+  public void registerDelay(LongSupplier delayNanos) {
+    meters.gauge(
+        "kvorum_server_delay_seconds",
+        "How far this member is behind in applying writes and in dispatching their watch events.",
+        () -> delayNanos.getAsLong() / 1e9);
   }
 
   /// Registers the metrics of the audit log.

@@ -173,6 +173,7 @@ public final class ServerMetrics {
 
   /// Registers the metrics for the shared client memory and connection budget.
   public void register(ClientBudget budget) {
+    health.register(budget.refusals());
     meters.gauge(
         "kvorum_client_memory_bytes",
         "Memory held by client requests, watchers and small responses.",

@@ -89,6 +89,13 @@ class ServerMetricsTest {
   }
 
   @Test
+  void memberDelay_scraped_isInSeconds() {
+    metrics.member().registerDelay(() -> TimeUnit.MILLISECONDS.toNanos(250));
+
+    assertSample("kvorum_server_delay_seconds 0.25");
+  }
+
+  @Test
   void command_aboveWarningThreshold_countsAsSlow() {
     metrics
         .applyMetrics()
