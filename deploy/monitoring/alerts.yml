@@ -171,6 +171,16 @@ groups:
           description: 'The leader must hear from a quorum to confirm a linearizable read. Check CPU usage on the leader and peer round-trip times.'
           runbook: docs/operate/runbooks.md#requests-are-slow
 
+      - alert: KvorumClientsRefused
+        # A throttled write is only delayed. KvorumWritesSlow fires if that takes too long.
+        expr: rate(kvorum_client_refusals_total{reason!="throttled"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} keeps refusing clients (reason: {{ $labels.reason }}).'
+          description: 'A resource limit rejects their calls, or closes their connections. kvorum ctl doctor names the latest client, and gives a remedy.'
+          runbook: docs/operate/runbooks.md#clients-are-refused
+
       - alert: KvorumWatchersLate
         expr: etcd_debugging_mvcc_slow_watcher_total / etcd_debugging_mvcc_watcher_total > 0.1
         for: 15m
@@ -444,4 +454,4 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptor limit.'
           description: 'Each connection uses a file descriptor. At the limit, the member cannot accept new ones. Look for clients that leak connections, or raise the limit (ulimit -n).'
-          runbook: docs/operate/runbooks.md#too-many-requests
+          runbook: docs/operate/runbooks.md#clients-are-refused

@@ -164,6 +164,10 @@ tests:
       - {series: 'kvorum_standby_verified_timestamp_seconds{instance="late-standby"}', values: '1800x90'}
       - {series: 'kvorum_standby_verified_timestamp_seconds{instance="promoted"}', values: '0x90'}
 
+      - {series: 'kvorum_client_refusals_total{instance="refusing", reason="memory"}', values: '0x70 1+1x20'}
+      - {series: 'kvorum_client_refusals_total{instance="refused-briefly", reason="overload"}', values: '0x86 500x4'}
+      - {series: 'kvorum_client_refusals_total{instance="throttling", reason="throttled"}', values: '0+6000x90'}
+
       - {series: 'kvorum_audit_dropped_records_total{instance="dropping"}', values: '0x80 1x10'}
       - {series: 'kvorum_audit_dropped_records_total{instance="dropped-earlier"}', values: '0x60 9x30'}
 
@@ -210,6 +214,7 @@ tests:
           - {labels: '{alertname="KvorumWritesSlow", severity="warning", instance="slow"}', value: 1}
           - {labels: '{alertname="KvorumReadsSlow", severity="warning", instance="slow"}', value: 1}
           - {labels: '{alertname="KvorumReadsUnconfirmed", severity="warning", instance="slow"}', value: 1}
+          - {labels: '{alertname="KvorumClientsRefused", severity="warning", instance="refusing"}', value: 1}
           - {labels: '{alertname="KvorumWatchersLate", severity="warning", instance="slow"}', value: 1}
           - {labels: '{alertname="KvorumSyncSlow", severity="warning", instance="slow"}', value: 1}
           - {labels: '{alertname="KvorumSyncSlow", severity="warning", instance="very-slow"}', value: 1}
