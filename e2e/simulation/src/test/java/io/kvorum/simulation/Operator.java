@@ -278,6 +278,9 @@ final class Operator {
       waitUntil(() -> node.equals(victim) || recordedEpoch(node, id) > copiedEpoch);
     }
     scheduler.sleepMillis(100, 5_000);
+    if (!cluster.hasAutoReplace()) {
+      victim.allowRefusals(); // it halts if a leader proves the rollback, and then stays down
+    }
     swapDisk(victim, copy);
     if (!cluster.hasAutoReplace()) {
       NO_UNEXPLAINED_FAILURE.check(
