@@ -184,11 +184,11 @@ class SlowClientsIT {
   void concurrentUploads_fourTimesClientMemory_allSucceed() throws Exception {
     var put = PutRequest.newBuilder().setKey(key(0)).setValue(value(1 << 20)).build();
 
-    var responses =
-        IntStream.range(0, 64).mapToObj(_ -> KVGrpc.newFutureStub(slowChannel).put(put)).toList();
+    var calls =
+        IntStream.range(0, 64).mapToObj(_ -> new PausedCall<>(KVGrpc.getPutMethod(), put)).toList();
 
-    for (var response : responses) {
-      assertThat(response.get().getHeader().getRevision()).isPositive();
+    for (var call : calls) {
+      assertThat(call.next().getHeader().getRevision()).isPositive();
     }
   }
 
