@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -166,14 +167,20 @@ class MemberMetricsIT {
   @Test
   void throttleOff_burstOfWrites_stillReportsTheDelay(@TempDir Path other) throws Exception {
     try (var member = new RunningMember(other, it -> it.set("kvorum-write-throttle", "false"))) {
-      var kv = KVGrpc.newFutureStub(member.channel());
+      var kv = KVGrpc.newBlockingStub(member.channel());
       PutRequest put = PutRequest.newBuilder().setKey(KEY).setValue(KEY).build();
 
       await("a scrape while writes are being applied")
           .atMost(Duration.ofMinutes(1))
           .until(
               () -> {
-                var burst = Stream.generate(() -> kv.put(put)).limit(500).toList();
+                var burst =
+                    Stream.generate(
+                            () ->
+                                CompletableFuture.supplyAsync(
+                                    () -> kv.put(put), Thread::startVirtualThread))
+                        .limit(500)
+                        .toList();
                 boolean isDelayed = false;
                 while (!isDelayed && !burst.getLast().isDone()) {
                   isDelayed = member.metric("kvorum_server_delay_seconds") > 0;

@@ -1,6 +1,5 @@
 package io.kvorum.server.pipeline.admission;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
@@ -11,16 +10,17 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Bounds the memory of large messages that are in transit (decision 13). Requests, range
 /// responses, and watch responses each have a budget of their own.
@@ -30,12 +30,15 @@ import java.util.function.Predicate;
 /// tenant from holding so much that the others cannot proceed:
 ///
 /// * A message that can also be sent in a cheaper way takes only [spare][#spare] memory, and never
-///   waits. At most half of the budget is spare.
+///   waits. At most three quarters of the budget are spare.
 /// * Any other message [waits][#reserve] in a fair queue. A tenant that already holds half of the
-///   budget waits until it has released some.
+///   budget waits until it has released some. A *huge* message, of more than a quarter, waits
+///   beside the queue, which it would block.
 /// * A message that has waited for [#STARVATION_TIMEOUT] can overtake the queue, or take its memory
 ///   from a tenant that holds more than twice as much as its own would. Clients with equal demands
-///   therefore never preempt each other, however slow they are.
+///   therefore do not preempt each other.
+/// * As a last resort, it takes memory that has been held for [#MAX_HOLD_TIME]. The oldest holders
+///   of half of the budget are exempt, so that some messages finish even on the slowest link.
 ///
 /// For example, with 32 MiB, one tenant that stops reading holds 16 MiB, and the others do not
 /// notice. If a second one takes the rest, a third waits five seconds for 1 MiB, and then one of
@@ -47,6 +50,10 @@ public final class MemoryBudget {
   /// Long enough for a burst to drain on an ordinary network, and short enough for a client to
   /// still be waiting for its response.
   static final Duration STARVATION_TIMEOUT = Duration.ofSeconds(5);
+
+  /// Bounds how long many tenants together can starve another. A much shorter time would make
+  /// honest clients on a narrow link preempt each other.
+  static final Duration MAX_HOLD_TIME = Duration.ofMinutes(1);
 
   /// Each preemption scans all reservations, so this bounds the time for which a tick has the lock.
   private static final int MAX_PREEMPTIONS_PER_TICK = 8;
@@ -60,7 +67,8 @@ public final class MemoryBudget {
   private final Map<Tenant, Size> usedByTenant = new HashMap<>();
   private final Set<Reservation> granted = new LinkedHashSet<>(); // oldest first
   private final FairQueue<Reservation> queue = new FairQueue<>();
-  private final Map<Reservation, FairQueue<Reservation>.Entry> waiting = new LinkedHashMap<>();
+  private final Set<Reservation> waiting = new LinkedHashSet<>(); // includes the huge ones
+  private final SequencedSet<Reservation> waitingHuge = new LinkedHashSet<>();
 
   public MemoryBudget(Size limit, LongSupplier nanoClock) {
     this.limit = limit;
@@ -95,6 +103,10 @@ public final class MemoryBudget {
       return new Size(bytes / 2, heapBytes / 2);
     }
 
+    Size quarter() {
+      return half().half();
+    }
+
     public Size atMost(Size other) {
       return new Size(Math.min(bytes, other.bytes), Math.min(heapBytes, other.heapBytes));
     }
@@ -126,11 +138,11 @@ public final class MemoryBudget {
     }
   }
 
-  /// Returns how much a call can take without affecting anyone: half of what is left of half of the
-  /// budget. Its tenant's own usage counts twice, so one tenant always leaves some for the others.
+  /// Returns how much a call can take without affecting anyone: half of what is left of the spare
+  /// part. Its tenant's own usage counts twice, so one tenant always leaves some for the others.
   public Size spare(CallAccount call) {
     synchronized (lock) {
-      return limit.half().minus(used).minus(usedBy(call.client().tenant())).half();
+      return limit.minus(limit.quarter()).minus(used).minus(usedBy(call.client().tenant())).half();
     }
   }
 
@@ -143,6 +155,7 @@ public final class MemoryBudget {
         return Optional.empty();
       }
       Reservation reservation = new Reservation(call, size, () -> {}, onPreempted);
+      reservation.grantedNanos = reservation.startNanos;
       grant(reservation);
       return Optional.of(reservation);
     }
@@ -157,17 +170,25 @@ public final class MemoryBudget {
       CallAccount call, Size size, Runnable onGranted, Runnable onPreempted) {
     Invariant.check(size.fitsIn(limit), "a reservation of %s can never be granted", size);
     Reservation reservation = new Reservation(call, size, onGranted, onPreempted);
-    update(callbacks -> waiting.put(reservation, queue.add(reservation.client, reservation)));
+    update(
+        callbacks -> {
+          waiting.add(reservation);
+          if (reservation.isHuge()) {
+            waitingHuge.add(reservation);
+          } else {
+            reservation.entry = queue.add(reservation.client, reservation);
+          }
+        });
     return reservation;
   }
 
-  /// Serves the messages that have waited for too long. Called a few times per second.
+  /// Serves the messages that are huge, or have waited for too long. Called a few times per second.
   public void tick() {
     long nowNanos = nanoClock.getAsLong();
     update(
         callbacks -> {
-          for (Reservation next : List.copyOf(waiting.keySet())) {
-            if (next.isStarved(nowNanos) && canGrant(next)) {
+          for (Reservation next : List.copyOf(waiting)) {
+            if ((next.isHuge() || next.isStarved(nowNanos)) && canGrant(next)) {
               dequeue(next, callbacks);
             }
           }
@@ -189,6 +210,9 @@ public final class MemoryBudget {
     List<Runnable> callbacks = new ArrayList<>(1);
     synchronized (lock) {
       change.apply(callbacks);
+      while (!waitingHuge.isEmpty() && canGrant(waitingHuge.getFirst())) {
+        dequeue(waitingHuge.getFirst(), callbacks);
+      }
       for (var head = queue.peek(this::isBelowHalf);
           head.isPresent() && canGrant(head.get().item());
           head = queue.peek(this::isBelowHalf)) {
@@ -199,7 +223,15 @@ public final class MemoryBudget {
   }
 
   private boolean canGrant(Reservation next) {
-    return isBelowHalf(next.client.tenant()) && used.plus(next.size).fitsIn(limit);
+    return isWithinShare(next) && used.plus(next.size).fitsIn(limit);
+  }
+
+  /// A message can take its tenant beyond half of the budget, but a huge one only if it is alone.
+  private boolean isWithinShare(Reservation next) {
+    Size held = usedBy(next.client.tenant());
+    return next.isHuge() && !held.equals(Size.ZERO)
+        ? held.plus(next.size).fitsIn(limit.half())
+        : isBelowHalf(next.client.tenant());
   }
 
   private boolean isBelowHalf(Object tenant) {
@@ -211,7 +243,12 @@ public final class MemoryBudget {
   }
 
   private void dequeue(Reservation next, List<Runnable> callbacks) {
-    queue.complete(queue.take(requireNonNull(waiting.remove(next))), next.size.total());
+    waiting.remove(next);
+    waitingHuge.remove(next);
+    if (next.entry != null) {
+      queue.complete(queue.take(next.entry), next.size.total());
+    }
+    next.grantedNanos = nanoClock.getAsLong();
     grant(next);
     callbacks.add(next.onGranted);
   }
@@ -229,7 +266,7 @@ public final class MemoryBudget {
     Function<Reservation, Long> connectionTotal =
         it -> connectionTotals.getOrDefault(it.client.connectionId(), 0L) + it.size.total();
     Optional<Reservation> claimant =
-        waiting.keySet().stream()
+        waiting.stream()
             .filter(it -> it.isStarved(nowNanos) || !it.isAnonymous())
             .min(
                 Comparator.comparing(Reservation::isAnonymous)
@@ -251,13 +288,13 @@ public final class MemoryBudget {
     return !victims.isEmpty();
   }
 
-  /// Returns the reservations that `next` may displace, oldest first. If its own tenant is what
-  /// holds it back, the tenant's connections are compared instead of the tenants.
+  /// Returns the reservations that `next` may displace, in order. If its own tenant is what holds
+  /// it back, the tenant's connections are compared instead of the tenants.
   ///
   /// @param connectionTotal what the connection of `next` would hold
   private List<Reservation> findVictims(Reservation next, long connectionTotal, long nowNanos) {
     Tenant tenant = next.client.tenant();
-    if (!isBelowHalf(tenant)) {
+    if (!isWithinShare(next)) {
       var siblings =
           group(held(it -> it.client.tenant().equals(tenant)), Reservation::connectionId);
       return next.isStarved(nowNanos) ? findExcess(siblings.values(), connectionTotal) : List.of();
@@ -266,20 +303,39 @@ public final class MemoryBudget {
     if (!next.isAnonymous() && !anonymous.isEmpty()) {
       return anonymous;
     }
-    var tenants =
-        group(held(it -> it.isAnonymous() == next.isAnonymous()), Reservation::tenantName);
-    return next.isStarved(nowNanos)
-        ? findExcess(tenants.values(), usedBy(tenant).plus(next.size).total())
-        : List.of();
+    if (!next.isStarved(nowNanos)) {
+      return List.of();
+    }
+    List<Reservation> peers = held(it -> it.isAnonymous() == next.isAnonymous());
+    long claim = usedBy(tenant).plus(next.size).total();
+    List<Reservation> excess = findExcess(group(peers, Reservation::tenantName).values(), claim);
+    return excess.isEmpty() ? findOverdue(peers, nowNanos) : excess;
+  }
+
+  /// Returns the reservations that have exceeded [#MAX_HOLD_TIME] and are not exempt, newest first.
+  private List<Reservation> findOverdue(List<Reservation> holders, long nowNanos) {
+    List<Reservation> overdue = new ArrayList<>();
+    Size older = Size.ZERO;
+    for (Reservation holder :
+        holders.stream()
+            .sorted(Comparator.comparingLong(it -> it.grantedNanos - nowNanos))
+            .toList()) {
+      older = older.plus(holder.size);
+      if (nowNanos - holder.grantedNanos >= MAX_HOLD_TIME.toNanos()
+          && !older.fitsIn(limit.half())) {
+        overdue.add(holder);
+      }
+    }
+    return overdue.reversed();
   }
 
   /// Returns the oldest reservations of the heaviest holder, for as long as it has more than twice
-  /// `claim`. A single message is left alone unless it takes most of the budget, because its client
-  /// would only ask for it again.
+  /// `claim`. A single message is left alone unless it is huge, because its client would only ask
+  /// for it again.
   private List<Reservation> findExcess(Collection<List<Reservation>> holders, long claim) {
     List<Reservation> heaviest =
         holders.stream()
-            .filter(held -> held.size() > 1 || !held.getFirst().size.fitsIn(limit.half()))
+            .filter(held -> held.size() > 1 || held.getFirst().isHuge())
             .max(Comparator.comparingLong(MemoryBudget::total))
             .orElse(List.of());
     int count = 0;
@@ -332,6 +388,8 @@ public final class MemoryBudget {
     private ClientId client;
     private Size size;
     private Runnable onPreempted;
+    private FairQueue<Reservation>.@Nullable Entry entry; // null if it was never in the queue
+    private long grantedNanos;
 
     private Reservation(CallAccount call, Size size, Runnable onGranted, Runnable onPreempted) {
       this.call = call;
@@ -343,6 +401,10 @@ public final class MemoryBudget {
 
     private boolean isStarved(long nowNanos) {
       return nowNanos - startNanos >= STARVATION_TIMEOUT.toNanos();
+    }
+
+    private boolean isHuge() {
+      return !size.fitsIn(limit.quarter());
     }
 
     private boolean isAnonymous() {
@@ -387,8 +449,9 @@ public final class MemoryBudget {
     public void release() {
       update(
           callbacks -> {
-            if (!revoke(this)) {
-              Optional.ofNullable(waiting.remove(this)).ifPresent(queue::remove);
+            waitingHuge.remove(this);
+            if (!revoke(this) && waiting.remove(this) && entry != null) {
+              queue.remove(entry);
             }
           });
     }

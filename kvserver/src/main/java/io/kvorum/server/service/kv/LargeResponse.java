@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /// A large message that is encoded as it is sent. gRPC queries its length and then drains it
@@ -19,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class LargeResponse extends InputStream implements KnownLength, Drainable {
   /// Larger arrays, such as buffered key-values, bypass this buffer.
   private static final int BUFFER_BYTES = 4 << 10;
+
+  private static final int SEGMENT_HEAP_BYTES = 128;
 
   /// A segment of the response whose length is known before it is written.
   sealed interface Segment permits Segment.Fixed, Segment.Buffered, ScannedSegment {
@@ -54,11 +58,10 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
     }
   }
 
-  private final List<Segment> segments;
+  private final Queue<Segment> segments; // finished ones are dropped, because each keeps a key
   private final int sizeBytes;
   private int readBytes;
-  private int segmentIndex; // of the first segment that has not been read completely
-  private long segmentOffset; // how much of it has been
+  private long segmentOffset; // how much of the first segment has been read
 
   /// Set only if an in-process transport reads this stream instead of draining it.
   private @Nullable InputStream bytes;
@@ -69,7 +72,7 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
   }
 
   private LargeResponse(List<Segment> segments, int sizeBytes) {
-    this.segments = List.copyOf(segments);
+    this.segments = new ArrayDeque<>(segments);
     this.sizeBytes = sizeBytes;
   }
 
@@ -85,6 +88,12 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
 
   int unreadBytes() {
     return sizeBytes - readBytes;
+  }
+
+  /// Estimates the heap that this keeps between two pieces.
+  long heapBytes() {
+    return (long) segments.size() * SEGMENT_HEAP_BYTES
+        + (segments.peek() instanceof ScannedSegment current ? current.keyBytes() : 0);
   }
 
   /// Encodes the next `length` bytes of the message.
@@ -107,12 +116,15 @@ final class LargeResponse extends InputStream implements KnownLength, Drainable 
 
   private void writeTo(CodedOutputStream out, int length) throws IOException {
     for (long remaining = length; remaining > 0; ) {
-      Segment segment = segments.get(segmentIndex);
+      Segment segment = segments.element();
       long end = Math.min(segment.sizeBytes(), segmentOffset + remaining);
       segment.writeTo(out, segmentOffset, end);
       remaining -= end - segmentOffset;
-      segmentIndex += end == segment.sizeBytes() ? 1 : 0;
-      segmentOffset = end == segment.sizeBytes() ? 0 : end;
+      segmentOffset = end;
+      if (end == segment.sizeBytes()) {
+        segments.remove();
+        segmentOffset = 0;
+      }
     }
     Invariant.check(
         out.getTotalBytesWritten() == length,

@@ -20,6 +20,7 @@ import io.kvorum.server.pipeline.admission.MemoryBudget.Reservation;
 import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
 import io.kvorum.server.pipeline.admission.SnapshotPins;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -197,13 +198,15 @@ final class ReadExecutor {
     }
   }
 
-  /// A large response that is built whole, into the transport's buffers. The snapshot is released
-  /// once it has been built, and the memory once the call has also closed. Either can happen first.
+  /// A large response that is built whole, into the transport's buffers. The snapshot and the heap
+  /// are released once it has been built, and the buffers once the call has also closed. Either can
+  /// happen first.
   private final class BufferedResponse<RespT> {
     private final Context context = Context.current();
     private final Reply<RespT> reply;
     private final PinnedRead pinnedRead;
     private final SizedResponse<RespT> read;
+    private final CompletableFuture<Void> built = new CompletableFuture<>();
 
     BufferedResponse(Reply<RespT> reply, PinnedRead pinnedRead, SizedResponse<RespT> read) {
       this.reply = reply;
@@ -226,6 +229,7 @@ final class ReadExecutor {
     }
 
     private void releaseOnClose(Reservation reservation) {
+      var unused = built.thenRun(() -> reservation.shrinkTo(Size.ofBuffers(read.size().bytes())));
       reply.onClose(
           () -> {
             pinnedRead.close();
@@ -247,6 +251,7 @@ final class ReadExecutor {
       try (pinnedRead) {
         runOrFail(reply, () -> pinnedRead.use(() -> reply.send(read.builder().get())));
       }
+      built.complete(null);
     }
   }
 }

@@ -21,6 +21,7 @@ final class ScannedSegment implements LargeResponse.Segment {
   private final long sizeBytes;
   private final Source source;
   private long position; // of the first key-value that has not been written completely
+  private int keyBytes;
 
   /// Supplies the key-values in order.
   interface Source {
@@ -42,12 +43,18 @@ final class ScannedSegment implements LargeResponse.Segment {
     return sizeBytes;
   }
 
+  /// Returns the size of the key at which the source will continue.
+  int keyBytes() {
+    return keyBytes;
+  }
+
   @Override
   public void writeTo(CodedOutputStream out, long from, long to) throws IOException {
     while (position < to) {
       List<StoredKeyValue> batch = source.next(to - position);
       Invariant.check(!batch.isEmpty(), "range ends at byte %d of %d", position, sizeBytes);
       for (StoredKeyValue kv : batch) {
+        keyBytes = kv.key().size();
         long end = position + RangeConverter.encodedSize(kv);
         if (from <= position && end <= to) {
           RangeConverter.encode(kv, out);

@@ -33,8 +33,8 @@ final class StreamedResponse {
   /// read again for each piece that has a part of it, which makes much smaller ones too expensive.
   private static final int MIN_PIECE_BYTES = 8 << 10;
 
-  /// The heap that the position and the snapshot take.
-  private static final int STATE_BYTES = 4 << 10;
+  /// The heap that only this call's snapshot keeps.
+  private static final int SNAPSHOT_BYTES = 4 << 10;
 
   private final Context context = Context.current();
   private final CallAccount account = CallAccount.current();
@@ -43,6 +43,7 @@ final class StreamedResponse {
   private final LargeResponse response;
   private final MemoryBudget budget;
   private final Executor pool;
+  private long chargedBytes;
 
   /// @param reply has sent the [LargeResponse#placeholder] of `response`
   StreamedResponse(
@@ -60,8 +61,14 @@ final class StreamedResponse {
 
   /// Starts sending. The caller must close the snapshot when the call closes.
   void start() {
-    account.charge(STATE_BYTES + MIN_PIECE_BYTES);
+    chargeState();
     scheduleNextPiece();
+  }
+
+  private void chargeState() {
+    long bytes = SNAPSHOT_BYTES + MIN_PIECE_BYTES + response.heapBytes();
+    account.charge(bytes - chargedBytes);
+    chargedBytes = bytes;
   }
 
   private void scheduleNextPiece() {
@@ -91,6 +98,7 @@ final class StreamedResponse {
       release.run();
       throw e;
     }
+    chargeState();
     reply.sendPiece(
         piece,
         () -> {

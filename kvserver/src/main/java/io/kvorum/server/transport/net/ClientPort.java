@@ -18,6 +18,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.socket.SocketChannelConfig;
@@ -174,6 +175,9 @@ public final class ClientPort implements AutoCloseable {
     builder
         .withOption(ChannelOption.SO_REUSEADDR, true)
         .withChildOption(ChannelOption.TCP_NODELAY, true);
+    if (Epoll.isAvailable()) {
+      builder.withChildOption(EpollChannelOption.TCP_NOTSENT_LOWAT, PortLimits.MAX_UNSENT_BYTES);
+    }
     if (limits.reusePort() && Epoll.isAvailable()) {
       builder.withOption(UnixChannelOption.SO_REUSEPORT, true);
     }

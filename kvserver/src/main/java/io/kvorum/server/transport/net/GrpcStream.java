@@ -47,6 +47,8 @@ final class GrpcStream implements CallStream {
   private Runnable tickAction = () -> {};
   private @Nullable RequestReservation reservation; // for the latest large message
   private long position;
+  private volatile boolean
+      sendsPieces; // if so, a message can be unfinished although nothing is queued
 
   /// The parse position in the current message, and the amount charged for it.
   private static final class InboundState {
@@ -265,6 +267,7 @@ final class GrpcStream implements CallStream {
   /// client has read the prefix.
   @Override
   public void sendPrefix(Runnable send) {
+    sendsPieces = true;
     AccountingAllocator.withSmallMessageBuffers(send);
   }
 
@@ -307,7 +310,7 @@ final class GrpcStream implements CallStream {
         responses.windowSize(stream) <= 0
             && responses.windowSize(encoder.connection().connectionStream()) > 0
             && context.channel().isWritable();
-    if (responses.hasFlowControlled(stream) && !isOnlyStreamBlocked) {
+    if ((sendsPieces || responses.hasFlowControlled(stream)) && !isOnlyStreamBlocked) {
       LingeringCloseHandler.closeNow(context.channel());
       return;
     }

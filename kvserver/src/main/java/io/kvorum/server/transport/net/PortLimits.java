@@ -54,6 +54,11 @@ public record PortLimits(
   /// longer request gets all of its credit at once ([RequestReservation]).
   static final int STREAM_WINDOW_BYTES = 64 << 10;
 
+  /// How much a socket accepts beyond what TCP has sent. By default, the kernel buffers megabytes
+  /// for a client that is not reading, outside of any budget, and hides the progress of a slow one.
+  /// This does not limit the data in flight on a long link.
+  static final long MAX_UNSENT_BYTES = 128 << 10;
+
   /// The maximum number of stream resets per connection in [#RESET_WINDOW_SECONDS]. Far above the
   /// rate of a client that cancels every call, and far below that of a rapid reset attack.
   static final int MAX_RESETS = 20_000;

@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 /// The memory for one large request (decision 13).
 ///
 /// A client can send [PortLimits#STREAM_WINDOW_BYTES] of a request without asking. The transport
-/// accepts the rest only once there is memory for all of it, so any number of uploads can wait
+/// accepts the rest only once there is memory for all of it, so hundreds of uploads can wait
 /// without failing, and each one that proceeds can finish. The memory is requested when half of
 /// that window has arrived. Merely announcing a request therefore reserves nothing.
 ///

@@ -43,29 +43,55 @@ class MemoryBudgetTest {
 
   @Test
   void largeMessageWaits_smallerOneFits_overtakesOnlyOnceItIsStarved() {
-    var _ = reserve(user("alice"), "held", 40);
-    var _ = reserve(user("bob"), "large", 70);
+    List.of("a", "b", "c", "d").forEach(name -> reserve(user(name), "held", 20));
+    var _ = reserve(user("bob"), "large", 25);
     var _ = reserve(user("carol"), "small", 10);
 
     pass(MemoryBudget.STARVATION_TIMEOUT.minus(TICK));
-    assertThat(granted).containsExactly("held");
+    assertThat(granted).containsOnly("held");
     pass(TICK);
 
-    assertThat(granted).containsExactly("held", "small");
+    assertThat(granted).containsOnly("held", "small");
     assertThat(preempted).isEmpty();
   }
 
   @Test
-  void oneMessageEach_othersWaitForAnHour_noneIsPreempted() {
-    for (int i = 0; i < 60; i++) {
-      var _ = reserve(anonymous("10.0.0." + i), "call" + i, 1 + i % 10);
+  void hugeMessageWaits_blocksNobody_andIsServedOnceItFits() {
+    Reservation held = reserve(user("alice"), "held", 10);
+    var _ = reserve(user("bob"), "huge", 95);
+    reserve(user("carol"), "small", 10).release();
+    assertThat(granted).containsExactly("held", "small");
+
+    held.release();
+    pass(TICK);
+
+    assertThat(granted).endsWith("huge");
+  }
+
+  @Test
+  void twoTenantsHoldOneHugeMessageEach_thirdIsStarved_preemptsOne() {
+    var _ = reserve(user("alice"), "alice", 49);
+    var _ = reserve(user("bob"), "bob", 48);
+    var _ = reserve(user("carol"), "carol", 10);
+
+    pass(MemoryBudget.STARVATION_TIMEOUT);
+
+    assertThat(granted).endsWith("carol");
+    assertThat(preempted).containsExactly("alice");
+  }
+
+  @Test
+  void oneMessageEach_neverRead_rotateEveryMinuteExceptForTheOldestHalf() {
+    for (int i = 0; i < 30; i++) {
+      var _ = reserve(anonymous("10.0.0." + i), i < 5 ? "oldest" : "other", 10);
     }
 
-    clock.advance(Duration.ofHours(1));
-    pass(Duration.ofSeconds(1));
-
-    assertThat(budget.waitingCount()).isPositive();
+    pass(MemoryBudget.MAX_HOLD_TIME.minus(TICK));
     assertThat(preempted).isEmpty();
+    pass(MemoryBudget.MAX_HOLD_TIME.multipliedBy(4));
+
+    assertThat(budget.waitingCount()).isZero();
+    assertThat(preempted).hasSize(20).containsOnly("other");
   }
 
   @Test
@@ -78,7 +104,7 @@ class MemoryBudgetTest {
 
     pass(MemoryBudget.STARVATION_TIMEOUT.minus(TICK));
     assertThat(preempted).isEmpty();
-    pass(Duration.ofMinutes(1));
+    pass(Duration.ofSeconds(30));
 
     assertThat(granted).contains("carol");
     assertThat(preempted).hasSize(2);
@@ -144,8 +170,8 @@ class MemoryBudgetTest {
     CallAccount greedy = user("alice");
     while (budget.tryReserveSpare(greedy, Size.ofBuffers(1), () -> {}).isPresent()) {}
 
-    assertThat(budget.used().bytes()).isEqualTo(25);
-    assertThat(budget.spare(user("bob")).bytes()).isEqualTo(12);
+    assertThat(budget.used().bytes()).isEqualTo(37);
+    assertThat(budget.spare(user("bob")).bytes()).isEqualTo(19);
   }
 
   @Test

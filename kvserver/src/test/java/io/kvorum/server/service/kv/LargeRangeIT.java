@@ -63,7 +63,7 @@ class LargeRangeIT {
   }
 
   @Test
-  void tenConcurrentResponses_budgetForTwo_queueAndStayWithinBudget() throws Exception {
+  void tenConcurrentResponses_budgetForFew_queueAndStayWithinBudget() throws Exception {
     List<Future<RangeResponse>> responses = new ArrayList<>();
     List<ManagedChannel> channels = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
@@ -150,8 +150,7 @@ class LargeRangeIT {
   @Test
   void stalledClient_cancels_freesMemoryForNext() throws Exception {
     StalledCall first = new StalledCall(fixture.newChannel());
-    StalledCall second = new StalledCall(fixture.newChannel());
-    awaitReserved(2 * RESPONSE_BYTES);
+    awaitReserved(RESPONSE_BYTES);
     Future<RangeResponse> waiting =
         Calls.start(() -> KVGrpc.newBlockingStub(fixture.channel()).range(ALL));
     awaitWaiting(1);
@@ -159,19 +158,16 @@ class LargeRangeIT {
     first.call.cancel("no longer wanted", null);
 
     assertThat(waiting.get(20, TimeUnit.SECONDS).getKvsCount()).isEqualTo(KEYS);
-    second.call.cancel("no longer wanted", null);
     awaitNothingReserved();
     first.channel.shutdownNow();
-    second.channel.shutdownNow();
   }
 
   @Test
   void responseWaitingForMemory_holdsNoBuffers() throws Exception {
     StalledCall first = new StalledCall(fixture.newChannel());
-    StalledCall second = new StalledCall(fixture.newChannel());
-    awaitReserved(2 * RESPONSE_BYTES);
+    awaitReserved(RESPONSE_BYTES);
     // Only inline values are buffered. These replace the large ones, and exceed the free budget.
-    for (int i = 0; i < 2_500; i++) {
+    for (int i = 0; i < 5_000; i++) {
       fixture.put("key-%03d".formatted(i), ByteString.copyFrom(new byte[2_000]));
     }
     StalledCall waiting = new StalledCall(fixture.newChannel());
@@ -181,7 +177,7 @@ class LargeRangeIT {
     waiting.call.cancel("no longer wanted", null);
 
     awaitWaiting(0);
-    List.of(first, second, waiting).forEach(stalled -> stalled.channel.shutdownNow());
+    List.of(first, waiting).forEach(stalled -> stalled.channel.shutdownNow());
     awaitNothingReserved();
   }
 
