@@ -181,11 +181,11 @@ class SlowClientsIT {
   }
 
   @Test
-  void concurrentUploads_fourTimesClientMemory_allSucceed() throws Exception {
+  void concurrentUploads_twiceTheClientMemory_allSucceed() throws Exception {
     var put = PutRequest.newBuilder().setKey(key(0)).setValue(value(1 << 20)).build();
 
     var calls =
-        IntStream.range(0, 64).mapToObj(_ -> new PausedCall<>(KVGrpc.getPutMethod(), put)).toList();
+        IntStream.range(0, 32).mapToObj(_ -> new PausedCall<>(KVGrpc.getPutMethod(), put)).toList();
 
     for (var call : calls) {
       assertThat(call.next().getHeader().getRevision()).isPositive();

@@ -23,8 +23,8 @@ import java.util.concurrent.Executor;
 final class LargeRevisionHandler {
   private static final long NO_REVISION = 0;
 
-  /// A sink has one chunk that it is writing, the events of that chunk, and the next chunk.
-  private static final int CHUNKS_PER_DELIVERY = 3;
+  /// A sink has one chunk that it is writing, and the next one.
+  private static final int CHUNKS_PER_DELIVERY = 2;
 
   private final AsyncHistoryReader history;
   private final WatchLimits.LargeRevision limits;

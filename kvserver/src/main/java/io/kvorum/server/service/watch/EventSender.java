@@ -5,6 +5,8 @@ package io.kvorum.server.service.watch;
 sealed interface EventSender permits SharedEventSender, LargeRevisionSender {
   void start();
 
-  /// Releases the events after the call has closed.
+  /// Releases the events after the call has closed. If the server has closed it, the transport
+  /// keeps what is being written until the client has read that, so its memory stays reserved until
+  /// then.
   void abort();
 }

@@ -25,6 +25,7 @@ final class LargeRevisionSender implements EventSender {
   private long unreadEvents;
   private boolean reading;
   private boolean writing;
+  private boolean isAborted;
 
   /// @param onComplete runs once all events have been sent
   LargeRevisionSender(
@@ -50,10 +51,17 @@ final class LargeRevisionSender implements EventSender {
 
   @Override
   public void abort() {
-    message.events().close();
+    isAborted = true;
+    advance();
   }
 
   private void advance() {
+    if (isAborted) {
+      if (!writing) {
+        message.events().close();
+      }
+      return;
+    }
     if (!writing && !pendingFrames.isEmpty()) {
       writing = true;
       write(pendingFrames.remove());
@@ -86,6 +94,9 @@ final class LargeRevisionSender implements EventSender {
           writing = false;
           advance();
         },
-        () -> {}); // the call is notified separately
+        () -> {
+          writing = false;
+          abort(); // the call is notified separately
+        });
   }
 }

@@ -15,7 +15,7 @@ final class SharedEventSender implements EventSender {
   private final CallStream stream;
   private final Runnable onComplete;
   private int offset;
-  private boolean isClosed;
+  private boolean isAborted;
 
   /// @param frames together have the same events as `events`
   SharedEventSender(
@@ -38,26 +38,22 @@ final class SharedEventSender implements EventSender {
   }
 
   private void sendNext() {
-    if (isClosed) {
-      return;
-    }
-    WatchFrame prefix = prefixes.poll();
+    WatchFrame prefix = isAborted ? null : prefixes.poll();
     if (prefix == null) {
-      abort();
-      onComplete.run();
+      events.close();
+      if (!isAborted) {
+        onComplete.run();
+      }
       return;
     }
     ByteString rest = events.bytes().substring(offset, offset + prefix.pendingBytes());
     offset += rest.size();
     stream.sendPrefix(() -> call.sendMessage(prefix));
-    stream.write(rest, this::sendNext, () -> {}); // the call is notified separately
+    stream.write(rest, this::sendNext, events::close); // the call is notified separately
   }
 
   @Override
   public void abort() {
-    if (!isClosed) {
-      isClosed = true;
-      events.close();
-    }
+    isAborted = true; // a write is always in progress
   }
 }
