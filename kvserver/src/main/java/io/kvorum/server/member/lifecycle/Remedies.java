@@ -36,9 +36,4 @@ public final class Remedies {
           + FORCE;
 
   private Remedies() {}
-
-  /// Returns `text` without the remedies that a waiting member appends to its state.
-  static String removeFrom(String text) {
-    return text.replace("; " + CHOOSE_DATA, "").replace("; " + RECOVER_QUORUM, "");
-  }
 }

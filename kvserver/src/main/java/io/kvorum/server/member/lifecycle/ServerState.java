@@ -191,7 +191,9 @@ public sealed interface ServerState {
   /// Returns the [#description] without advice. It is meant for `doctor`, which sees all members
   /// and gives its own.
   default String diagnosis() {
-    return Remedies.removeFrom(description());
+    return description()
+        .replace("; " + Remedies.CHOOSE_DATA, "")
+        .replace("; " + Remedies.RECOVER_QUORUM, "");
   }
 
   private static String join(String summary, String detail) {
