@@ -153,6 +153,19 @@ class SlowClientsIT {
   }
 
   @Test
+  void pausedReadOfAPastRevision_revisionIsCompacted_isEndedWithARetryableStatus()
+      throws Exception {
+    IntStream.range(0, 10).forEach(i -> put(key(i), 1 << 20));
+    var call = new PausedCall<>(KVGrpc.getRangeMethod(), ALL.toBuilder().setRevision(11).build());
+    call.started.get();
+
+    put(key(0), 1);
+    compact();
+
+    assertThat(call.awaitStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+  }
+
+  @Test
   void largeEvents_hundredsOfPausedWatchers_doNotDelayAnother() throws Exception {
     List<PausedCall<WatchResponse>> watches = new ArrayList<>();
     for (int i = 0; i < 201; i++) {

@@ -35,6 +35,7 @@ public final class Reply<RespT> {
   private final Runnable preemptAction;
   private final Optional<CallStream> stream;
   private ApplyState applyState = ApplyState.UNKNOWN;
+  private boolean hasBegun;
   private final AtomicReference<CloseState> closeState = new AtomicReference<>(STATE_OPEN);
 
   private Reply(ServerCallStreamObserver<RespT> call) {
@@ -71,6 +72,7 @@ public final class Reply<RespT> {
   /// @param placeholder has no bytes, but gives gRPC the length of the response
   public void begin(RespT placeholder) {
     if (!call.isCancelled()) {
+      hasBegun = true;
       stream.orElseThrow().sendPrefix(() -> call.onNext(placeholder));
     }
   }
@@ -87,8 +89,12 @@ public final class Reply<RespT> {
     }
   }
 
+  /// Fails the call. In the middle of a response, Go's client would not see the status, so the call
+  /// is [preempted][#preempt] instead, and its retry gets the error.
   public void fail(Status status) {
-    if (!call.isCancelled()) {
+    if (hasBegun) {
+      preempt();
+    } else if (!call.isCancelled()) {
       call.onError(
           (applyState == ApplyState.APPLIED ? toPostApplyStatus(status) : status)
               .asRuntimeException());

@@ -51,7 +51,7 @@ public final class MemoryBudget {
   /// still be waiting for its response.
   static final Duration STARVATION_TIMEOUT = Duration.ofSeconds(5);
 
-  /// Bounds how long many tenants together can starve another. A much shorter time would make
+  /// Keeps the queue moving when many tenants hold one message each. A much shorter time would make
   /// honest clients on a narrow link preempt each other.
   static final Duration MAX_HOLD_TIME = Duration.ofMinutes(1);
 

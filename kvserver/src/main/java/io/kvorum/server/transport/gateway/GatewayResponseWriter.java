@@ -236,7 +236,10 @@ final class GatewayResponseWriter implements CallStream {
     if (hasPendingData()) {
       return Wait.READER;
     }
-    return exchange.body().isWaitingForMemory() ? Wait.MEMORY : Wait.NOTHING;
+    if (exchange.body().isWaitingForMemory()) {
+      return Wait.MEMORY;
+    }
+    return exchange.body().isReceivingLargeBody() ? Wait.REST_OF_REQUEST : Wait.NOTHING;
   }
 
   @Override

@@ -175,6 +175,11 @@ public final class HttpBody {
     return reservation != null && !reservation.isGranted() && !isDiscarded && !isComplete;
   }
 
+  /// Returns whether memory has been reserved for a body that has not fully arrived.
+  public boolean isReceivingLargeBody() {
+    return reservation != null && reservation.isGranted() && !isDiscarded && !isComplete;
+  }
+
   /// Releases the memory that was reserved for the body, once all of it has arrived.
   public void releaseReservation() {
     if (reservation != null && (isComplete || isDiscarded)) {
