@@ -229,7 +229,7 @@ public final class MemoryBudget {
   /// A message can take its tenant beyond half of the budget, but a huge one only if it is alone.
   private boolean isWithinShare(Reservation next) {
     Size held = usedBy(next.client.tenant());
-    return next.isHuge() && !held.equals(Size.ZERO)
+    return (next.isHuge() && !held.equals(Size.ZERO))
         ? held.plus(next.size).fitsIn(limit.half())
         : isBelowHalf(next.client.tenant());
   }
