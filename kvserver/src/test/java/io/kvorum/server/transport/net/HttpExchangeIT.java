@@ -265,6 +265,9 @@ class HttpExchangeIT {
 
       http2.openWindow(0, 1_000_000);
       http2.openWindow(1, 1_000_000);
+      for (int received = 0; received < 1_000_000; ) {
+        received += http2.readUntil(RawHttp2.DATA).payload().size();
+      }
 
       assertThat(awaitFloodStalled(1_000_000)).isBetween(1_000_000L, 1_200_000L);
       http2.send(RawHttp2.RST_STREAM, 0, 1, new byte[] {0, 0, 0, 8});
