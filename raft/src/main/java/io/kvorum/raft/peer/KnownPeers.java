@@ -6,6 +6,7 @@ import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -142,10 +143,10 @@ public final class KnownPeers {
 
   /// Drops the rejections by members that have been removed. Durable on return.
   void dropRejections(Predicate<MemberId> isRemoved) throws IOException {
-    for (Map.Entry<MemberId, KnownPeer> member : members.entrySet()) {
+    for (Map.Entry<MemberId, KnownPeer> member : List.copyOf(members.entrySet())) {
       KnownPeer known = member.getValue();
       if (known.rejects() && isRemoved.test(member.getKey())) {
-        member.setValue(new KnownPeer(known.storeUuid(), known.boot(), false));
+        members.put(member.getKey(), new KnownPeer(known.storeUuid(), known.boot(), false));
         persist();
       }
     }
