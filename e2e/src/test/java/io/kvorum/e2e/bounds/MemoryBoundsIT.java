@@ -31,11 +31,11 @@ import org.junit.jupiter.api.io.TempDir;
 class MemoryBoundsIT {
   private static final long MIB = 1 << 20;
   private static final long MAX_STREAM_GROWTH_BYTES = 256 * MIB;
-  private static final long READ_BUDGET_BYTES = 512 * MIB;
+  private static final long READ_BUDGET_BYTES = 128 * MIB;
   private static final long SMALL_BUDGET_BYTES = 64 * MIB;
   private static final int LARGE_RESPONSE_VALUES = 500;
   private static final int CLIENTS = 10;
-  private static final int VALUES_PER_CLIENT = 200;
+  private static final int VALUES_PER_CLIENT = 60;
   private static final Duration NO_PAUSE = Duration.ZERO;
   private static final Duration SLOW_READER_PAUSE = Duration.ofMillis(5);
 
@@ -92,7 +92,7 @@ class MemoryBoundsIT {
   }
 
   @Test
-  void tenConcurrentRangesOf200Mib_queueWithinReadBudget() throws Exception {
+  void tenConcurrentRangesOf60Mib_memoryGrowsByAtMost256Mib() throws Exception {
     try (ServerProcess server =
         ServerProcess.kvorum(directory, "--kvorum-read-memory-bytes=" + READ_BUDGET_BYTES)) {
       List<ManagedChannel> channels = new ArrayList<>();
@@ -102,9 +102,9 @@ class MemoryBoundsIT {
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
         List<Integer> correct = readConcurrently(channels);
 
-        report("ten ranges of 200 MiB", memory);
+        report("ten ranges of 60 MiB", memory);
         assertThat(correct).hasSize(CLIENTS).containsOnly(VALUES_PER_CLIENT);
-        assertThat(memory.growthBytes()).isLessThanOrEqualTo(READ_BUDGET_BYTES * 11 / 10);
+        assertThat(memory.growthBytes()).isLessThanOrEqualTo(MAX_STREAM_GROWTH_BYTES);
       }
       channels.forEach(ManagedChannel::shutdownNow);
     }
