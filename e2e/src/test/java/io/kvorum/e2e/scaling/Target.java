@@ -104,20 +104,19 @@ final class Target implements AutoCloseable {
         AuthGrpc.getRoleAddMethod(),
         count - first,
         i -> AuthRoleAddRequest.newBuilder().setName(Collisions.string(first + i)));
-    root.callAll(
-        AuthGrpc.getUserGrantRoleMethod(),
-        count - first,
-        i ->
-            AuthUserGrantRoleRequest.newBuilder()
-                .setUser("a")
-                .setRole(Collisions.string(first + i)));
-    root.callAll(
-        AuthGrpc.getRoleGrantPermissionMethod(),
-        count - first,
-        i ->
-            AuthRoleGrantPermissionRequest.newBuilder()
-                .setName("a")
-                .setPerm(Permission.newBuilder().setKey(Collisions.key("~", first + i))));
+    // One at a time: a grant is slow to apply under the meter, and a member sheds a long backlog.
+    for (int i = first; i < count; i++) {
+      root.call(
+          AuthGrpc.getUserGrantRoleMethod(),
+          AuthUserGrantRoleRequest.newBuilder().setUser("a").setRole(Collisions.string(i)));
+    }
+    for (int i = first; i < count; i++) {
+      root.call(
+          AuthGrpc.getRoleGrantPermissionMethod(),
+          AuthRoleGrantPermissionRequest.newBuilder()
+              .setName("a")
+              .setPerm(Permission.newBuilder().setKey(Collisions.key("~", i))));
+    }
   }
 
   private static Client connect(Client anonymous, String user) {
