@@ -57,6 +57,9 @@ class ProportionalWorkIT {
                     "--bcrypt-cost=4",
                     "--auth-token-ttl=86400",
                     "--max-txn-ops=4096",
+                    // Logging slow requests is work that depends on timing, not on the state.
+                    "--warning-unary-request-duration=1h",
+                    "--warning-apply-duration=1h",
                     "--kvorum-network-memory-bytes=" + memoryBytes)
                 .start()) {
       meter.attach(members);
