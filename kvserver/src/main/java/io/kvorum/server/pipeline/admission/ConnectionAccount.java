@@ -84,7 +84,7 @@ public final class ConnectionAccount {
     return isEstablished || budget.tryEstablish(this);
   }
 
-  /// Returns whether a gRPC client should be left without an answer, which makes it back off and
+  /// Returns whether a gRPC client should get no response, which makes it back off and
   /// try other members.
   public boolean mustBackOff() {
     return !isEstablished && budget.mustBackOff(this);

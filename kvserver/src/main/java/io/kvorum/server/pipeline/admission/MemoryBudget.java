@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// responses, and watch responses each have a budget of their own.
 ///
 /// A message holds its memory for as long as the client takes to send or read it, and a slow client
-/// cannot be told from a malicious one. So the budget does not judge speed. It only keeps any
+/// cannot be told from a malicious one. So the budget sets no minimum speed. It only keeps any
 /// tenant from holding so much that the others cannot proceed:
 ///
 /// * A message that can also be sent in a cheaper way takes only [spare][#spare] memory, and never
