@@ -84,8 +84,8 @@ public final class ConnectionAccount {
     return isEstablished || budget.tryEstablish(this);
   }
 
-  /// Returns whether a gRPC client should get no response, which makes it back off and
-  /// try other members.
+  /// Returns whether a gRPC client should get no response, which makes it back off and try other
+  /// members.
   public boolean mustBackOff() {
     return !isEstablished && budget.mustBackOff(this);
   }
