@@ -39,6 +39,8 @@ class ComparedSettingsTest {
           auto-compaction-mode=revision          | auto-compaction-mode=periodic
           cors=http://a,http://b                 | cors=http://b,http://a
           host-whitelist=a                       | host-whitelist=b
+          listen-peer-urls=http://10.0.0.1:2380  | name=b
+          peer-auto-tls=true listen-peer-urls=http://127.0.0.2:1,http://[::1]:1,unix://a | peer-auto-tls=true listen-peer-urls=https://10.0.0.1:1
           peer-cert-allowed-cn=b,c               | peer-cert-allowed-cn=a,c
           trusted-ca-file=/a/ca.pem              | trusted-ca-file=/b/ca.pem
           auth-token=jwt,sign-method=RS256,pub-key=/a | auth-token=jwt,pub-key=/b,sign-method=RS256
@@ -57,6 +59,9 @@ class ComparedSettingsTest {
           archive                   | archive=/a                      | name=b
           archive-recipients        | archive=/a archive-recipients=x | archive=/a archive-recipients=y
           auto-compaction-retention | auto-compaction-retention=8     | auto-compaction-retention=8 auto-compaction-mode=revision
+          listen-peer-urls          | peer-auto-tls=true listen-peer-urls=http://0.0.0.0:1 | peer-auto-tls=true listen-peer-urls=https://0.0.0.0:1
+          listen-client-http-urls   | auto-tls=true listen-client-http-urls=http://10.0.0.1:1 | auto-tls=true
+          listen-client-urls        | auto-tls=true advertise-client-urls=http://a:1 listen-client-urls=http://[::]:1 | auto-tls=true
           undo-window               | undo-window=0                   | name=b
           host-whitelist            | host-whitelist=a                | host-whitelist=a,*
           client-crl-file           | client-crl-file=/crl            | name=b

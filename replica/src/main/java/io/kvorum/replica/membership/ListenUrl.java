@@ -132,6 +132,11 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
     return Integer.parseInt(digits);
   }
 
+  /// Returns whether only this machine can connect to the URL. Names are not resolved.
+  public boolean isLocal() {
+    return scheme.isUnixSocket() || host.matches("localhost|127(\\.[0-9]+){3}|::1");
+  }
+
   /// Returns `host:port`, or the path of a Unix domain socket.
   public String address() {
     if (scheme.isUnixSocket()) {

@@ -98,21 +98,21 @@ public final class Settings {
           "listen-peer-urls",
           LISTEN_URLS.nonEmpty(),
           "http://localhost:2380",
-          NOT_COMPARED,
+          Comparison.by((setting, values, config) -> describePeerListeners(values)),
           "URLs to listen on for peer traffic. Hosts must be IP addresses or `localhost`.");
   public static final Setting<List<ListenUrl>> LISTEN_CLIENT_URLS =
       MEMBER.add(
           "listen-client-urls",
           LISTEN_URLS.nonEmpty(),
           "http://localhost:2379",
-          NOT_COMPARED,
+          Comparison.by((setting, values, config) -> describeGrpcListeners(values)),
           "URLs to listen on for client traffic, both gRPC and HTTP.");
   public static final Setting<List<ListenUrl>> LISTEN_CLIENT_HTTP_URLS =
       MEMBER.add(
           "listen-client-http-urls",
           LISTEN_URLS,
           "",
-          NOT_COMPARED,
+          Comparison.by((setting, values, config) -> describeHttpListeners(values)),
           "URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.");
   // The quota is compared because it limits the undo window.
   public static final Setting<Long> QUOTA_BACKEND_BYTES =
@@ -978,6 +978,29 @@ public final class Settings {
   }
 
   /// Leaves out the names, which are usually the member's own.
+  private static String describePeerListeners(SettingValues values) {
+    boolean hasTls = values.get(PEER_CERT_FILE).isPresent() || values.get(PEER_AUTO_TLS);
+    return describeListeners(values.get(LISTEN_PEER_URLS), hasTls);
+  }
+
+  private static String describeGrpcListeners(SettingValues values) {
+    return describeListeners(values.get(LISTEN_CLIENT_URLS), hasClientTls(values));
+  }
+
+  private static String describeHttpListeners(SettingValues values) {
+    return describeListeners(values.get(LISTEN_CLIENT_HTTP_URLS), hasClientTls(values));
+  }
+
+  private static boolean hasClientTls(SettingValues values) {
+    return values.get(CERT_FILE).isPresent() || values.get(AUTO_TLS);
+  }
+
+  /// An `http` URL ignores the TLS settings, so it exposes what they protect on other members.
+  private static String describeListeners(List<ListenUrl> urls, boolean hasTls) {
+    boolean isExposed = urls.stream().anyMatch(url -> !url.scheme().usesTls() && !url.isLocal());
+    return hasTls && isExposed ? "plaintext" : "";
+  }
+
   private static String describeAllowedHosts(SettingValues values) {
     List<String> hosts = values.get(HOST_WHITELIST);
     if (hosts.isEmpty()) {
