@@ -186,7 +186,7 @@ final class ArchiveWriter {
     Timeline recent = own.orElseGet(() -> selector.newTimeline(candidates));
     if (own.isEmpty() && !candidates.isEmpty()) {
       onGap(
-          "it has writes that this cluster lacks, from a clone or from before a rollback, so this cluster has moved to the timeline "
+          "its latest writes are not in this cluster's recent history, as after a clone or a rollback, so this cluster has moved to the timeline "
               + recent.name());
     } else if (!recent.bases().isEmpty() && isBroken(recent)) {
       onGap("no base backup led to its latest changes");
@@ -364,6 +364,7 @@ final class ArchiveWriter {
     lastBaseNanos = now();
     hasWrittenBase = true;
     ages.onWritten(base, now());
+    ages.save(now());
     current.needsRepair = false;
     current.base = Optional.of(base);
     current.index = Math.max(current.index, base.position().index());
