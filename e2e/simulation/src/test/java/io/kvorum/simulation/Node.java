@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -56,7 +57,7 @@ final class Node {
   private Optional<KvorumServer> server = Optional.empty();
   private ServerHooks hooks;
   private int holds;
-  private boolean mayRefuse;
+  private Predicate<Throwable> isExpectedExit = _ -> false;
   private ArchiveProvider archives = ArchiveProvider.BUILT_IN;
 
   /// @param observers supplies the observer for each database that is opened
@@ -93,7 +94,12 @@ final class Node {
 
   /// Lets the server exit with a diagnosis, as it should if its directory has been tampered with.
   void allowRefusals() {
-    mayRefuse = true;
+    isExpectedExit = Node::isRefusal;
+  }
+
+  /// Lets the server exit because it has lost entries or votes (raft-M12), but for no other reason.
+  void allowExitAsStale() {
+    isExpectedExit = failure -> FailureKind.of(failure).isStale();
   }
 
   void setArchives(ArchiveProvider provider) {
@@ -170,7 +176,7 @@ final class Node {
       scheduler.timeline().record("member exited", () -> ErrorMessages.of(cause));
       self.appendToLog(ErrorMessages.of(cause) + "; " + FailureKind.of(cause).remedy().orElse(""));
       if (StorageException.kindOf(cause) != StorageException.Kind.DISK_FULL
-          && !(mayRefuse && isRefusal(cause))) {
+          && !isExpectedExit.test(cause)) {
         StringWriter trace = new StringWriter();
         cause.printStackTrace(new PrintWriter(trace));
         scheduler.timeline().print(trace::toString);

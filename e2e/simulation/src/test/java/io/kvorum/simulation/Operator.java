@@ -279,7 +279,7 @@ final class Operator {
     }
     scheduler.sleepMillis(100, 5_000);
     if (!cluster.hasAutoReplace()) {
-      victim.allowRefusals(); // it halts if a leader proves the rollback, and then stays down
+      victim.allowExitAsStale(); // it halts if a leader proves the rollback, and then stays down
     }
     swapDisk(victim, copy);
     if (!cluster.hasAutoReplace()) {
