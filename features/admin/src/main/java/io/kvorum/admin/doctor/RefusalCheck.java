@@ -100,6 +100,12 @@ final class RefusalCheck {
               "delayed a write because it was behind in applying writes or in sending their events",
               "If writes are too slow, find the source of the load with `kvorum ctl top`, or give"
                   + " the member more CPU.");
+      case STARVED ->
+          new Explanation(
+              WARNING,
+              "delayed a large request or response for seconds because others held its memory",
+              "Look in `kvorum ctl clients` for clients whose calls do not finish. If they are only"
+                  + " on a slow link, give the member more memory.");
       case CONNECTIONS ->
           new Explanation(
               WARNING,

@@ -182,7 +182,8 @@ public final class MemoryBudget {
     return reservation;
   }
 
-  /// Serves the messages that are huge, or have waited for too long. Called a few times per second.
+  /// Serves the messages that are huge or starved, and reports the starved ones that it cannot.
+  /// Called a few times per second.
   public void tick() {
     long nowNanos = nanoClock.getAsLong();
     update(
@@ -190,6 +191,10 @@ public final class MemoryBudget {
           for (Reservation next : List.copyOf(waiting)) {
             if ((next.isHuge() || next.isStarved(nowNanos)) && canGrant(next)) {
               dequeue(next, callbacks);
+            } else if (next.isStarved(nowNanos) && !next.isReported) {
+              next.isReported = true;
+              ConnectionAccount connection = next.call.connection();
+              callbacks.add(() -> connection.recordRefusal(Refusals.Reason.STARVED));
             }
           }
           int preemptions = 0;
@@ -390,6 +395,7 @@ public final class MemoryBudget {
     private Runnable onPreempted;
     private FairQueue<Reservation>.@Nullable Entry entry; // null if it was never in the queue
     private long grantedNanos;
+    private boolean isReported; // as starved
 
     private Reservation(CallAccount call, Size size, Runnable onGranted, Runnable onPreempted) {
       this.call = call;

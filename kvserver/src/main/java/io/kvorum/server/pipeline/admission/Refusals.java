@@ -32,6 +32,8 @@ public final class Refusals {
     OVERLOAD,
     /// A write was delayed, but not rejected, because the member is behind.
     THROTTLED,
+    /// A large request or response was delayed for seconds, because others held its memory.
+    STARVED,
     /// A connection was refused or displaced at the connection limit.
     CONNECTIONS,
     /// A call or a connection was ended after a minute without progress.
@@ -44,6 +46,14 @@ public final class Refusals {
     /// Returns the name in log messages and metric labels.
     public String label() {
       return name().toLowerCase(Locale.ROOT);
+    }
+
+    private String logMessage() {
+      return switch (this) {
+        case THROTTLED -> "delayed a client's write";
+        case STARVED -> "delayed a client's large message";
+        default -> "refused a client";
+      };
     }
   }
 
@@ -88,7 +98,7 @@ public final class Refusals {
         .addKeyValue("reason", reason.label())
         .addKeyValue("client", tenant)
         .addKeyValue("count", unloggedCount)
-        .log(reason == Reason.THROTTLED ? "delayed a client's write" : "refused a client");
+        .log(reason.logMessage());
   }
 
   public synchronized long count(Reason reason) {

@@ -56,6 +56,18 @@ class MemoryBudgetTest {
   }
 
   @Test
+  void messageWaits_untilItIsStarved_isReportedOnce() {
+    List.of("a", "b", "c", "d").forEach(name -> reserve(user(name), "held", 25));
+    var _ = reserve(user("bob"), "waiting", 25);
+
+    pass(MemoryBudget.STARVATION_TIMEOUT.minus(TICK));
+    assertThat(clients.refusals().summaries()).isEmpty();
+    pass(MemoryBudget.STARVATION_TIMEOUT);
+
+    assertThat(clients.refusals().count(Refusals.Reason.STARVED)).isOne();
+  }
+
+  @Test
   void hugeMessageWaits_blocksNobody_andIsServedOnceItFits() {
     Reservation held = reserve(user("alice"), "held", 10);
     var _ = reserve(user("bob"), "huge", 95);
