@@ -69,7 +69,7 @@ final class CopyVerifier {
     }
     ByteString end = isLast ? NUL : RequestRange.successor(expected.getLast().getKey());
     Get page = Get.of(new RequestRange(nextKey, end)).limit(expected.size() + 1L);
-    Optional<RangeResponse> actual = source.read(page, revision);
+    Optional<RangeResponse> actual = source.readPage(page, revision, expected);
     if (actual.isEmpty()) {
       return false;
     }

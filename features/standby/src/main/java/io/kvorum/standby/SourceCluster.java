@@ -20,6 +20,7 @@ import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.SnapshotResponse;
+import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -33,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,6 +43,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Blocking calls to the standby's source. They throw [RpcException] if they fail.
 record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
+  /// Exceeds the time that a cluster needs to elect a leader.
+  static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
+
+  /// What each of five members can send over a link of 1 Mbit/s that they share.
+  private static final int SLOW_BYTES_PER_SECOND = 20_000;
+
   private static final int MAX_CONCURRENT_CALLS = 256;
 
   /// A Kvorum source reads its whole store before it sends the first byte.
@@ -79,8 +87,27 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
 
   /// Returns the result of a read at a revision, or empty if the source has compacted that.
   Optional<RangeResponse> read(Get get, long revision) {
+    return unlessCompacted(client.kv().get(get.revision(revision)));
+  }
+
+  /// Like [#read], for a page that should consist of `expected`.
+  Optional<RangeResponse> readPage(Get page, long revision, List<KeyValue> expected) {
+    return unlessCompacted(requestPage(client, page.revision(revision), expected));
+  }
+
+  /// Starts to read a page from any of the source's members, with enough time for a slow link.
+  static CompletableFuture<RangeResponse> requestPage(
+      RpcClient member, Get page, List<KeyValue> expected) {
+    long bytes = expected.stream().mapToLong(KeyValue::getSerializedSize).sum();
+    return member
+        .kv()
+        .withTimeout(REQUEST_TIMEOUT.plusSeconds(bytes / SLOW_BYTES_PER_SECOND))
+        .get(page);
+  }
+
+  private Optional<RangeResponse> unlessCompacted(Future<RangeResponse> read) {
     try {
-      return Optional.of(call(client.kv().get(get.revision(revision))));
+      return Optional.of(call(read));
     } catch (RpcException e) {
       if (isCompacted(e)) {
         return Optional.empty();

@@ -26,7 +26,6 @@ import io.kvorum.server.member.config.Settings;
 import io.kvorum.server.pipeline.api.RpcTable;
 import io.kvorum.server.pipeline.audit.AuditDetails;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -77,9 +76,6 @@ public record StandbyFeature(Supplier<StandbyLimits> limits) implements Feature 
           BY_VALUE,
           "Let a standby replace its copy if the source has compacted revisions that it lacks. Any writes that the source has lost are then lost on the standby too.");
 
-  /// Exceeds the time that a cluster needs to elect a leader.
-  private static final Duration SOURCE_REQUEST_TIMEOUT = Duration.ofSeconds(8);
-
   public StandbyFeature() {
     this(() -> StandbyLimits.DEFAULT);
   }
@@ -121,7 +117,7 @@ public record StandbyFeature(Supplier<StandbyLimits> limits) implements Feature 
     var connection =
         new ClientConfig(
             resolver.endpoints(STANDBY_OF),
-            SOURCE_REQUEST_TIMEOUT,
+            SourceCluster.REQUEST_TIMEOUT,
             settings.get(STANDBY_CACERT),
             resolver.keyPair(STANDBY_CERT, STANDBY_KEY),
             /* insecureSkipVerify= */ false,
