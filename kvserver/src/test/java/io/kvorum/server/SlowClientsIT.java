@@ -25,6 +25,7 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
+import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.server.pipeline.admission.ClientBudget;
 import io.kvorum.server.pipeline.admission.Refusals;
 import java.net.URI;
@@ -153,16 +154,16 @@ class SlowClientsIT {
   }
 
   @Test
-  void pausedReadOfAPastRevision_revisionIsCompacted_isEndedWithARetryableStatus()
-      throws Exception {
-    IntStream.range(0, 10).forEach(i -> put(key(i), 1 << 20));
+  void pausedReadOfAPastRevision_revisionIsCompacted_stillCompletes() throws Exception {
+    List<ByteString> values = IntStream.range(0, 10).mapToObj(i -> put(key(i), 1 << 20)).toList();
+    put(key(9), 1);
     var call = new PausedCall<>(KVGrpc.getRangeMethod(), ALL.toBuilder().setRevision(11).build());
     call.started.get();
 
     put(key(0), 1);
     compact();
 
-    assertThat(call.awaitStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(call.next().getKvsList()).map(KeyValue::getValue).isEqualTo(values);
   }
 
   @Test

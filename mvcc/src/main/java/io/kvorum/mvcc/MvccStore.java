@@ -50,6 +50,7 @@ public final class MvccStore implements AutoCloseable {
   private volatile long compactedRevision;
   private volatile long retainedRevision;
   private volatile PinnedState publishedState;
+  private volatile long replacedDbBytes; // written only by the applier
   private volatile boolean closed;
   private final LongAdder openReadCount = new LongAdder();
 
@@ -233,9 +234,10 @@ public final class MvccStore implements AutoCloseable {
     return state.cumulativeHistoryBytes() - state.compactedHistoryBytes();
   }
 
-  /// Returns the total size of all versions that have ever been overwritten or deleted.
+  /// Returns the total size of all versions that have ever been overwritten or deleted, and of the
+  /// databases that [#install] has replaced. An open [ReadTxn] can keep all of these on disk.
   public long replacedBytes() {
-    return publishedState.state().cumulativeHistoryBytes();
+    return publishedState.state().cumulativeHistoryBytes() + replacedDbBytes;
   }
 
   /// Returns the size of this member's SST and blob files.
@@ -385,7 +387,9 @@ public final class MvccStore implements AutoCloseable {
       throw e;
     }
     auth = new DecodedAuth();
+    long previousBytes = sizeBytes();
     publish(state);
+    replacedDbBytes = replacedDbBytes + previousBytes;
     unflushedBytes = 0;
     previous.close();
     maintenance.onInstalled();

@@ -222,6 +222,7 @@ public final class ReadTxn implements AutoCloseable {
           @Override
           public <T> T withKeySpace(CachePolicy cachePolicy, Function<KeySpace, T> body) {
             try (ReadTxn txn = source.read()) {
+              txn.checkReadable(readRevision);
               return txn.readChecked(
                   readRevision, () -> body.apply(txn.keysAt(readRevision, cachePolicy)));
             }
@@ -374,9 +375,6 @@ public final class ReadTxn implements AutoCloseable {
 
   private KeySpace keysAt(long revision, CachePolicy cachePolicy) {
     checkOpen();
-    if (revision > 0) {
-      checkReadable(revision);
-    }
     return revision <= 0 || revision == currentRevision()
         ? currentKeys(cachePolicy)
         : pinnedState.historicalKeys(Revision.endOf(revision), currentKeys(cachePolicy));

@@ -5,14 +5,15 @@ import java.util.function.Function;
 /// A view of a [ReadTxn] at its current revision or an earlier one. Valid while the transaction is
 /// open. Not thread-safe.
 ///
-/// Historical reads can throw [RevisionOutOfRangeException] once their revision has been compacted.
-/// Reads at the current revision never do.
+/// A historical read outlasts a compaction of its revision for as long as the undo window retains
+/// the history, and can then throw [RevisionOutOfRangeException]. Reads at the current revision
+/// never do.
 public final class ReadView {
   private final ReadTxn txn;
   private final Function<CachePolicy, KeySpace> keySpaceFactory;
   private final long revision;
 
-  /// @param revision the revision being read; reads fail once it has been compacted
+  /// @param revision the revision being read
   ReadView(ReadTxn txn, Function<CachePolicy, KeySpace> keySpaceFactory, long revision) {
     this.txn = txn;
     this.keySpaceFactory = keySpaceFactory;

@@ -84,12 +84,14 @@ class CheckpointInstallTest {
   void readerOpen_checkpointInstalled_readsTheOldStateAndKeepsItOpen() {
     ReadTxn old = behind.store().read();
     ahead.put("a", "2");
+    long oldBytes = behind.store().sizeBytes();
     CompletableFuture<Void> closed = install();
 
     List<StoredKeyValue> before = old.range(RangeQuery.all(KeyRange.all()), 0).kvs();
 
     assertThat(before).extracting(StoredKeyValue::value).containsExactly(bytes("1"), bytes("1"));
     assertThat(closed).isNotDone();
+    assertThat(behind.store().replacedBytes()).isEqualTo(ahead.store().replacedBytes() + oldBytes);
     assertThat(behind.keyValues(0)).containsExactly("a=2", "b=1");
     old.close();
     closed.join();

@@ -39,7 +39,7 @@ import java.util.function.Supplier;
 /// A read's cost cannot be predicted from the request, so every read starts on the small pool.
 ///
 /// The snapshot stays pinned until the response is fully built, so a second pass sees the same
-/// key-values as the sizing pass, even after a compaction. [SnapshotPins] bounds for how long.
+/// key-values as the sizing pass. [SnapshotPins] bounds for how long.
 final class ReadExecutor {
   /// Enough for a page of 500 small keys and its count.
   private static final ReadLimit SMALL_READ_LIMIT =
