@@ -126,7 +126,6 @@ final class ClientApi {
         TICK_MILLIS, now -> server.clients.port().budget().requests().tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, now -> watch.tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, leases::tick);
-    threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, now -> maintenance.tick());
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, quota::tick);
     threads.scheduleAtFixedRate(
         config.get(ELECTION_TIMEOUT).toMillis(), now -> calls.onElectionTimeout());

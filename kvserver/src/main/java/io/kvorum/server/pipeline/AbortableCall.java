@@ -96,8 +96,7 @@ final class AbortableCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
   /// Every full queue fails its calls with the same status, so they are all counted here.
   private void closeWith(Status status, Metadata trailers) {
     closed = true;
-    if (status.equals(GrpcErrors.TOO_MANY_REQUESTS)
-        || status.equals(GrpcErrors.TOO_MANY_SNAPSHOTS)) {
+    if (status.equals(GrpcErrors.TOO_MANY_REQUESTS)) {
       account.recordRefusal(Refusals.Reason.OVERLOAD);
     }
     call.close(status, trailers);

@@ -71,12 +71,6 @@ public final class GrpcErrors {
   public static final Status TOO_MANY_LEASES =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: too many leases; revoke some, or give the members a larger heap");
-  public static final Status TOO_MANY_SNAPSHOTS =
-      Status.RESOURCE_EXHAUSTED.withDescription(
-          "kvorum: too many concurrent snapshots; try again later");
-  public static final Status SNAPSHOT_STALLED =
-      Status.RESOURCE_EXHAUSTED.withDescription(
-          "kvorum: the client has not read any snapshot data for one minute");
   private static final Status LEADER_CHANGED =
       Status.UNAVAILABLE.withDescription("etcdserver: leader changed");
   private static final Status TIMED_OUT =

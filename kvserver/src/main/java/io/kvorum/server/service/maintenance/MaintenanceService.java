@@ -1,5 +1,6 @@
 package io.kvorum.server.service.maintenance;
 
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -40,6 +41,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -50,7 +52,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private final WriteExecutor writeExecutor;
   private final StatusReporter status;
-  private final SnapshotDownloadManager downloads;
+  private final OnlineBackupSource backups;
+  private final Executor backupPool;
+  private final LongConsumer downloadRecorder;
+  private final LongSupplier nanoClock;
   private final StoreMaintenance maintenance;
   private final LeadershipTransferManager transfers;
   private final ResponseHeaders headers;
@@ -73,17 +78,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     this.loops = context.loops();
     this.transfers = transfers;
     this.status = new StatusReporter(context, version);
-    this.downloads =
-        new SnapshotDownloadManager(
-            backups, context.pools().backups(), loops, context.nanoClock(), downloadRecorder);
+    this.backups = backups;
+    this.backupPool = context.pools().backups();
+    this.downloadRecorder = downloadRecorder;
+    this.nanoClock = context.nanoClock();
     this.maintenance =
         new StoreMaintenance(
-            context.store(), scanExecutor, downloads, context.pools().background(), defragmentTask);
-  }
-
-  /// Fails stalled snapshot downloads. Called about once per second.
-  public void tick() {
-    downloads.tick();
+            context.store(), scanExecutor, context.pools().background(), defragmentTask);
   }
 
   @Override
@@ -159,7 +160,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
-    maintenance.snapshots().start((ServerCallStreamObserver<SnapshotResponse>) observer);
+    long startNanos = nanoClock.getAsLong();
+    new SnapshotDownload(
+            (ServerCallStreamObserver<SnapshotResponse>) observer,
+            Context.currentContextExecutor(loops.current()),
+            () -> downloadRecorder.accept(nanoClock.getAsLong() - startNanos))
+        .start(backups, backupPool);
   }
 
   @Override

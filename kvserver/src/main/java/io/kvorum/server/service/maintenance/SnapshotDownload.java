@@ -6,9 +6,9 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.server.pipeline.GrpcErrors;
+import io.kvorum.server.pipeline.admission.CallAccount;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 /// Streams one backup to a client (etcd API: Maintenance.Snapshot, spec/snapshot-file.md §1).
 ///
 /// A `backups-n` thread produces the backup in chunks, and the event loop sends each chunk when the
-/// call is ready. A slow consumer blocks the producer thread. Confined to the call's event loop,
-/// except for [ChunkProducer].
+/// call is ready. A slow consumer blocks the producer thread, and further downloads wait for one.
+/// Confined to the call's event loop, except for [ChunkProducer].
 final class SnapshotDownload {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
@@ -33,44 +33,38 @@ final class SnapshotDownload {
   /// The maximum number of queued chunks.
   private static final int MAX_QUEUED_CHUNKS = 4;
 
-  private static final long STALL_TIMEOUT_NANOS = Duration.ofMinutes(1).toNanos();
-
   private final ServerCallStreamObserver<SnapshotResponse> call;
   private final Executor loop;
-  private final SnapshotDownloadManager manager;
-  private final long startNanos;
+  private final CallAccount account = CallAccount.current();
+  private final Runnable onClosed;
   private final Queue<Chunk> queue = new ArrayDeque<>();
   private final Semaphore permits = new Semaphore(MAX_QUEUED_CHUNKS);
-  private long lastProgressNanos; // when the first queued chunk started waiting
   private volatile boolean closed;
 
   /// A batch of messages. The last chunk contains the digest.
   private record Chunk(List<SnapshotResponse> messages, boolean isLast) {}
 
+  /// @param onClosed runs once, however the download ends
   SnapshotDownload(
-      ServerCallStreamObserver<SnapshotResponse> call,
-      Executor loop,
-      SnapshotDownloadManager manager) {
+      ServerCallStreamObserver<SnapshotResponse> call, Executor loop, Runnable onClosed) {
     this.call = call;
     this.loop = loop;
-    this.manager = manager;
-    this.startNanos = manager.nowNanos();
+    this.onClosed = onClosed;
     call.setOnCancelHandler(this::close);
     call.setOnReadyHandler(this::send);
   }
 
-  void start() {
+  /// @param pool runs the producer
+  void start(OnlineBackupSource backups, Executor pool) {
+    account.pin(); // so that the call is ended if its client stalls
     try {
-      manager.executor().execute(new ChunkProducer()::run);
+      pool.execute(() -> new ChunkProducer().run(backups));
     } catch (RejectedExecutionException e) {
       fail(GrpcErrors.STOPPED);
     }
   }
 
   private void add(Chunk chunk) {
-    if (queue.isEmpty()) {
-      lastProgressNanos = manager.nowNanos();
-    }
     queue.add(chunk);
     send();
   }
@@ -79,23 +73,12 @@ final class SnapshotDownload {
     while (!closed && !queue.isEmpty() && call.isReady()) {
       Chunk chunk = queue.remove();
       permits.release();
-      lastProgressNanos = manager.nowNanos();
       chunk.messages().forEach(call::onNext);
       if (chunk.isLast()) {
         close();
         call.onCompleted();
       }
     }
-  }
-
-  /// Fails the download if it has made no progress within the timeout. Thread-safe.
-  void failIfStalled() {
-    loop.execute(
-        () -> {
-          if (!queue.isEmpty() && manager.nowNanos() - lastProgressNanos > STALL_TIMEOUT_NANOS) {
-            fail(GrpcErrors.SNAPSHOT_STALLED);
-          }
-        });
   }
 
   private void fail(Status status) {
@@ -113,7 +96,8 @@ final class SnapshotDownload {
       closed = true;
       queue.clear();
       permits.release(); // unblock the producer thread
-      manager.onClosed(this, manager.nowNanos() - startNanos);
+      account.unpin();
+      onClosed.run();
     }
   }
 
@@ -121,9 +105,9 @@ final class SnapshotDownload {
   private final class ChunkProducer implements OnlineBackupSource.Target {
     private final SnapshotResponse.Builder message = SnapshotResponse.newBuilder();
 
-    void run() {
+    void run(OnlineBackupSource backups) {
       try {
-        ByteString digest = manager.backups().sendTo(this);
+        ByteString digest = backups.sendTo(this);
         Chunk last = new Chunk(List.of(message.setBlob(digest).build()), true);
         loop.execute(() -> add(last));
       } catch (IOException e) {

@@ -7,14 +7,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Long-running maintenance tasks that clients can request: hashes, backups and defragmentation.
+/// Long-running maintenance tasks that clients can request: hashes and defragmentation.
 /// Thread-safe.
 final class StoreMaintenance {
   private static final Logger log = LoggerFactory.getLogger(StoreMaintenance.class);
 
   private final MvccStore store;
   private final Executor scanExecutor;
-  private final SnapshotDownloadManager snapshots;
   private final Executor backgroundExecutor;
   private final Runnable defragmentTask;
   private final AtomicBoolean defragmenting = new AtomicBoolean();
@@ -26,12 +25,10 @@ final class StoreMaintenance {
   StoreMaintenance(
       MvccStore store,
       Executor scanExecutor,
-      SnapshotDownloadManager snapshots,
       Executor backgroundExecutor,
       Runnable defragmentTask) {
     this.store = store;
     this.scanExecutor = scanExecutor;
-    this.snapshots = snapshots;
     this.backgroundExecutor = backgroundExecutor;
     this.defragmentTask = defragmentTask;
   }
@@ -42,10 +39,6 @@ final class StoreMaintenance {
 
   Executor scanExecutor() {
     return scanExecutor;
-  }
-
-  SnapshotDownloadManager snapshots() {
-    return snapshots;
   }
 
   Executor backgroundExecutor() {

@@ -3,8 +3,6 @@ package io.kvorum.server.service.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
@@ -22,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -114,31 +113,19 @@ class SnapshotDownloadIT {
   }
 
   @Test
-  void thirdClient_whileTwoAreDownloading_isRejectedUntilOneDisconnects() {
+  void thirdClient_whileTwoAreDownloading_waitsUntilOneDisconnects() {
     StalledClient one = new StalledClient();
     StalledClient two = new StalledClient();
     var _ = one.first.join();
     var _ = two.first.join();
 
-    assertThat(Calls.failureOf(this::download).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-
+    StalledClient three = new StalledClient();
+    assertThat(three.first)
+        .failsWithin(Duration.ofMillis(500))
+        .withThrowableOfType(TimeoutException.class);
     one.call.cancel("enough", null);
-    Calls.await(this::isServed);
-  }
 
-  @Test
-  void clientsStalledForAMinute_areEvicted() {
-    var _ = new StalledClient().first.join();
-    var _ = new StalledClient().first.join();
-
-    // A minute counts as idle only if nothing was sent during it, and the connection may still have
-    // buffer space.
-    Calls.await(
-        () -> {
-          fixture.clock.advance(Duration.ofSeconds(61));
-          fixture.maintenance.tick();
-          return isServed();
-        });
+    assertThat(three.first.join().getBlob()).isNotEmpty();
   }
 
   @Test
@@ -151,14 +138,5 @@ class SnapshotDownloadIT {
     client.call.cancel("enough", null);
 
     Calls.await(() -> Objects.requireNonNull(temporary.toFile().list()).length == 0);
-  }
-
-  private boolean isServed() {
-    try {
-      return !download().isEmpty();
-    } catch (StatusRuntimeException e) {
-      assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-      return false;
-    }
   }
 }
