@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// * Any other message [waits][#reserve] in a fair queue. A tenant that already holds half of the
 ///   budget waits until it has released some. A *huge* message, of more than a quarter, waits
 ///   beside the queue, which it would block.
+/// * A connection that holds little does not wait for the other connections of its tenant, as long
+///   as spare memory is left. They may be unrelated clients behind one address.
 /// * A message that has waited for [#STARVATION_TIMEOUT] can overtake the queue, or take its memory
 ///   from a tenant that holds more than twice as much as its own would. Clients with equal demands
 ///   therefore do not preempt each other.
@@ -65,6 +67,7 @@ public final class MemoryBudget {
   // All of these are guarded by `lock`.
   private Size used = Size.ZERO;
   private final Map<Tenant, Size> usedByTenant = new HashMap<>();
+  private final Map<Long, Size> usedByConnection = new HashMap<>();
   private final Set<Reservation> granted = new LinkedHashSet<>(); // oldest first
   private final FairQueue<Reservation> queue = new FairQueue<>();
   private final Set<Reservation> waiting = new LinkedHashSet<>(); // includes the huge ones
@@ -142,8 +145,12 @@ public final class MemoryBudget {
   /// part. Its tenant's own usage counts twice, so one tenant always leaves some for the others.
   public Size spare(CallAccount call) {
     synchronized (lock) {
-      return limit.minus(limit.quarter()).minus(used).minus(usedBy(call.client().tenant())).half();
+      return unusedSpare().minus(usedBy(call.client().tenant())).half();
     }
+  }
+
+  private Size unusedSpare() {
+    return limit.minus(limit.quarter()).minus(used);
   }
 
   /// Reserves memory at once if it is [#spare].
@@ -175,6 +182,8 @@ public final class MemoryBudget {
           waiting.add(reservation);
           if (reservation.isHuge()) {
             waitingHuge.add(reservation);
+          } else if (connectionClaim(reservation).fitsIn(unusedSpare())) {
+            dequeue(reservation, callbacks);
           } else {
             reservation.entry = queue.add(reservation.client, reservation);
           }
@@ -247,6 +256,11 @@ public final class MemoryBudget {
     return usedByTenant.getOrDefault(tenant, Size.ZERO);
   }
 
+  /// Returns what the connection of a waiting message would hold with it.
+  private Size connectionClaim(Reservation next) {
+    return usedByConnection.getOrDefault(next.connectionId(), Size.ZERO).plus(next.size);
+  }
+
   private void dequeue(Reservation next, List<Runnable> callbacks) {
     waiting.remove(next);
     waitingHuge.remove(next);
@@ -265,11 +279,6 @@ public final class MemoryBudget {
     if (waiting.isEmpty()) {
       return false;
     }
-    Map<Long, List<Reservation>> byConnection = group(granted, it -> it.client.connectionId());
-    Map<Long, Long> connectionTotals = new HashMap<>();
-    byConnection.forEach((id, held) -> connectionTotals.put(id, total(held)));
-    Function<Reservation, Long> connectionTotal =
-        it -> connectionTotals.getOrDefault(it.client.connectionId(), 0L) + it.size.total();
     Optional<Reservation> claimant =
         waiting.stream()
             .filter(it -> it.isStarved(nowNanos) || !it.isAnonymous())
@@ -277,12 +286,12 @@ public final class MemoryBudget {
                 Comparator.comparing(Reservation::isAnonymous)
                     .thenComparing(it -> !it.isStarved(nowNanos))
                     .thenComparingLong(it -> usedBy(it.client.tenant()).total())
-                    .thenComparing(connectionTotal));
+                    .thenComparingLong(it -> connectionClaim(it).total()));
     if (claimant.isEmpty() || canGrant(claimant.get())) {
       return false;
     }
     Reservation next = claimant.get();
-    List<Reservation> victims = findVictims(next, connectionTotal.apply(next), nowNanos);
+    List<Reservation> victims = findVictims(next, nowNanos);
     for (int i = 0; i < victims.size() && !canGrant(next); i++) {
       revoke(victims.get(i));
       callbacks.add(victims.get(i).onPreempted);
@@ -295,14 +304,14 @@ public final class MemoryBudget {
 
   /// Returns the reservations that `next` may displace, in order. If its own tenant is what holds
   /// it back, the tenant's connections are compared instead of the tenants.
-  ///
-  /// @param connectionTotal what the connection of `next` would hold
-  private List<Reservation> findVictims(Reservation next, long connectionTotal, long nowNanos) {
+  private List<Reservation> findVictims(Reservation next, long nowNanos) {
     Tenant tenant = next.client.tenant();
     if (!isWithinShare(next)) {
       var siblings =
           group(held(it -> it.client.tenant().equals(tenant)), Reservation::connectionId);
-      return next.isStarved(nowNanos) ? findExcess(siblings.values(), connectionTotal) : List.of();
+      return next.isStarved(nowNanos)
+          ? findExcess(siblings.values(), connectionClaim(next).total())
+          : List.of();
     }
     List<Reservation> anonymous = held(Reservation::isAnonymous);
     if (!next.isAnonymous() && !anonymous.isEmpty()) {
@@ -367,6 +376,7 @@ public final class MemoryBudget {
     granted.add(reservation);
     used = used.plus(reservation.size);
     usedByTenant.merge(reservation.client.tenant(), reservation.size, Size::plus);
+    usedByConnection.merge(reservation.connectionId(), reservation.size, Size::plus);
     reservation.call.connection().addReservedBytes(reservation.size.bytes());
     reservation.call.pin();
   }
@@ -376,13 +386,17 @@ public final class MemoryBudget {
     if (!granted.remove(reservation)) {
       return false;
     }
-    Tenant tenant = reservation.client.tenant();
     used = used.minus(reservation.size);
-    usedByTenant.put(tenant, usedBy(tenant).minus(reservation.size));
-    usedByTenant.remove(tenant, Size.ZERO);
+    subtract(usedByTenant, reservation.client.tenant(), reservation.size);
+    subtract(usedByConnection, reservation.connectionId(), reservation.size);
     reservation.call.connection().addReservedBytes(-reservation.size.bytes());
     reservation.call.unpin();
     return true;
+  }
+
+  private static <K> void subtract(Map<K, Size> usage, K holder, Size size) {
+    usage.computeIfPresent(holder, (key, held) -> held.minus(size));
+    usage.remove(holder, Size.ZERO);
   }
 
   /// The memory for one message, or its place in the queue. Its state is guarded by the lock.

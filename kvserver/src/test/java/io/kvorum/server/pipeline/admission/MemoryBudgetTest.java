@@ -22,8 +22,9 @@ class MemoryBudgetTest {
 
   @Test
   void tenantHoldsMoreThanHalf_asksForMore_waitsWhileOthersProceed() {
-    Reservation first = reserve(user("alice"), "first", 51);
-    var _ = reserve(user("alice"), "second", 1);
+    CallAccount alice = user("alice");
+    Reservation first = reserve(alice, "first", 51);
+    var _ = reserve(alice, "second", 1);
     var _ = reserve(user("bob"), "other", 40);
     assertThat(granted).containsExactly("first", "other");
 
@@ -143,12 +144,26 @@ class MemoryBudgetTest {
     for (int i = 0; i < 6; i++) {
       var _ = reserve(frozen.openCall(), "frozen", 10);
     }
-    var _ = reserve(user("alice"), "sibling", 10);
+    var _ = reserve(user("alice"), "sibling", 20);
 
     pass(Duration.ofMinutes(1));
 
     assertThat(granted).contains("sibling");
     assertThat(preempted).containsExactly("frozen");
+  }
+
+  @Test
+  void oneConnectionHoldsItsTenantsShare_anotherNeedsLittle_neitherWaitsNorPreempts() {
+    ConnectionAccount busy = user("alice").connection();
+    for (int i = 0; i < 10; i++) {
+      var _ = reserve(busy.openCall(), "busy", 10);
+    }
+
+    var _ = reserve(user("alice"), "sibling", 10);
+    assertThat(granted).hasSize(7).endsWith("sibling");
+    pass(Duration.ofMinutes(1));
+
+    assertThat(preempted).isEmpty();
   }
 
   @Test
