@@ -1,6 +1,7 @@
 package io.kvorum.server.transport.net;
 
 import io.kvorum.raft.peer.RequestTarget;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -238,9 +239,12 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof IdleStateEvent
-        && (current == null || current.exchange.isWaitingForClient())) {
+    if (event instanceof IdleStateEvent && current == null) {
       closeNow(context);
+    } else if (event instanceof IdleStateEvent
+        && current != null
+        && current.exchange.isWaitingForClient()) {
+      ConnectionAdmitter.refuse(context.channel(), Refusals.Reason.STALLED);
     }
   }
 

@@ -103,6 +103,20 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     super.onGoAwayRead(context, lastStreamId, errorCode, debugData);
   }
 
+  /// grpc-java closes the connection if it exceeds [PortLimits#MAX_RESETS].
+  @Override
+  public void onRstStreamRead(ChannelHandlerContext context, int streamId, long errorCode)
+      throws Http2Exception {
+    try {
+      super.onRstStreamRead(context, streamId, errorCode);
+    } catch (Http2Exception e) {
+      if (e.error() == Http2Error.ENHANCE_YOUR_CALM) {
+        ConnectionAdmitter.getAccount(context.channel()).recordRefusal(Refusals.Reason.FLOOD);
+      }
+      throw e;
+    }
+  }
+
   /// Closes the connection if it exceeds [PortLimits#MAX_ALL_STREAMS_FRAMES].
   private void countAllStreamsFrame(ChannelHandlerContext context) throws Http2Exception {
     long nowNanos = System.nanoTime();

@@ -46,7 +46,8 @@ import org.slf4j.LoggerFactory;
 public final class Tls implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Tls.class);
 
-  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+  /// The client port has no such timeout, because it closes any connection that sends no request.
+  private static final Duration PEER_HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
   private static final long RELOAD_INTERVAL_MILLIS = 1_000;
 
@@ -204,7 +205,8 @@ public final class Tls implements AutoCloseable {
       Channel channel,
       String host,
       TlsRole tlsRole) {
-    handler.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT.toMillis());
+    handler.setHandshakeTimeoutMillis(
+        endpointType == EndpointType.PEER ? PEER_HANDSHAKE_TIMEOUT.toMillis() : 0);
     handler
         .handshakeFuture()
         .addListener(
