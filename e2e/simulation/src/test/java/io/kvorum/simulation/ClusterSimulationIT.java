@@ -34,8 +34,9 @@ class ClusterSimulationIT {
   }
 
   @Test
+  @Tag("full")
   void standbySeeds_run_violateNothing() throws Exception {
-    assertThat(lastTrace("--standby", "--seeds", IS_EXHAUSTIVE ? "2" : "1")).isNotEmpty();
+    assertThat(lastTrace("--standby", "--seeds", "2")).isNotEmpty();
   }
 
   @Test

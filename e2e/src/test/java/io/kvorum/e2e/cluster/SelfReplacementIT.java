@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Takes the data of real processes that run with `--auto-replace` (decision 16).
-@Tag("slow")
+@Tag("full")
 @SuppressWarnings("NullAway.Init") // each test starts the cluster that it needs
 class SelfReplacementIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -45,7 +45,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void wipedMember_tlsAndAuth_isReplacedOnlyWithCredentials() throws Exception {
     TestCertificateAuthority ca = new TestCertificateAuthority("ca");
     cluster = Cluster.builder(directory).tls(ca).flags(AUTO_REPLACE, "--bcrypt-cost=4").start();
@@ -73,7 +72,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void twoOfThreeWiped_survivorUpOrDown_bothWait() throws Exception {
     start(Cluster.builder(directory));
     List<ClusterMember> wiped = cluster.members().subList(0, 2);
@@ -93,7 +91,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void rolledBackLeader_restartedWithoutQuorum_neverOpensItsLog() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.member(0);
@@ -148,7 +145,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void directoryOfAReplacedId_peersReturnAfterItsStart_isReplacedInProcess() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.member(0);
@@ -172,7 +168,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void staleMember_killedAfterEachStep_stillBecomesAVoter() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.member(0);
@@ -194,7 +189,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void threeQuarantinedCopies_staleAgain_keepsItsIdUntilOneIsRemoved() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.followers().getFirst();
@@ -224,7 +218,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void removedMember_restarted_returnsOnlyOnceAddedAgain() throws Exception {
     start(Cluster.builder(directory));
     ClusterMember member = cluster.followers().getFirst();
@@ -242,7 +235,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void clusterGrownWithJoin_membersWiped_formsNoSecondCluster() throws Exception {
     start(Cluster.builder(directory).size(1).discovery());
     ClusterMember first = cluster.member(0);
@@ -263,7 +255,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void initialMemberWiped_laterMemberIsStillStarting_formsNoSecondCluster() throws Exception {
     start(Cluster.builder(directory).size(1).discovery());
     ClusterMember first = cluster.member(0);
@@ -278,7 +269,6 @@ class SelfReplacementIT {
   }
 
   @Test
-  @Tag("full")
   void wipedMember_peersAdvertiseUnreachableClientUrls_failsClearly() throws Exception {
     start(Cluster.builder(directory).flags("--advertise-client-urls=http://localhost:1"));
     ClusterMember member = cluster.member(0);

@@ -36,6 +36,7 @@ class WrongVolumeIT {
   }
 
   @Test
+  @Tag("full")
   void membersWaitOnEmptyMountPoints_volumesMounted_serveTheirData() throws Exception {
     try (Cluster cluster = Cluster.start(directory, "--auto-replace")) {
       writeAndDetach(cluster);

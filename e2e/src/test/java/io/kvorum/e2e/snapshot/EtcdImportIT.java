@@ -179,6 +179,7 @@ class EtcdImportIT {
   }
 
   @Test
+  @Tag("full")
   void restoredAndThenUsedByEtcd_started_hasTheNewerWrites() throws Exception {
     restore();
     try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), directory)) {
