@@ -14,10 +14,12 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.etcd.WatchCreateRequest;
@@ -33,6 +35,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -164,6 +167,25 @@ class SlowClientsIT {
     compact();
 
     assertThat(call.next().getKvsList()).map(KeyValue::getValue).isEqualTo(values);
+  }
+
+  @Test
+  void backupsOfASmallStore_manyPausedOrCanceled_onlyTwoHoldAnything() throws Exception {
+    put(key(0), 800_000);
+    var request = SnapshotRequest.getDefaultInstance();
+    for (int i = 0; i < 2; i++) {
+      new PausedCall<>(MaintenanceGrpc.getSnapshotMethod(), request).started.get();
+    }
+    var third = new PausedCall<>(MaintenanceGrpc.getSnapshotMethod(), request);
+    assertThat(third.started).failsWithin(Duration.ofSeconds(1));
+    long usedBytes = budget().usedBytes();
+
+    for (int i = 0; i < 500; i++) {
+      new PausedCall<>(MaintenanceGrpc.getSnapshotMethod(), request).call.cancel("enough", null);
+    }
+    var _ = KVGrpc.newBlockingStub(slowChannel).range(ALL.toBuilder().setCountOnly(true).build());
+
+    eventually(() -> assertThat(budget().usedBytes()).isLessThan(usedBytes + (256 << 10)));
   }
 
   @Test

@@ -52,7 +52,7 @@ public final class MemberThreads {
             newFairPool("lease-check", 2),
             newFairPool("inflate", Math.max(2, cores / 2)),
             newFairPool("password", Math.max(2, cores / 2)),
-            newFairPool("backups", 2), // a download holds a thread and a checkpoint
+            newCachedPool("backups"),
             background);
     this.hashes =
         new ThreadPoolExecutor(

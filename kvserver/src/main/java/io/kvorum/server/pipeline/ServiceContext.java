@@ -48,7 +48,7 @@ public record ServiceContext(
   /// @param leaseChecks authorizes keep-alives for leases with many keys
   /// @param decompression decompresses requests
   /// @param passwords hashes and verifies passwords
-  /// @param backups produces the backups that clients download
+  /// @param backups runs each backup on its own thread
   /// @param background runs tasks that can take minutes
   public record Pools(
       Executor smallReads,

@@ -133,7 +133,7 @@ public final class ApiServerFixture implements AutoCloseable {
 
   private final EventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-  private final ExecutorService backups = Executors.newFixedThreadPool(2);
+  private final ExecutorService backups = Executors.newCachedThreadPool();
   private final Server server;
   private final ManagedChannel channel;
   private volatile Optional<ReadFailure> readFailure = Optional.empty();

@@ -52,6 +52,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private final WriteExecutor writeExecutor;
   private final StatusReporter status;
+  private final SnapshotDownloadQueue downloads = new SnapshotDownloadQueue();
   private final OnlineBackupSource backups;
   private final Executor backupPool;
   private final LongConsumer downloadRecorder;
@@ -161,11 +162,16 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
     long startNanos = nanoClock.getAsLong();
-    new SnapshotDownload(
+    downloads.add(
+        new SnapshotDownload(
             (ServerCallStreamObserver<SnapshotResponse>) observer,
             Context.currentContextExecutor(loops.current()),
-            () -> downloadRecorder.accept(nanoClock.getAsLong() - startNanos))
-        .start(backups, backupPool);
+            backups,
+            backupPool,
+            download -> {
+              downloads.remove(download);
+              downloadRecorder.accept(nanoClock.getAsLong() - startNanos);
+            }));
   }
 
   @Override

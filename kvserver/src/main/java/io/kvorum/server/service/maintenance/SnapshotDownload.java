@@ -16,14 +16,16 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Streams one backup to a client (etcd API: Maintenance.Snapshot, spec/snapshot-file.md §1).
 ///
 /// A `backups-n` thread produces the backup in chunks, and the event loop sends each chunk when the
-/// call is ready. A slow consumer blocks the producer thread, and further downloads wait for one.
-/// Confined to the call's event loop, except for [ChunkProducer].
+/// call is ready. A slow consumer blocks the producer thread. Confined to the call's event loop,
+/// except for [#start] and [ChunkProducer].
 final class SnapshotDownload {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
@@ -36,7 +38,10 @@ final class SnapshotDownload {
   private final ServerCallStreamObserver<SnapshotResponse> call;
   private final Executor loop;
   private final CallAccount account = CallAccount.current();
-  private final Runnable onClosed;
+  private final OnlineBackupSource backups;
+  private final Executor pool;
+  private final Consumer<SnapshotDownload> onClosed;
+  private final AtomicBoolean isStarted = new AtomicBoolean();
   private final Queue<Chunk> queue = new ArrayDeque<>();
   private final Semaphore permits = new Semaphore(MAX_QUEUED_CHUNKS);
   private volatile boolean closed;
@@ -44,23 +49,32 @@ final class SnapshotDownload {
   /// A batch of messages. The last chunk contains the digest.
   private record Chunk(List<SnapshotResponse> messages, boolean isLast) {}
 
+  /// @param pool runs the producer
   /// @param onClosed runs once, however the download ends
   SnapshotDownload(
-      ServerCallStreamObserver<SnapshotResponse> call, Executor loop, Runnable onClosed) {
+      ServerCallStreamObserver<SnapshotResponse> call,
+      Executor loop,
+      OnlineBackupSource backups,
+      Executor pool,
+      Consumer<SnapshotDownload> onClosed) {
     this.call = call;
     this.loop = loop;
+    this.backups = backups;
+    this.pool = pool;
     this.onClosed = onClosed;
+    account.pin(); // so that the call is ended if its client stalls
     call.setOnCancelHandler(this::close);
     call.setOnReadyHandler(this::send);
   }
 
-  /// @param pool runs the producer
-  void start(OnlineBackupSource backups, Executor pool) {
-    account.pin(); // so that the call is ended if its client stalls
+  /// Starts the producer. Idempotent, and does not block.
+  void start() {
     try {
-      pool.execute(() -> new ChunkProducer().run(backups));
+      if (!isStarted.getAndSet(true)) {
+        pool.execute(new ChunkProducer()::run);
+      }
     } catch (RejectedExecutionException e) {
-      fail(GrpcErrors.STOPPED);
+      loop.execute(() -> fail(GrpcErrors.STOPPED));
     }
   }
 
@@ -97,7 +111,7 @@ final class SnapshotDownload {
       queue.clear();
       permits.release(); // unblock the producer thread
       account.unpin();
-      onClosed.run();
+      onClosed.accept(this);
     }
   }
 
@@ -105,7 +119,7 @@ final class SnapshotDownload {
   private final class ChunkProducer implements OnlineBackupSource.Target {
     private final SnapshotResponse.Builder message = SnapshotResponse.newBuilder();
 
-    void run(OnlineBackupSource backups) {
+    void run() {
       try {
         ByteString digest = backups.sendTo(this);
         Chunk last = new Chunk(List.of(message.setBlob(digest).build()), true);
