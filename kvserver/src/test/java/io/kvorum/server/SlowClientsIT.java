@@ -178,6 +178,7 @@ class SlowClientsIT {
     }
     var third = new PausedCall<>(MaintenanceGrpc.getSnapshotMethod(), request);
     assertThat(third.started).failsWithin(Duration.ofSeconds(1));
+    assertThat(budget().refusals().count(Refusals.Reason.STARVED)).isOne();
     long usedBytes = budget().usedBytes();
 
     for (int i = 0; i < 500; i++) {

@@ -103,7 +103,7 @@ final class RefusalCheck {
       case STARVED ->
           new Explanation(
               WARNING,
-              "delayed a large request or response for seconds because others held its memory",
+              "delayed a large message or a backup because other clients held what it needs",
               "Look in `kvorum ctl clients` for clients whose calls do not finish. If they are only"
                   + " on a slow link, give the member more memory.");
       case CONNECTIONS ->

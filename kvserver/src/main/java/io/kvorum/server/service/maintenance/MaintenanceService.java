@@ -35,6 +35,8 @@ import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.WriteExecutor;
+import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -162,16 +164,19 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
     long startNanos = nanoClock.getAsLong();
-    downloads.add(
+    var download =
         new SnapshotDownload(
             (ServerCallStreamObserver<SnapshotResponse>) observer,
             Context.currentContextExecutor(loops.current()),
             backups,
             backupPool,
-            download -> {
-              downloads.remove(download);
+            closed -> {
+              downloads.remove(closed);
               downloadRecorder.accept(nanoClock.getAsLong() - startNanos);
-            }));
+            });
+    if (!downloads.add(download)) {
+      CallAccount.current().connection().recordRefusal(Refusals.Reason.STARVED);
+    }
   }
 
   @Override

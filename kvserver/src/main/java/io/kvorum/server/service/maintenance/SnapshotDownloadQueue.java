@@ -14,9 +14,11 @@ final class SnapshotDownloadQueue {
   @GuardedBy("this")
   private final Set<SnapshotDownload> downloads = new LinkedHashSet<>();
 
-  synchronized void add(SnapshotDownload download) {
+  /// Returns whether the download has started at once.
+  synchronized boolean add(SnapshotDownload download) {
     downloads.add(download);
     startFirst();
+    return downloads.size() <= MAX_RUNNING;
   }
 
   synchronized void remove(SnapshotDownload download) {
