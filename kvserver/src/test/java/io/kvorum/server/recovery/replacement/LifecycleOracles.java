@@ -279,16 +279,18 @@ final class LifecycleOracles {
   boolean isDisputeUndecided(long cluster) {
     SimulatedLog latest = requireNonNull(committed.get(cluster));
     List<SimulatedDisk> voters =
-        world
-            .replicas()
-            .map(replica -> replica.disk)
+        world.site(0).stream()
+            .filter(server -> server.disk != null)
+            .filter(server -> server.replica != null || !server.disk.isFaulted)
+            .map(server -> server.disk)
             .filter(disk -> !disk.needsRepair || disk.divergence == 0)
             .filter(disk -> disk.state().cluster() == cluster && latest.voters.contains(disk.id()))
             .toList();
     long compactedIndex = voters.stream().mapToLong(disk -> disk.compactedIndex).max().orElse(0);
+    long current = voters.stream().filter(disk -> disk.log.index() >= compactedIndex).count();
     return latest.state.hasAlarm()
-        && voters.stream().filter(disk -> disk.log.index() >= compactedIndex).count()
-            <= latest.voters.size() / 2;
+        && current < voters.size()
+        && current <= latest.voters.size() / 2;
   }
 
   private boolean hasIntactMajority(SimulatedLog log) {
