@@ -50,6 +50,12 @@ public final class MeterAgent implements ClassFileTransformer {
   private static final ClassDesc COUNTER = ClassDesc.of(LoopCounter.class.getName());
   private static final MethodTypeDesc COUNT = MethodTypeDesc.of(CD_void, CD_int);
 
+  /// Each connection has a timer that looks for stalled calls. Its work depends on how long a
+  /// request takes on this machine, and not on what the request does, so the agent removes it.
+  private static final String TIMER_CLASS = "io/kvorum/server/transport/net/Http2FrameRouter";
+
+  private static final String TIMER_METHOD = "startTickTask";
+
   /// The inserted calls change no stack frame, so the original stack maps can be copied.
   private static final ClassFile CLASS_FILES =
       ClassFile.of(
@@ -175,13 +181,22 @@ public final class MeterAgent implements ClassFileTransformer {
         looping.add(method);
       }
     }
-    if (looping.isEmpty()) {
+    boolean hasTimer = type.thisClass().asInternalName().equals(TIMER_CLASS);
+    if (looping.isEmpty() && !hasTimer) {
       return null;
     }
     return CLASS_FILES.transformClass(
         type,
         (builder, element) -> {
-          if (element instanceof MethodModel method && looping.contains(method)) {
+          if (hasTimer
+              && element instanceof MethodModel method
+              && method.methodName().equalsString(TIMER_METHOD)) {
+            builder.withMethodBody(
+                method.methodName(),
+                method.methodType(),
+                method.flags().flagsMask(),
+                CodeBuilder::return_);
+          } else if (element instanceof MethodModel method && looping.contains(method)) {
             builder.transformMethod(
                 method,
                 (body, part) -> {
