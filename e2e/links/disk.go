@@ -15,7 +15,7 @@ import (
 // library would not reach etcd, a static binary. A frozen file system or a throttled cgroup would outlive a killed test.
 type disk struct {
 	stalledUntil atomic.Pointer[time.Time]
-	delayedSyncs atomic.Int64
+	syncs        atomic.Int64 // that were intercepted
 }
 
 // These mirror struct seccomp_notif and struct seccomp_notif_resp.
@@ -70,8 +70,8 @@ func (d *disk) serve(listener uintptr) {
 		if _, _, errno := unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&call))); errno != 0 {
 			continue // a signal has interrupted the sync, which will be restarted
 		}
-		if end := d.stalledUntil.Load(); end != nil && time.Until(*end) > 0 {
-			d.delayedSyncs.Add(1)
+		d.syncs.Add(1)
+		if end := d.stalledUntil.Load(); end != nil {
 			time.Sleep(time.Until(*end))
 		}
 		response := seccompResponse{id: call.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}

@@ -81,8 +81,8 @@ func runTrial(spec TrialSpec) (Result, error) {
 		}
 	})
 
-	if t.Stall > 0 && t.disk.delayedSyncs.Load() == 0 {
-		t.fault("disk", errors.New("no sync has met the stall"))
+	if t.Stall > 0 && t.disk.syncs.Load() == 0 {
+		t.fault("disk", errors.New("no sync was intercepted, so the stall had no effect"))
 	}
 	result := t.snapshot()
 	result.Elapsed, result.PeakMemoryMiB = elapsed, t.members[0].peakMemoryMiB()

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
@@ -19,12 +20,28 @@ func (g *group) openSessions() []*concurrency.Session {
 		g.call(g.ctx, "grant a lease", setupTimeout, func(ctx context.Context) error {
 			lease, err := g.clients[i].Grant(ctx, int64(math.Ceil(float64(g.Timeout))))
 			if err == nil {
-				sessions[i], err = concurrency.NewSession(g.clients[i].Client, concurrency.WithLease(lease.ID))
+				sessions[i], err = openSession(ctx, g.clients[i], lease.ID)
 			}
 			return err
 		})
 	})
 	return sessions
+}
+
+// openSession waits for the response to the first keep-alive. The client allows that one five seconds, whatever the TTL, so it
+// must not race with the first round for the link.
+func openSession(ctx context.Context, c *client, lease clientv3.LeaseID) (*concurrency.Session, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	responses, err := c.KeepAlive(ctx, lease)
+	if err != nil {
+		return nil, err
+	}
+	session, err := concurrency.NewSession(c.Client, concurrency.WithLease(lease))
+	if err == nil && <-responses == nil {
+		return nil, errors.New("the first keep-alive has had no response")
+	}
+	return session, err
 }
 
 // checkSessions reports each lease that the cluster has revoked, or that its client has given up on.
