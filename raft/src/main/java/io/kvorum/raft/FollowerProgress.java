@@ -33,6 +33,7 @@ final class FollowerProgress {
   private long sentCommit;
   private long confirmedRound;
   private boolean isProbeSent;
+  private boolean hasProbedWithEntries;
   private boolean isExtraAppendAllowed;
   private boolean isReading;
   private long snapshotIndex;
@@ -99,10 +100,14 @@ final class FollowerProgress {
     };
   }
 
-  /// Whether the in-flight window has room for entries. Only empty appends can be sent while it is
-  /// full.
+  /// Whether an append can have entries. It cannot while the in-flight window is full. Nor can a
+  /// repeated probe, because on a slow link, the first may still be on its way (raft-R2).
   boolean hasCapacity() {
-    return mode != Mode.REPLICATE || !isWindowFull();
+    return switch (mode) {
+      case PROBE -> !hasProbedWithEntries;
+      case REPLICATE -> !isWindowFull();
+      case SNAPSHOT -> true;
+    };
   }
 
   private boolean isWindowFull() {
@@ -134,7 +139,10 @@ final class FollowerProgress {
     sentCommit = Math.max(sentCommit, Math.min(commitIndex, nextIndex - 1 + entries));
     isExtraAppendAllowed = false;
     switch (mode) {
-      case PROBE -> isProbeSent = true;
+      case PROBE -> {
+        isProbeSent = true;
+        hasProbedWithEntries |= entries > 0;
+      }
       case REPLICATE -> {
         if (entries > 0) {
           nextIndex += entries;
@@ -233,8 +241,8 @@ final class FollowerProgress {
     confirmedRound = Math.max(confirmedRound, readRound);
   }
 
-  /// Handles a heartbeat reply. Any append sent before the heartbeat has either arrived or been
-  /// lost (raft-R2, raft-R3).
+  /// Handles a heartbeat reply. An append sent before the heartbeat may have been lost, so an empty
+  /// one can follow (raft-R2, raft-R3).
   void onHeartbeatReply() {
     isProbeSent = false;
     isExtraAppendAllowed = isWindowFull();
@@ -251,6 +259,7 @@ final class FollowerProgress {
     nextIndex = index;
     sentCommit = Math.min(sentCommit, nextIndex - 1);
     isProbeSent = false;
+    hasProbedWithEntries = false;
     isReading = false;
     inFlight.clear();
     inFlightBytes = 0;
