@@ -33,7 +33,7 @@ func main() {
 func compareMain() error {
 	var c comparer
 	var cases []Case
-	flag.Func("row", "run the fixed case `N`, from 1 to 6, or \"all\"; can be repeated", func(value string) error {
+	flag.Func("row", "run the fixed case `N`, from 1 to 7, or \"all\"; can be repeated", func(value string) error {
 		before := len(cases)
 		for number := 1; number <= len(rows); number++ {
 			if value == "all" || value == strconv.Itoa(number) {

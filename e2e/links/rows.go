@@ -31,11 +31,19 @@ var rows = []Case{
 		MemoryMiB: 512,
 		Workloads: []Workload{{Kind: Crowd, Clients: 2000, Calls: 1, Rounds: 1, Timeout: 30}},
 	},
+	{ // Values that each occupy the members' link for two election timeouts, with small calls at every member.
+		Members: 3, PeerLink: Link{RTT: 0.02, Mbit: 4},
+		Workloads: []Workload{
+			{Kind: Put, Clients: 1, Calls: 1, Keys: 1, ValueBytes: 1_000_000, Rounds: 3, Interval: 6, Timeout: 12},
+			{Kind: Put, Clients: 3, Calls: 1, Keys: 1, ValueBytes: 100, Rounds: 60, Interval: 0.25, Timeout: 12},
+			{Kind: Range, Clients: 3, Calls: 1, Keys: 1, ValueBytes: 100, Rounds: 60, Interval: 0.25, Timeout: 12},
+		},
+	},
 }
 
 // row returns a row by its number, from 1. Its deadlines are given, so etcd only has to meet them.
 func row(number int) Case {
 	c := rows[number-1]
-	c.Name, c.EtcdShare, c.Members, c.Warm = fmt.Sprintf("row-%d", number), 1, 1, true
+	c.Name, c.EtcdShare, c.Members, c.Warm = fmt.Sprintf("row-%d", number), 1, max(c.Members, 1), true
 	return c
 }

@@ -29,10 +29,6 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   /// Small messages are coalesced into buffers of this size.
   private static final int BATCH_BYTES = 16 << 10;
 
-  /// The fragment size for large messages. A heartbeat is delayed by at most one fragment plus the
-  /// bytes in flight.
-  private static final int FRAGMENT_BYTES = 128 << 10;
-
   private final PeerLinks links;
   private final PeerIdentity identity;
   private final MemberId peer;
@@ -103,6 +99,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
   /// Attaches `link`, which is then notified when the connection becomes writable or closes.
   void attach(PeerLink link) {
     sender = link;
+    links.sockets().limitUnsentBytes(channel);
   }
 
   /// Writes queued messages up to the high water mark, then flushes once.
@@ -136,18 +133,19 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return written;
   }
 
-  /// Returns the next message to write. A message larger than a frame is fragmented, and only
-  /// urgent messages can be interleaved with its fragments.
+  /// Returns the next message to write. A large message is fragmented, and only urgent messages can
+  /// be interleaved with its fragments.
   private @Nullable Envelope next(OutgoingQueue queue) {
     if (fragments.hasNext()) {
       Envelope urgent = queue.pollUrgent();
       return urgent != null ? urgent : fragments.next();
     }
     Envelope next = queue.poll();
-    if (next == null || next.getSerializedSize() <= links.sockets().limits().frameBytes()) {
+    int maxBytes = links.sockets().limits().inFlightBytes();
+    if (next == null || next.getSerializedSize() <= maxBytes) {
       return next;
     }
-    fragments = WireCodec.fragment(next, FRAGMENT_BYTES);
+    fragments = WireCodec.fragment(next, maxBytes / 2);
     return fragments.next();
   }
 

@@ -5,8 +5,7 @@ import java.time.Duration;
 
 /// Limits and timeouts for the peer transport.
 ///
-/// @param frameBytes the maximum frame size. Larger messages are fragmented; a larger inbound frame
-///   closes the connection
+/// @param frameBytes the maximum frame size; a larger inbound frame closes the connection
 /// @param messageBytes the maximum message size; must exceed the largest entry that any member
 ///   could have accepted
 /// @param queueMessages the maximum number of messages queued per peer; further messages are
@@ -14,7 +13,8 @@ import java.time.Duration;
 /// @param queueBytes the maximum encoded bytes queued per peer; further messages are dropped. The
 ///   last message can exceed the limit, so an empty queue accepts a message of any size
 /// @param inFlightBytes the maximum bytes written to a connection but not yet accepted by the
-///   kernel, which bounds how long a heartbeat waits
+///   kernel, and the size above which a message is fragmented. A heartbeat waits for at most about
+///   three times as much
 /// @param pendingHandshakes the maximum number of inbound connections without a completed
 ///   handshake; above it, the oldest connection from the busiest source address is closed
 /// @param handshakeTimeout the timeout for sending or replying to a handshake, and for opening a
@@ -43,7 +43,7 @@ public record PeerLimits(
     int unansweredPings,
     Duration snapshotIdleTimeout,
     int snapshotConnections) {
-  /// The frame size that all versions accept. Messages up to this size are not fragmented.
+  /// The frame size that all versions accept.
   private static final int DEFAULT_FRAME_BYTES = 16 << 20;
 
   /// Large enough for a chunk or the longest file list.
@@ -61,7 +61,9 @@ public record PeerLimits(
         frameBytes);
     Invariant.check(queueMessages > 0 && queueBytes > 0, "queue limits must be positive");
     Invariant.check(
-        inFlightBytes >= 1024, "in-flight limit of %d bytes is too small", inFlightBytes);
+        inFlightBytes >= 1024 && inFlightBytes <= frameBytes,
+        "in-flight limit of %d bytes is out of range",
+        inFlightBytes);
     Invariant.check(unansweredPings > 0, "unanswered ping limit must be positive");
     Invariant.check(pendingHandshakes > 0, "pending handshake limit must be positive");
     Invariant.check(
@@ -82,7 +84,7 @@ public record PeerLimits(
     return Math.min(frameBytes, MAX_SNAPSHOT_FRAME_BYTES);
   }
 
-  /// Returns the default limits, suitable for links of a few Mbit/s or more.
+  /// Returns the default limits, suitable for links of 1 Mbit/s or more.
   ///
   /// @param messageBytes see [PeerLimits]
   public static PeerLimits defaults(int messageBytes) {
@@ -91,7 +93,7 @@ public record PeerLimits(
         Math.max(DEFAULT_FRAME_BYTES, messageBytes),
         4096,
         32L << 20,
-        512 << 10,
+        32 << 10,
         64,
         Duration.ofSeconds(5),
         Duration.ofMillis(20),

@@ -162,6 +162,16 @@ final class PeerSockets {
     }
   }
 
+  /// Keeps the kernel from accepting much more than it can send, since a heartbeat cannot overtake
+  /// that. This does not limit the data in flight on a long link. Only epoll supports it.
+  void limitUnsentBytes(Channel channel) {
+    try {
+      channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, limits.inFlightBytes() / 2L);
+    } catch (ChannelException ignored) {
+      // The connection has been closed, which its handler is about to report.
+    }
+  }
+
   private boolean isEpoll() {
     return loop instanceof IoEventLoop io && io.isIoType(EpollIoHandler.class);
   }

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// One thread sends and receives while the event loop services the queues. Any thread can close it.
 final class SnapshotChannel extends ChannelInboundHandlerAdapter implements SnapshotConnection {
+  /// How much can be waiting for the kernel while the sender reads the next chunk.
+  private static final int MAX_OUTGOING_BYTES = 512 << 10;
+
   /// The socket is read ahead while fewer than this many frames are buffered.
   private static final int READ_AHEAD_FRAMES = 2;
 
@@ -77,7 +80,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     try {
       long nanos = limits.snapshotIdleTimeout().toNanos();
       checkUsable(nanos, "has stopped reading");
-      while (outgoingBytes >= limits.inFlightBytes()) {
+      while (outgoingBytes >= MAX_OUTGOING_BYTES) {
         nanos = stateChanged.awaitNanos(nanos);
         checkUsable(nanos, "has stopped reading");
       }

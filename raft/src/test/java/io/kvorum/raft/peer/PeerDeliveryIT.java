@@ -299,7 +299,7 @@ class PeerDeliveryIT {
           fixture.links(
               SECOND_IDENTITY,
               new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort()),
-              LIMITS,
+              PeerLimits.defaults(LIMITS.messageBytes()),
               linkEvents);
       try (Socket slow = acceptManually(listener)) {
         linkEvents.await("connected 1 OUTGOING");
