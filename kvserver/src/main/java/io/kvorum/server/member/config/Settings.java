@@ -977,7 +977,6 @@ public final class Settings {
     };
   }
 
-  /// Leaves out the names, which are usually the member's own.
   private static String describePeerListeners(SettingValues values) {
     boolean hasTls = values.get(PEER_CERT_FILE).isPresent() || values.get(PEER_AUTO_TLS);
     return describeListeners(values.get(LISTEN_PEER_URLS), hasTls);
@@ -1001,6 +1000,7 @@ public final class Settings {
     return hasTls && isExposed ? "plaintext" : "";
   }
 
+  /// Leaves out the names, which are usually the member's own.
   private static String describeAllowedHosts(SettingValues values) {
     List<String> hosts = values.get(HOST_WHITELIST);
     if (hosts.isEmpty()) {
