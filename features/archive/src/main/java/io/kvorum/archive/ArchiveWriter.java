@@ -186,7 +186,7 @@ final class ArchiveWriter {
     Timeline recent = own.orElseGet(() -> selector.newTimeline(candidates));
     if (own.isEmpty() && !candidates.isEmpty()) {
       onGap(
-          "its latest writes are not in this cluster's recent history, as after a clone or a rollback, so this cluster has moved to the timeline "
+          "it has writes that are not in this cluster's recent history, such as from a clone or from before a rollback, so this cluster has moved to the timeline "
               + recent.name());
     } else if (!recent.bases().isEmpty() && isBroken(recent)) {
       onGap("no base backup led to its latest changes");
