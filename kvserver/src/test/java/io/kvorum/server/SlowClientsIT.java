@@ -29,7 +29,12 @@ import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.server.pipeline.admission.ClientBudget;
+import io.kvorum.server.pipeline.admission.ConnectionAccount;
 import io.kvorum.server.pipeline.admission.Refusals;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -44,6 +49,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -59,6 +65,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SlowClientsIT {
   private static final int BUDGET_BYTES = 16 << 20;
   private static final int QUOTA_BYTES = 48 << 20;
+  private static final String OPEN_READS = "etcd_mvcc_db_open_read_transactions";
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build();
 
@@ -93,7 +100,7 @@ class SlowClientsIT {
   void stop() {
     slowChannel.shutdownNow();
     try {
-      eventually(() -> assertThat(member.metric("etcd_mvcc_db_open_read_transactions")).isZero());
+      eventually(() -> assertThat(member.metric(OPEN_READS)).isZero());
       eventually(() -> assertThat(budget().requests().used().heapBytes()).isZero());
     } finally {
       member.close();
@@ -115,7 +122,7 @@ class SlowClientsIT {
       calls.add(new PausedCall<>(KVGrpc.getTxnMethod(), txn.build()));
       calls.getLast().started.get();
     }
-    assertThat(member.metric("etcd_mvcc_db_open_read_transactions")).isGreaterThan(30);
+    assertThat(member.metric(OPEN_READS)).isGreaterThan(30);
 
     for (int i = 0; i < 200; i += 3) {
       put(key(i), 10);
@@ -167,6 +174,41 @@ class SlowClientsIT {
     compact();
 
     assertThat(call.next().getKvsList()).map(KeyValue::getValue).isEqualTo(values);
+  }
+
+  /// A small piece in the socket's queue fails before gRPC learns that the connection is gone.
+  @Test
+  void streamedRead_connectionIsLostWhileItIsBackedUp_releasesItsSnapshot() throws Exception {
+    IntStream.range(0, 6).forEach(i -> put(key(i), 500_000));
+    for (int i = 0; i < 100; i++) { // these take the spare memory
+      new PausedCall<>(KVGrpc.getRangeMethod(), ALL).started.get();
+    }
+    double pausedReads = member.metric(OPEN_READS);
+    var loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    var resume = new CompletableFuture<Void>();
+    ManagedChannel frozen =
+        NettyChannelBuilder.forAddress(url().getHost(), url().getPort())
+            .usePlaintext()
+            .channelType(NioSocketChannel.class)
+            .eventLoopGroup(loop)
+            .withOption(ChannelOption.SO_RCVBUF, 16 << 10)
+            .flowControlWindow(1 << 30)
+            .build();
+    try {
+      var _ = KVGrpc.newBlockingStub(frozen).range(ALL.toBuilder().setCountOnly(true).build());
+      var _ = KVGrpc.newFutureStub(frozen).range(ALL);
+      loop.execute(resume::join);
+      eventually(() -> assertThat(member.metric(OPEN_READS)).isGreaterThan(pausedReads));
+      Thread.sleep(500); // fills the socket
+
+      budget().connections().forEach(ConnectionAccount::disconnect);
+
+      eventually(() -> assertThat(member.metric(OPEN_READS)).isZero());
+    } finally {
+      resume.complete(null);
+      frozen.shutdownNow();
+      var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
   }
 
   @Test

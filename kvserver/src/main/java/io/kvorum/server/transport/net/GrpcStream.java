@@ -280,6 +280,8 @@ final class GrpcStream implements CallStream {
         .execute(() -> context.executor().execute(() -> writeNow(bytes, onWritten, onClosed)));
   }
 
+  /// If the write fails, Netty closes the stream or the connection, and notifies gRPC. Closing the
+  /// stream here would hide it from gRPC, and the call would never release what it holds.
   private void writeNow(ByteString bytes, Runnable onWritten, Runnable onClosed) {
     ByteBuf data = Unpooled.wrappedBuffer(bytes.asReadOnlyByteBuffer());
     ChannelFuture writeFuture =
@@ -289,7 +291,6 @@ final class GrpcStream implements CallStream {
           if (result.isSuccess()) {
             onWritten.run();
           } else {
-            reset(Http2Error.INTERNAL_ERROR);
             onClosed.run();
           }
         });
@@ -317,12 +318,14 @@ final class GrpcStream implements CallStream {
     if (canSendTrailers()) {
       writeTrailers(status);
     }
-    reset(Http2Error.NO_ERROR);
+    reset();
   }
 
-  private void reset(Http2Error error) {
+  private void reset() {
     if (encoder.connection().stream(stream.id()) != null) {
-      var unused = encoder.writeRstStream(context, stream.id(), error.code(), context.newPromise());
+      var unused =
+          encoder.writeRstStream(
+              context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
       stream.close(); // otherwise Netty retains the data until the reset can be written
       context.channel().flush();
     }
