@@ -50,8 +50,8 @@ public final class MvccStore implements AutoCloseable {
   private volatile long compactedRevision;
   private volatile long retainedRevision;
   private volatile PinnedState publishedState;
-  private volatile long replacedDbBytes; // written only by the applier
   private volatile boolean closed;
+  private final LongAdder replacedDbBytes = new LongAdder();
   private final LongAdder openReadCount = new LongAdder();
 
   private ApplierView view;
@@ -237,7 +237,7 @@ public final class MvccStore implements AutoCloseable {
   /// Returns the total size of all versions that have ever been overwritten or deleted, and of the
   /// databases that [#install] has replaced. An open [ReadTxn] can keep all of these on disk.
   public long replacedBytes() {
-    return publishedState.state().cumulativeHistoryBytes() + replacedDbBytes;
+    return publishedState.state().cumulativeHistoryBytes() + replacedDbBytes.sum();
   }
 
   /// Returns the size of this member's SST and blob files.
@@ -389,7 +389,7 @@ public final class MvccStore implements AutoCloseable {
     auth = new DecodedAuth();
     long previousBytes = sizeBytes();
     publish(state);
-    replacedDbBytes = replacedDbBytes + previousBytes;
+    replacedDbBytes.add(previousBytes);
     unflushedBytes = 0;
     previous.close();
     maintenance.onInstalled();

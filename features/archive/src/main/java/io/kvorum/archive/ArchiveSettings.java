@@ -7,7 +7,7 @@ record ArchiveSettings(SettingsComparison published) {
   /// Returns whether enough members have started that one with wrong settings would stand out.
   boolean isKnown() {
     int started = published.members().size() - published.unpublished().size();
-    return 2 * started > published.members().stream().filter(it -> !it.getLearner()).count();
+    return 2L * started > published.members().stream().filter(it -> !it.getLearner()).count();
   }
 
   boolean hasArchive() {

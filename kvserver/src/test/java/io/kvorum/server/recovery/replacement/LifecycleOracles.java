@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Checks a run against what really happened to the disks, and never against what members believe.
 ///
@@ -280,9 +281,10 @@ final class LifecycleOracles {
     SimulatedLog latest = requireNonNull(committed.get(cluster));
     List<SimulatedDisk> voters =
         world.site(0).stream()
-            .filter(server -> server.disk != null)
-            .filter(server -> server.replica != null || !server.disk.isFaulted)
-            .map(server -> server.disk)
+            .flatMap(
+                server ->
+                    Stream.ofNullable(server.disk)
+                        .filter(disk -> server.replica != null || !disk.isFaulted))
             .filter(disk -> !disk.needsRepair || disk.divergence == 0)
             .filter(disk -> disk.state().cluster() == cluster && latest.voters.contains(disk.id()))
             .toList();
