@@ -196,7 +196,7 @@ class SlowClientsIT {
             .build();
     try {
       var _ = KVGrpc.newBlockingStub(frozen).range(ALL.toBuilder().setCountOnly(true).build());
-      var _ = KVGrpc.newFutureStub(frozen).range(ALL);
+      var _ = new PausedCall<>(frozen, KVGrpc.getRangeMethod(), ALL);
       loop.execute(resume::join);
       eventually(() -> assertThat(member.metric(OPEN_READS)).isGreaterThan(pausedReads));
       Thread.sleep(500); // fills the socket
@@ -344,7 +344,11 @@ class SlowClientsIT {
     private final ClientCall<?, T> call;
 
     <R> PausedCall(MethodDescriptor<R, T> method, R request) {
-      ClientCall<R, T> newCall = slowChannel.newCall(method, CallOptions.DEFAULT);
+      this(slowChannel, method, request);
+    }
+
+    <R> PausedCall(ManagedChannel channel, MethodDescriptor<R, T> method, R request) {
+      ClientCall<R, T> newCall = channel.newCall(method, CallOptions.DEFAULT);
       newCall.start(this, new Metadata());
       newCall.sendMessage(request);
       newCall.halfClose();
