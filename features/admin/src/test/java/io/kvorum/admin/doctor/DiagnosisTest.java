@@ -280,6 +280,7 @@ class DiagnosisTest {
         .satisfiesExactly(
             message -> assertThat(message).contains("memory for clients was full"),
             message -> assertThat(message).contains("overloaded"),
+            message -> assertThat(message).contains("other clients held"),
             message -> assertThat(message).contains("connection limit"),
             message -> assertThat(message).contains("to free the memory or disk space"));
   }
