@@ -244,10 +244,15 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
   private ForwardingLessor newLessor() {
     Supplier<RaftStatus> raft = replica.raft()::status;
     PeerRpc rpc = replica.peers().rpc();
-    LocalLessor localLessor = replica.applier().lessor(raft, replica.reads()::whenReady);
+    LocalLessor localLessor = replica.applier().lessor(raft, replica.reads()::whenLeasesKnown);
     ForwardingLessor.serve(rpc, localLessor);
     return new ForwardingLessor(
-        localLessor, rpc, raft, ForwardingLessor.Limits.of(config.requestTimeout()), CLOCK);
+        localLessor,
+        rpc,
+        replica.reads()::whenReady,
+        raft,
+        ForwardingLessor.Limits.of(config.requestTimeout()),
+        CLOCK);
   }
 
   private ReconfigurationValidator newValidator() {

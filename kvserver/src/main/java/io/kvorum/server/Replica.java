@@ -609,10 +609,10 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
           .log("raft status changed");
       applier.onStatusChanged(status);
       proposalTracker.onLeaderChanged(status.leader());
-      reads.onLeaderChanged(status.leader());
       transfers.onStatusChange(status);
       metrics.health().recordLeader(status.term(), status.leader());
       if (status.leader().isPresent()) {
+        reads.onNewLeader();
         peers.voteGuard().onLeader();
         metrics.recordLeaderChange();
       }

@@ -6,7 +6,6 @@ import io.kvorum.raft.RaftMessage.PreVoteRequest;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
-import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.Role.Candidate;
 import io.kvorum.raft.Role.Follower;
 import io.kvorum.raft.Role.NonLeader;
@@ -321,10 +320,7 @@ final class Elections {
   private void become(Role next) {
     switch (role) {
       case Leader leader -> leader.stepDown();
-      case Follower follower ->
-          follower
-              .forwardedReads()
-              .forEach(token -> state.effects().completeRead(new ReadIndexResult.Aborted(token)));
+      case Follower follower -> follower.forwardedReads().abort(state);
       case PreCandidate preCandidate -> {}
       case Candidate candidate -> {}
     }

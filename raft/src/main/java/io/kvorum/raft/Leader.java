@@ -6,6 +6,7 @@ import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
+import io.kvorum.raft.RaftMessage.UnconfirmedReadIndex;
 import io.kvorum.raft.Ready.ReadIndexResult;
 import io.kvorum.raft.membership.ConfigChange;
 import io.kvorum.raft.membership.ConfigChanger;
@@ -145,23 +146,23 @@ final class Leader implements Role {
   }
 
   /// Queues a read index request from `origin`, to be completed once a quorum has confirmed
-  /// leadership (raft-RI1, raft-RI2).
+  /// leadership (raft-RI1, raft-RI2). The request itself shows that its sender was still in this
+  /// term after the read had begun, which is all that its heartbeat reply would show (raft-RI9). A
+  /// follower that needs more confirmations may collect them sooner by itself (raft-RI10).
   void read(MemberId origin, long token) {
-    if (hasCommittedInCurrentTerm() && isQuorumWith(origin)) {
+    if (hasCommittedInCurrentTerm() && state.isQuorumWith(origin)) {
       confirmRead(new ReadIndexQueue.Read(origin, token, state.commits().committed(), 0));
     } else if (reads.isFull()) {
       abortRead(new ReadIndexQueue.Read(origin, token, 0, 0));
     } else if (hasCommittedInCurrentTerm()) {
-      reads.enqueue(origin, token, state.commits().committed());
+      long index = state.commits().committed();
+      reads.enqueue(origin, token, index);
+      if (!origin.equals(state.self())) {
+        state.send(origin, new UnconfirmedReadIndex(token, index, state.configuration()));
+      }
     } else {
       reads.park(origin, token);
     }
-  }
-
-  /// A request shows that its sender was still in this term after the read had begun, which is all
-  /// that its heartbeat reply would show (raft-RI9).
-  private boolean isQuorumWith(MemberId origin) {
-    return state.quorum().hasQuorum(member -> member.equals(origin) || member.equals(state.self()));
   }
 
   private boolean hasCommittedInCurrentTerm() {

@@ -110,6 +110,11 @@ final class MemberState {
     return quorum;
   }
 
+  /// Whether this member and `other` together form a quorum.
+  boolean isQuorumWith(MemberId other) {
+    return quorum.hasQuorum(member -> member.equals(other) || member.equals(self));
+  }
+
   void setConfiguration(long index, Configuration newConfiguration) {
     Invariant.check(
         index > configurationIndex,

@@ -16,7 +16,10 @@ import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
+import io.kvorum.raft.RaftMessage.TermProbe;
+import io.kvorum.raft.RaftMessage.TermProbeReply;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
+import io.kvorum.raft.RaftMessage.UnconfirmedReadIndex;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.Ready.ReadIndexResult;
@@ -25,7 +28,6 @@ import io.kvorum.raft.membership.MemberId;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
@@ -253,6 +255,17 @@ public final class RaftCore {
           completeForwardedRead(new ReadIndexResult.Confirmed(token, index));
       case ReadIndexRejected(var token) ->
           completeForwardedRead(new ReadIndexResult.Aborted(token));
+      case UnconfirmedReadIndex index -> {
+        if (elections.role() instanceof Role.Follower follower) {
+          follower.forwardedReads().onUnconfirmedIndex(state, from, index);
+        }
+      }
+      case TermProbe(var token) -> state.send(from, new TermProbeReply(token));
+      case TermProbeReply(var token) -> {
+        if (elections.role() instanceof Role.Follower follower) {
+          follower.forwardedReads().addWitness(state, from, token);
+        }
+      }
     }
   }
 
@@ -319,28 +332,15 @@ public final class RaftCore {
       leader.read(state.self(), token);
     } else if (elections.role() instanceof Role.Follower follower
         && follower.leader().isPresent()) {
-      if (follower.forwardedReads().size() >= state.options().limits().pendingReads()) {
-        abortOldestRead(follower.forwardedReads());
-      }
-      follower.forwardedReads().add(token);
-      state.send(follower.leader().get(), new ReadIndexRequest(token));
+      follower.forwardedReads().start(state, follower.leader().get(), token);
     } else {
       state.effects().completeRead(new ReadIndexResult.Aborted(token));
     }
   }
 
-  /// Makes room for a new read by aborting the oldest forwarded one, whose response was probably
-  /// lost.
-  private void abortOldestRead(Set<Long> forwardedReads) {
-    long oldest = forwardedReads.iterator().next();
-    forwardedReads.remove(oldest);
-    state.effects().completeRead(new ReadIndexResult.Aborted(oldest));
-  }
-
   private void completeForwardedRead(ReadIndexResult result) {
-    if (elections.role() instanceof Role.Follower follower
-        && follower.forwardedReads().remove(result.token())) {
-      state.effects().completeRead(result);
+    if (elections.role() instanceof Role.Follower follower) {
+      follower.forwardedReads().complete(state, result);
     }
   }
 

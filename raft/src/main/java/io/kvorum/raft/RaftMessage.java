@@ -1,6 +1,7 @@
 package io.kvorum.raft;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.List;
@@ -95,4 +96,15 @@ public sealed interface RaftMessage {
   record ReadIndexReply(long token, long index) implements RaftMessage {}
 
   record ReadIndexRejected(long token) implements RaftMessage {}
+
+  /// The leader's immediate reply to a read index request. It is valid once a quorum of
+  /// `configuration` is known to have been in this term after the read began (raft-RI10).
+  record UnconfirmedReadIndex(long token, long index, Configuration configuration)
+      implements RaftMessage {}
+
+  /// Asks whether the recipient is still in the envelope's term, for the read with this token
+  /// (raft-RI10).
+  record TermProbe(long token) implements RaftMessage {}
+
+  record TermProbeReply(long token) implements RaftMessage {}
 }

@@ -2,9 +2,7 @@ package io.kvorum.raft;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteTally;
-import java.util.LinkedHashSet;
 import java.util.Optional;
-import java.util.Set;
 
 /// This member's role in the current term. Role-specific state is discarded on every transition.
 ///
@@ -30,15 +28,14 @@ sealed interface Role permits Leader, Role.NonLeader {
   final class Follower implements NonLeader {
     private final Optional<MemberId> leader;
     private final ElectionTimer timer;
-    private final Set<Long> forwardedReads = new LinkedHashSet<>();
+    private final ForwardedReads forwardedReads = new ForwardedReads();
 
     Follower(Optional<MemberId> leader, ElectionTimer timer) {
       this.leader = leader;
       this.timer = timer;
     }
 
-    /// The tokens of read index requests that are awaiting a response from the leader (raft-RI6).
-    Set<Long> forwardedReads() {
+    ForwardedReads forwardedReads() {
       return forwardedReads;
     }
 

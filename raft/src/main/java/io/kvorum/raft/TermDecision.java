@@ -11,7 +11,10 @@ import io.kvorum.raft.RaftMessage.PreVoteRequest;
 import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
+import io.kvorum.raft.RaftMessage.TermProbe;
+import io.kvorum.raft.RaftMessage.TermProbeReply;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
+import io.kvorum.raft.RaftMessage.UnconfirmedReadIndex;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
@@ -55,6 +58,9 @@ enum TermDecision {
         case ReadIndexRequest request -> IGNORE;
         case ReadIndexReply reply -> IGNORE;
         case ReadIndexRejected rejected -> IGNORE;
+        case UnconfirmedReadIndex index -> IGNORE;
+        case TermProbe probe -> IGNORE;
+        case TermProbeReply reply -> IGNORE;
       };
     }
     if (envelope.term() == term) {
@@ -77,6 +83,9 @@ enum TermDecision {
       case ReadIndexRequest request -> ADVANCE_TERM;
       case ReadIndexReply reply -> ADVANCE_TERM;
       case ReadIndexRejected rejected -> ADVANCE_TERM;
+      case UnconfirmedReadIndex index -> ADVANCE_TERM;
+      case TermProbe probe -> ADVANCE_TERM;
+      case TermProbeReply reply -> ADVANCE_TERM;
     };
   }
 }

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /// A Raft status controlled by the test. Initially there is no known leader.
 public final class FakeRaftStatus implements Supplier<RaftStatus> {
   private final MemberId self;
-  private RaftStatus current;
+  private volatile RaftStatus current;
 
   /// Creates the status of member `self`.
   public FakeRaftStatus(MemberId self) {

@@ -52,6 +52,11 @@ class ClusterSimulationIT {
     assertThat(lastTrace("--overload", "--seeds", "8")).isNotEmpty();
   }
 
+  @Test
+  void threeAndFiveMembers_eachRequest_takesTheFewestRoundTripsAndSyncs() throws Exception {
+    assertThat(lastTrace("--round-trips", "--seeds", "2")).isNotEmpty();
+  }
+
   private String lastTrace(String... arguments) throws IOException, InterruptedException {
     Path log = directory.resolve("log");
     Process runner =

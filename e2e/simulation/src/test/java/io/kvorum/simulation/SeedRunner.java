@@ -26,7 +26,7 @@ final class SeedRunner {
   private static final int MAX_LOAD = 100;
 
   private static final List<String> SCENARIOS =
-      List.of("--standby", "--promotion", "--in-place", "--archive", "--overload");
+      List.of("--standby", "--promotion", "--in-place", "--archive", "--overload", "--round-trips");
   private static final List<String> OPTIONS =
       List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
@@ -152,6 +152,7 @@ final class SeedRunner {
         switch (scenario) {
           case "--standby" -> StandbySimulation.run(seed, timeline);
           case "--overload" -> OverloadSimulation.run(seed, timeline);
+          case "--round-trips" -> RoundTripSimulation.run(seed, timeline);
           case "--promotion" ->
               SimulatedPlatform.run(
                   seed, timeline, it -> new MigrationRun(it, MigrationRun.Method.PROMOTION)::run);

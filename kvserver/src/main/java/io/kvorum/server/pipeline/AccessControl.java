@@ -175,8 +175,8 @@ public final class AccessControl {
         .orElse(Optional.of(AuthError.INVALID_TOKEN));
   }
 
-  /// Runs `action` once this member has applied all auth changes committed before this call. Data
-  /// obtained from another member must not be authorized against stale permissions.
+  /// Runs `action` once this member has applied everything committed before this call, including
+  /// changes of permissions.
   public void runWhenCaughtUp(Runnable action, Consumer<Status> onFailure) {
     linearizableReads.runLinearizable(action, onFailure);
   }

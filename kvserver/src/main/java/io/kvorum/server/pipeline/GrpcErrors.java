@@ -71,8 +71,6 @@ public final class GrpcErrors {
   public static final Status TOO_MANY_LEASES =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: too many leases; revoke some, or give the members a larger heap");
-  private static final Status LEADER_CHANGED =
-      Status.UNAVAILABLE.withDescription("etcdserver: leader changed");
   private static final Status TIMED_OUT =
       Status.UNAVAILABLE.withDescription("etcdserver: request timed out");
   public static final Status STOPPED =
@@ -274,7 +272,6 @@ public final class GrpcErrors {
     return switch (failure) {
       case TIMED_OUT -> TIMED_OUT;
       case NO_LEADER -> NO_LEADER;
-      case LEADER_CHANGED -> LEADER_CHANGED;
       case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
       case STOPPED -> STOPPED;
     };
@@ -284,7 +281,6 @@ public final class GrpcErrors {
     return switch (failure) {
       case NOT_PRIMARY -> Status.UNKNOWN.withDescription("not a primary lessor");
       case NO_LEADER -> NO_LEADER;
-      case LEADER_CHANGED -> LEADER_CHANGED;
       case TIMED_OUT -> TIMED_OUT;
       case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
       case STOPPED -> STOPPED;

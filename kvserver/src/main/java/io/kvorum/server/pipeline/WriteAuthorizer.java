@@ -75,7 +75,7 @@ record WriteAuthorizer(
             account.release();
             callback.onFailed(
                 switch (failure) {
-                  case NO_LEADER, TIMED_OUT, LEADER_CHANGED -> new ProposalFailure.NoLeader();
+                  case NO_LEADER, TIMED_OUT -> new ProposalFailure.NoLeader();
                   case TOO_MANY_REQUESTS -> new ProposalFailure.TooManyRequests();
                   case STOPPED -> new ProposalFailure.StoppedBeforePropose();
                 });

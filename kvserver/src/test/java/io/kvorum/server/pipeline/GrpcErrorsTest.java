@@ -218,7 +218,6 @@ class GrpcErrorsTest {
   private static Stream<Arguments> readAndLeaseFailures() {
     return Stream.of(
         row(of(ReadFailure.TIMED_OUT), Code.UNAVAILABLE, "etcdserver: request timed out"),
-        row(of(ReadFailure.LEADER_CHANGED), Code.UNAVAILABLE, "etcdserver: leader changed"),
         row(
             of(ReadFailure.TOO_MANY_REQUESTS),
             Code.RESOURCE_EXHAUSTED,
@@ -226,7 +225,6 @@ class GrpcErrorsTest {
         row(of(ReadFailure.STOPPED), Code.UNAVAILABLE, "etcdserver: server stopped"),
         row(of(LeaseFailure.NOT_PRIMARY), Code.UNKNOWN, "not a primary lessor"),
         row(of(LeaseFailure.NO_LEADER), Code.UNAVAILABLE, "etcdserver: no leader"),
-        row(of(LeaseFailure.LEADER_CHANGED), Code.UNAVAILABLE, "etcdserver: leader changed"),
         row(of(LeaseFailure.TIMED_OUT), Code.UNAVAILABLE, "etcdserver: request timed out"),
         row(
             of(LeaseFailure.TOO_MANY_REQUESTS),

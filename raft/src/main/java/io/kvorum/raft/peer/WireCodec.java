@@ -29,8 +29,11 @@ import io.kvorum.raft.proto.ReadIndexRequest;
 import io.kvorum.raft.proto.RejectedProposal;
 import io.kvorum.raft.proto.SnapshotConnectionRequest;
 import io.kvorum.raft.proto.SnapshotOffer;
+import io.kvorum.raft.proto.TermProbe;
+import io.kvorum.raft.proto.TermProbeReply;
 import io.kvorum.raft.proto.TimeoutNow;
 import io.kvorum.raft.proto.TransferForward;
+import io.kvorum.raft.proto.UnconfirmedReadIndex;
 import io.kvorum.raft.proto.VoteReply;
 import io.kvorum.raft.proto.VoteRequest;
 import io.kvorum.raft.quorum.VoteTally.Response;
@@ -104,6 +107,16 @@ public final class WireCodec {
               ReadIndexReply.newBuilder()
                   .setToken(token)
                   .setAborted(ReadIndexReply.Aborted.getDefaultInstance()));
+      case RaftMessage.UnconfirmedReadIndex(var token, var index, var configuration) ->
+          builder.setUnconfirmedReadIndex(
+              UnconfirmedReadIndex.newBuilder()
+                  .setToken(token)
+                  .setIndex(index)
+                  .setConfiguration(encodeConfiguration(configuration)));
+      case RaftMessage.TermProbe(var token) ->
+          builder.setTermProbe(TermProbe.newBuilder().setToken(token));
+      case RaftMessage.TermProbeReply(var token) ->
+          builder.setTermProbeReply(TermProbeReply.newBuilder().setToken(token));
       case RaftMessage.ForwardedProposal(var token, var payload) ->
           builder.setProposalForward(
               ProposalForward.newBuilder()

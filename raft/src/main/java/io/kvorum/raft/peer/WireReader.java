@@ -132,6 +132,15 @@ final class WireReader {
       case READ_INDEX_REQUEST ->
           new RaftMessage.ReadIndexRequest(proto.getReadIndexRequest().getToken());
       case READ_INDEX_REPLY -> parseReadIndexReply(proto.getReadIndexReply());
+      case UNCONFIRMED_READ_INDEX -> {
+        var reply = proto.getUnconfirmedReadIndex();
+        yield new RaftMessage.UnconfirmedReadIndex(
+            reply.getToken(),
+            requireNonNegative(reply.getIndex()),
+            parseConfiguration(reply.getConfiguration()));
+      }
+      case TERM_PROBE -> new RaftMessage.TermProbe(proto.getTermProbe().getToken());
+      case TERM_PROBE_REPLY -> new RaftMessage.TermProbeReply(proto.getTermProbeReply().getToken());
       case TRANSFER_FORWARD ->
           new RaftMessage.ForwardedTransfer(new MemberId(proto.getTransferForward().getTarget()));
       case PROPOSAL_FORWARD,

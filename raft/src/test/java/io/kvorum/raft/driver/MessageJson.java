@@ -23,7 +23,10 @@ import io.kvorum.raft.RaftMessage.ReadIndexRejected;
 import io.kvorum.raft.RaftMessage.ReadIndexReply;
 import io.kvorum.raft.RaftMessage.ReadIndexRequest;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
+import io.kvorum.raft.RaftMessage.TermProbe;
+import io.kvorum.raft.RaftMessage.TermProbeReply;
 import io.kvorum.raft.RaftMessage.TimeoutNow;
+import io.kvorum.raft.RaftMessage.UnconfirmedReadIndex;
 import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.RaftMessage.VoteRequest;
 import io.kvorum.raft.RaftMessage.VoteRequest.Cause;
@@ -97,6 +100,12 @@ record MessageJson(boolean commitInVotes) {
           target.put("type", "MsgReadIndexResp").put("token", token).put("index", index);
       case ReadIndexRejected(var token) ->
           target.put("type", "MsgReadIndexResp").put("token", token).put("reject", true);
+      case UnconfirmedReadIndex(var token, var index, var configuration) -> {
+        target.put("type", "MsgReadIndexUnconfirmed").put("token", token).put("index", index);
+        ConfigurationJson.write(configuration, target.putObject("config"));
+      }
+      case TermProbe(var token) -> target.put("type", "MsgTermProbe").put("token", token);
+      case TermProbeReply(var token) -> target.put("type", "MsgTermProbeResp").put("token", token);
     }
   }
 
@@ -165,6 +174,10 @@ record MessageJson(boolean commitInVotes) {
       case "MsgReadIndex" -> new ReadIndexRequest(token);
       case "MsgReadIndexResp" ->
           isRejected ? new ReadIndexRejected(token) : new ReadIndexReply(token, index);
+      case "MsgReadIndexUnconfirmed" ->
+          new UnconfirmedReadIndex(token, index, ConfigurationJson.read(json.path("config")));
+      case "MsgTermProbe" -> new TermProbe(token);
+      case "MsgTermProbeResp" -> new TermProbeReply(token);
       default -> throw new IllegalArgumentException("unknown type of message: " + json);
     };
   }

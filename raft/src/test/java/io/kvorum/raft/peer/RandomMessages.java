@@ -19,7 +19,7 @@ import java.util.TreeSet;
 
 /// Generates random messages of every kind, with both small and maximal numbers.
 final class RandomMessages {
-  static final int KINDS = 18;
+  static final int KINDS = 21;
 
   private final Random random;
 
@@ -55,6 +55,9 @@ final class RandomMessages {
           random.nextBoolean()
               ? new RaftMessage.ReadIndexReply(random.nextLong(), number())
               : new RaftMessage.ReadIndexRejected(random.nextLong());
+      case 18 -> new RaftMessage.UnconfirmedReadIndex(random.nextLong(), number(), configuration());
+      case 19 -> new RaftMessage.TermProbe(random.nextLong());
+      case 20 -> new RaftMessage.TermProbeReply(random.nextLong());
       default -> throw new IllegalArgumentException("kind " + kind);
     };
   }

@@ -82,7 +82,10 @@ final class MessageSyntax {
           RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ForwardedTransfer _,
           RaftMessage.ReadIndexRequest _,
-          RaftMessage.ReadIndexRejected _ -> {}
+          RaftMessage.ReadIndexRejected _,
+          RaftMessage.UnconfirmedReadIndex _,
+          RaftMessage.TermProbe _,
+          RaftMessage.TermProbeReply _ -> {}
     }
     return fields;
   }

@@ -124,7 +124,10 @@ final class CoverageDetector {
           RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexRequest _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRejected _ -> {}
+          RaftMessage.ReadIndexRejected _,
+          RaftMessage.UnconfirmedReadIndex _,
+          RaftMessage.TermProbe _,
+          RaftMessage.TermProbeReply _ -> {}
     }
   }
 
@@ -248,7 +251,10 @@ final class CoverageDetector {
           RaftMessage.ForwardedTransfer _,
           RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRejected _ -> {}
+          RaftMessage.ReadIndexRejected _,
+          RaftMessage.UnconfirmedReadIndex _,
+          RaftMessage.TermProbe _,
+          RaftMessage.TermProbeReply _ -> {}
     }
   }
 
@@ -360,7 +366,10 @@ final class CoverageDetector {
           RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexRequest _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRejected _ -> {}
+          RaftMessage.ReadIndexRejected _,
+          RaftMessage.UnconfirmedReadIndex _,
+          RaftMessage.TermProbe _,
+          RaftMessage.TermProbeReply _ -> {}
     }
   }
 

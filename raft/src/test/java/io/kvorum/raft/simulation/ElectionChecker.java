@@ -106,7 +106,10 @@ final class ElectionChecker {
           RaftMessage.ForwardedProposalRejected _,
           RaftMessage.ReadIndexRequest _,
           RaftMessage.ReadIndexReply _,
-          RaftMessage.ReadIndexRejected _ -> {}
+          RaftMessage.ReadIndexRejected _,
+          RaftMessage.UnconfirmedReadIndex _,
+          RaftMessage.TermProbe _,
+          RaftMessage.TermProbeReply _ -> {}
     }
     SimulationFailureException.check(
         term <= allowed, "raft-I12", "%s in term %d sends %s", process, allowed, envelope);

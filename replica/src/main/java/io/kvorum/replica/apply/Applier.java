@@ -16,7 +16,6 @@ import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.CallbackBatch;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.read.AppliedIndex;
-import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.StateHashes;
 import java.util.ArrayDeque;
@@ -102,8 +101,8 @@ public final class Applier implements AutoCloseable {
   /// Returns a lessor backed by this member's local state. Thread-safe.
   ///
   /// @param status supplies the Raft node's latest published status
-  public LocalLessor lessor(Supplier<RaftStatus> status, LinearizableReads.Barrier reads) {
-    return new LocalLessor(leases, inbox, status, reads);
+  public LocalLessor lessor(Supplier<RaftStatus> status, LocalLessor.LeaseBarrier barrier) {
+    return new LocalLessor(leases, inbox, status, barrier);
   }
 
   /// Returns the tokens issued through the log. Thread-safe.

@@ -16,7 +16,11 @@ import io.kvorum.replica.proto.peer.PeerKeepAliveRequest;
 import io.kvorum.replica.proto.peer.PeerKeepAliveResponse;
 import io.kvorum.replica.proto.peer.PeerTimeToLiveRequest;
 import io.kvorum.replica.proto.peer.PeerTimeToLiveResponse;
+import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.replica.read.ReadFailure;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -38,6 +42,13 @@ import java.util.function.Supplier;
 ///           parked ----------------------+
 /// ```
 ///
+/// The leader responds from its own state, and may have been deposed without knowing it (raft-RI8).
+/// So while a request is on its way, this member has a quorum confirm a leader, as for a
+/// linearizable read (decision 32). A response counts only if its leader's term is at least the
+/// confirmed one. Any successor was then elected after the request began, and has reset the lease
+/// to its full TTL. (A checkpoint could shorten that, but a renewal clears it.) The lease thus
+/// lasts at least its TTL from the time when the client sent the keep-alive.
+///
 /// Requests are idempotent, so it is harmless if the leader receives one twice. A request does not
 /// wait for a deposed leader, whose disk may be stalled: it is retried as soon as a successor is
 /// known.
@@ -53,8 +64,8 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
           "TimeToLive", PeerTimeToLiveRequest.parser(), PeerTimeToLiveResponse.parser());
 
   private final Lessor local;
-
   private final PeerRpc peers;
+  private final LinearizableReads.Barrier reads;
   private final Supplier<RaftStatus> status;
   private final Limits limits;
   private final LongSupplier nanoClock;
@@ -66,12 +77,13 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   public ForwardingLessor(
       Lessor local,
       PeerRpc peers,
+      LinearizableReads.Barrier reads,
       Supplier<RaftStatus> status,
       Limits limits,
       LongSupplier nanoClock) {
     this.local = local;
-
     this.peers = peers;
+    this.reads = reads;
     this.status = status;
     this.limits = limits;
     this.nanoClock = nanoClock;
@@ -135,7 +147,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
       public void onFailure(LeaseFailure failure) {
         reply.reject(
             switch (failure) {
-              case NOT_PRIMARY, NO_LEADER, LEADER_CHANGED -> RejectionReason.NOT_LEADER;
+              case NOT_PRIMARY, NO_LEADER -> RejectionReason.NOT_LEADER;
               case TIMED_OUT -> RejectionReason.TIMED_OUT;
               case TOO_MANY_REQUESTS -> RejectionReason.OVERLOADED;
               case STOPPED -> RejectionReason.STOPPED;
@@ -164,13 +176,14 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     start(
         eventLoop,
         callback,
-        request -> local.keepAlive(lease, eventLoop, request),
-        (leader, request) ->
+        attempt -> local.keepAlive(lease, eventLoop, attempt),
+        (leader, attempt) ->
             forwardToLeader(
                 leader,
                 KEEP_ALIVE,
                 PeerKeepAliveRequest.newBuilder().setLeaseId(lease.value()).build(),
-                request,
+                eventLoop,
+                attempt,
                 ForwardingLessor::decode));
   }
 
@@ -179,13 +192,14 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     start(
         eventLoop,
         callback,
-        request -> local.timeToLive(lease, eventLoop, request),
-        (leader, request) ->
+        attempt -> local.timeToLive(lease, eventLoop, attempt),
+        (leader, attempt) ->
             forwardToLeader(
                 leader,
                 TIME_TO_LIVE,
                 PeerTimeToLiveRequest.newBuilder().setLeaseId(lease.value()).build(),
-                request,
+                eventLoop,
+                attempt,
                 ForwardingLessor::decode));
   }
 
@@ -193,18 +207,19 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
       MemberId leader,
       PeerMethod<ReqT, RespT> method,
       ReqT peerRequest,
-      Request<T> request,
+      Executor eventLoop,
+      Callback<T> attempt,
       Function<RespT, T> toResult) {
     peers.call(
         leader,
         method,
         peerRequest,
         limits.attemptTimeout(),
-        request.eventLoop,
+        eventLoop,
         new PeerRpc.Callback<>() {
           @Override
           public void onResponse(RespT response) {
-            request.onSuccess(toResult.apply(response));
+            attempt.onSuccess(toResult.apply(response));
           }
 
           @Override
@@ -212,7 +227,7 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
             boolean isOverloaded =
                 failure instanceof CallFailure.Rejected(var reason)
                     && reason == RejectionReason.OVERLOADED;
-            request.onFailure(
+            attempt.onFailure(
                 isOverloaded ? LeaseFailure.TOO_MANY_REQUESTS : LeaseFailure.NOT_PRIMARY);
           }
         });
@@ -221,14 +236,15 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
   private <T> void start(
       Executor eventLoop,
       Callback<T> callback,
-      Consumer<Request<T>> localSender,
-      BiConsumer<MemberId, Request<T>> remoteSender) {
+      Consumer<Callback<T>> localSender,
+      BiConsumer<MemberId, Callback<T>> remoteSender) {
     if (inFlight.size() >= limits.maxInFlight()) {
       eventLoop.execute(() -> callback.onFailure(LeaseFailure.TOO_MANY_REQUESTS));
       return;
     }
     Request<T> request = new Request<>(eventLoop, callback, localSender, remoteSender);
     inFlight.add(request);
+    reads.whenReady(eventLoop, LinearizableReads.Requirement.CONFIRMED, request);
     request.send();
     if (isClosed) {
       eventLoop.execute(() -> request.fail(LeaseFailure.STOPPED));
@@ -259,22 +275,27 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
     tasks.dispatch();
   }
 
-  /// A client request, which also serves as the callback for each of its attempts.
-  private final class Request<T> implements Callback<T> {
+  /// A result, and a term that its sender had reached as the leader.
+  private record Response<T>(T result, long term) {}
+
+  /// A client request, which also receives the confirmation of the leader.
+  private final class Request<T> implements LinearizableReads.Callback {
     final Executor eventLoop;
     final long startNanos = nanoClock.getAsLong();
     private volatile boolean isParked = true;
     private volatile long attemptTerm;
     private final Callback<T> callback;
-    private final Consumer<Request<T>> localSender;
-    private final BiConsumer<MemberId, Request<T>> remoteSender;
+    private final Consumer<Callback<T>> localSender;
+    private final BiConsumer<MemberId, Callback<T>> remoteSender;
+    private OptionalLong confirmedTerm = OptionalLong.empty();
+    private Optional<Response<T>> response = Optional.empty();
     private boolean isDone;
 
     Request(
         Executor eventLoop,
         Callback<T> callback,
-        Consumer<Request<T>> localSender,
-        BiConsumer<MemberId, Request<T>> remoteSender) {
+        Consumer<Callback<T>> localSender,
+        BiConsumer<MemberId, Callback<T>> remoteSender) {
       this.eventLoop = eventLoop;
       this.callback = callback;
       this.localSender = localSender;
@@ -292,29 +313,43 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
       }
       attemptTerm = current.term();
       isParked = false;
+      Attempt attempt = new Attempt(current.term());
       if (current.role() == RoleKind.LEADER) {
-        localSender.accept(this);
+        localSender.accept(attempt);
       } else {
         current
             .leader()
             .ifPresentOrElse(
-                leader -> remoteSender.accept(leader, this),
-                () -> onFailure(LeaseFailure.NO_LEADER));
+                leader -> remoteSender.accept(leader, attempt),
+                () -> attempt.onFailure(LeaseFailure.NO_LEADER));
       }
     }
 
+    /// The status is published before any read that was confirmed in its term, so the term here is
+    /// never lower than the one that the quorum confirmed.
     @Override
-    public void onSuccess(T response) {
-      if (tryComplete()) {
-        callback.onSuccess(response);
-      }
+    public void onReadReady() {
+      confirmedTerm = OptionalLong.of(status.get().term());
+      completeIfConfirmed();
     }
 
     @Override
-    public void onFailure(LeaseFailure failure) {
-      switch (failure) {
-        case NOT_PRIMARY, NO_LEADER, LEADER_CHANGED -> isParked = true;
-        case TIMED_OUT, TOO_MANY_REQUESTS, STOPPED -> fail(failure);
+    public void onFailure(ReadFailure failure) {
+      if (failure == ReadFailure.TIMED_OUT) {
+        expire();
+      } else {
+        fail(LeaseFailure.of(failure));
+      }
+    }
+
+    private void completeIfConfirmed() {
+      if (response.isEmpty() || confirmedTerm.isEmpty()) {
+        return;
+      }
+      if (response.get().term() < confirmedTerm.getAsLong()) {
+        send();
+      } else if (tryComplete()) {
+        callback.onSuccess(response.get().result());
       }
     }
 
@@ -334,6 +369,31 @@ public final class ForwardingLessor implements Lessor, AutoCloseable {
       isDone = true;
       inFlight.remove(this);
       return isFirst;
+    }
+
+    /// Receives the outcome of sending the request to the leader of one term.
+    private final class Attempt implements Callback<T> {
+      private final long term;
+
+      Attempt(long term) {
+        this.term = term;
+      }
+
+      @Override
+      public void onSuccess(T result) {
+        if (response.filter(other -> other.term() > term).isEmpty()) {
+          response = Optional.of(new Response<>(result, term));
+          completeIfConfirmed();
+        }
+      }
+
+      @Override
+      public void onFailure(LeaseFailure failure) {
+        switch (failure) {
+          case NOT_PRIMARY, NO_LEADER -> isParked = true;
+          case TIMED_OUT, TOO_MANY_REQUESTS, STOPPED -> fail(failure);
+        }
+      }
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.kvorum.replica.lease;
 
+import io.kvorum.replica.read.ReadFailure;
+
 /// The reason a lease request failed. These requests are idempotent, so they are always safe to
 /// retry.
 public enum LeaseFailure {
@@ -8,12 +10,19 @@ public enum LeaseFailure {
   NOT_PRIMARY,
   /// No leader is known.
   NO_LEADER,
-  /// The leader changed while the request was pending.
-  LEADER_CHANGED,
   /// The request timed out.
   TIMED_OUT,
   /// Too many lease requests are pending.
   TOO_MANY_REQUESTS,
   /// The member is shutting down.
-  STOPPED
+  STOPPED;
+
+  static LeaseFailure of(ReadFailure failure) {
+    return switch (failure) {
+      case NO_LEADER -> NO_LEADER;
+      case TIMED_OUT -> TIMED_OUT;
+      case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
+      case STOPPED -> STOPPED;
+    };
+  }
 }

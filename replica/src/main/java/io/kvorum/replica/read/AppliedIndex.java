@@ -63,11 +63,11 @@ public final class AppliedIndex {
     }
   }
 
-  /// Adds the read's callback to `tasks` if `readIndex` has been applied, and queues the read
-  /// otherwise.
+  /// Adds the read's callback to `tasks` if its requirement is met up to `readIndex`, and queues
+  /// the read otherwise.
   void completeOrEnqueue(long readIndex, PendingRead read, CallbackBatch tasks) {
     synchronized (lock) {
-      if (readIndex > index) {
+      if (readIndex > index && read.waitsForEntries()) {
         if (readIndex > lookaheadIndex || !read.completeIfLeaseRequest(tasks)) {
           queue.add(new WaitingRead(readIndex, read));
         }

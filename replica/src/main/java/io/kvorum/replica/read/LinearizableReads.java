@@ -1,10 +1,8 @@
 package io.kvorum.replica.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proposal.CallbackBatch;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,8 +15,8 @@ import java.util.function.LongSupplier;
 /// whenReady -> joins the next round -> round confirmed at index i -> applied >= i -> ready
 /// ```
 ///
-/// On a leader change, reads already sent to the old leader fail with `leader changed`. While there
-/// is no leader, reads wait up to the request timeout.
+/// After a change of leader, a new round covers the reads that were sent to the old one. While
+/// there is no leader, reads wait up to the request timeout.
 ///
 /// A single-member cluster skips the read index. No other member can have acknowledged a write
 /// since this process started, and this member acknowledges a write only after it is visible. One
@@ -67,7 +65,9 @@ public final class LinearizableReads implements AutoCloseable {
     /// They have been applied and are visible.
     APPLIED,
     /// Their lease grants and revocations are known.
-    LEASES
+    LEASES,
+    /// None: the caller only needs to know that a quorum has confirmed a leader since.
+    CONFIRMED
   }
 
   /// Signals when a linearizable read can proceed. Backed by [#whenReady(Executor, Requirement,
@@ -104,7 +104,8 @@ public final class LinearizableReads implements AutoCloseable {
       return;
     }
     // Lease requests are limited separately and must not fail because of a flood of reads.
-    if (pendingCount.incrementAndGet() > limits.maxPending() && requirement != Requirement.LEASES) {
+    if (pendingCount.incrementAndGet() > limits.maxPending()
+        && requirement == Requirement.APPLIED) {
       pendingCount.decrementAndGet();
       eventLoop.execute(() -> callback.onFailure(ReadFailure.TOO_MANY_REQUESTS));
       return;
@@ -116,6 +117,21 @@ public final class LinearizableReads implements AutoCloseable {
       token = batcher.add(read, nowNanos);
     }
     requestReadIndex(token);
+    if (closed) {
+      failAll();
+    }
+  }
+
+  /// Invokes `callback` on `eventLoop` once the lease grants and revocations up to `index` are
+  /// known on this member. This involves no other member. Thread-safe and non-blocking.
+  public void whenLeasesKnown(long index, Executor eventLoop, Callback callback) {
+    pendingCount.incrementAndGet();
+    PendingRead read =
+        new PendingRead(
+            eventLoop, Requirement.LEASES, callback, nanoClock.getAsLong(), pendingCount);
+    CallbackBatch tasks = new CallbackBatch();
+    appliedIndex.completeOrEnqueue(index, read, tasks);
+    tasks.dispatch();
     if (closed) {
       failAll();
     }
@@ -137,8 +153,8 @@ public final class LinearizableReads implements AutoCloseable {
     List<PendingRead> confirmed;
     OptionalLong next;
     synchronized (lock) {
-      confirmed = batcher.take(token);
-      next = batcher.startRoundIfIdle(nanoClock.getAsLong());
+      confirmed = batcher.confirm(token);
+      next = batcher.startRoundIfNeeded(nanoClock.getAsLong());
     }
     requestReadIndex(next);
     if (!confirmed.isEmpty() && appliedIndex.get() >= index) {
@@ -151,23 +167,19 @@ public final class LinearizableReads implements AutoCloseable {
     tasks.dispatch();
   }
 
-  /// Aborts a round that will not get a response. Called on the `peer` thread.
+  /// Records that a round will not get a response. Its reads are retried.
   public void onReadIndexAborted(long token) {
-    CallbackBatch tasks = new CallbackBatch();
     synchronized (lock) {
-      batcher.abort(token, tasks);
+      batcher.abort(token);
     }
-    tasks.dispatch();
   }
 
-  /// Called on the `peer` thread when the leader changes or is lost.
-  public void onLeaderChanged(Optional<MemberId> leader) {
-    CallbackBatch tasks = new CallbackBatch();
+  /// Retries the unconfirmed reads. Called on the `peer` thread when a leader or its term is new.
+  public void onNewLeader() {
     OptionalLong token;
     synchronized (lock) {
-      token = batcher.onLeaderChanged(leader, nanoClock.getAsLong(), tasks);
+      token = batcher.restart(nanoClock.getAsLong());
     }
-    tasks.dispatch();
     requestReadIndex(token);
   }
 
@@ -195,13 +207,7 @@ public final class LinearizableReads implements AutoCloseable {
 
   private void requestReadIndex(OptionalLong token) {
     if (token.isPresent() && !source.readIndex(token.getAsLong())) {
-      CallbackBatch tasks = new CallbackBatch();
-      synchronized (lock) {
-        batcher
-            .take(token.getAsLong())
-            .forEach(read -> read.fail(ReadFailure.TOO_MANY_REQUESTS, tasks));
-      }
-      tasks.dispatch();
+      onReadIndexAborted(token.getAsLong());
     }
   }
 

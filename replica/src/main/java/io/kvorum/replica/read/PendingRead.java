@@ -7,9 +7,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// A linearizable read that has not completed.
 ///
-/// It is in exactly one list at a time: the next round, the in-flight round, or the applied-index
-/// queue. The thread that removes it, under that list's lock, completes it, so it completes exactly
-/// once.
+/// It is in exactly one list at a time: the unconfirmed reads, or the applied-index queue. The
+/// thread that removes it, under that list's lock, completes it, so it completes exactly once.
 final class PendingRead {
   private final Executor eventLoop;
   private final Requirement requirement;
@@ -34,6 +33,10 @@ final class PendingRead {
   void complete(CallbackBatch tasks) {
     pendingCount.decrementAndGet();
     tasks.add(eventLoop, callback::onReadReady);
+  }
+
+  boolean waitsForEntries() {
+    return requirement != Requirement.CONFIRMED;
   }
 
   /// Completes this read if it belongs to a lease request. If this returns true, the caller must

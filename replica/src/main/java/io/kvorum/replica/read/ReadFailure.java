@@ -7,10 +7,7 @@ public enum ReadFailure {
   TIMED_OUT,
   /// The member has not had a quorum since it started.
   NO_LEADER,
-
-  /// The leader changed while the read was pending.
-  LEADER_CHANGED,
-  /// Too many reads are pending, or the `peer` thread is overloaded.
+  /// Too many reads are pending.
   TOO_MANY_REQUESTS,
   /// The member is shutting down.
   STOPPED

@@ -1,120 +1,97 @@
 package io.kvorum.replica.read;
 
-import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proposal.CallbackBatch;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Batches reads into ReadIndex rounds, each of which needs only one request to the leader.
+/// Assigns reads to ReadIndex rounds, each of which is one request to Raft (decision 32).
 ///
-/// At most one round is in flight. Reads that arrive in the meantime join the next one, because a
-/// round only covers reads that arrived before it was requested (raft-RI2). When a method returns a
-/// token, the caller must send that request after releasing its lock.
+/// Rounds are numbered by their tokens. A round covers every read that arrived before it was
+/// requested, and no other (raft-RI2). For example, if round 7 is lost, the response to round 8
+/// confirms the reads of both. A retry is therefore just another round.
+///
+/// When a method returns a token, the caller must send that request after releasing its lock.
 ///
 /// Not thread-safe; guarded by [LinearizableReads].
 final class ReadIndexBatcher {
-  private record Round(
-      long token, long sentNanos, Optional<MemberId> leader, List<PendingRead> reads) {}
+  /// Up to this limit, a read starts a round of its own, so that it does not wait for the round
+  /// trip of an earlier one. Further reads share the next round, which bounds the messages under
+  /// load.
+  static final int MAX_ROUNDS_IN_FLIGHT = 8;
 
-  private List<PendingRead> queued = new ArrayList<>();
-  private Optional<Round> outstanding = Optional.empty();
-  private Optional<MemberId> leader = Optional.empty();
-  private long nextToken;
+  /// @param round the first round that covers the read
+  private record UnconfirmedRead(PendingRead read, long round) {}
+
+  private final Deque<UnconfirmedRead> unconfirmed = new ArrayDeque<>(); // in arrival order
+  private long lastStarted;
+  private long lastStartNanos;
+
+  /// The rounds up to this one have been confirmed or given up.
+  private long lastSettled;
+
+  private boolean isLastAborted;
 
   ReadIndexBatcher(long firstToken) {
-    this.nextToken = firstToken;
+    this.lastStarted = firstToken - 1;
+    this.lastSettled = lastStarted;
   }
 
   OptionalLong add(PendingRead read, long nowNanos) {
-    queued.add(read);
-    return startRoundIfIdle(nowNanos);
+    unconfirmed.add(new UnconfirmedRead(read, lastStarted + 1));
+    return startRoundIfNeeded(nowNanos);
   }
 
-  /// Removes and returns the reads of the round with this token, or an empty list if that round is
-  /// no longer in flight.
-  List<PendingRead> take(long token) {
-    if (outstanding.filter(round -> round.token() == token).isEmpty()) {
-      return List.of();
+  /// Removes and returns the reads that the round with this token covers.
+  List<PendingRead> confirm(long token) {
+    lastSettled = Math.max(lastSettled, token);
+    List<PendingRead> reads = new ArrayList<>();
+    while (!unconfirmed.isEmpty() && unconfirmed.element().round() <= token) {
+      reads.add(unconfirmed.remove().read());
     }
-    return takeOutstanding();
+    return reads;
   }
 
-  /// Aborts a round. If it was sent to a leader, its reads fail. Otherwise they join the next
-  /// round, which waits for a leader.
-  void abort(long token, CallbackBatch tasks) {
-    boolean sentToLeader =
-        outstanding
-            .filter(round -> round.token() == token)
-            .filter(round -> round.leader().isPresent())
-            .isPresent();
-    List<PendingRead> reads = take(token);
-    if (sentToLeader) {
-      reads.forEach(read -> read.fail(ReadFailure.LEADER_CHANGED, tasks));
-    } else {
-      queued.addAll(reads);
-    }
+  /// Records that a round will get no response. Its reads wait for a later one.
+  void abort(long token) {
+    isLastAborted |= token == lastStarted;
   }
 
-  /// Fails reads that were sent to a different leader, and starts a round for reads that were
-  /// waiting for a leader.
-  OptionalLong onLeaderChanged(Optional<MemberId> newLeader, long nowNanos, CallbackBatch tasks) {
-    if (leader.equals(newLeader)) {
-      return OptionalLong.empty();
-    }
-    leader = newLeader;
-    if (newLeader.isEmpty()) {
-      return OptionalLong.empty();
-    }
-    boolean sentToOldLeader =
-        outstanding
-            .flatMap(Round::leader)
-            .filter(sentToLeader -> !leader.equals(Optional.of(sentToLeader)))
-            .isPresent();
-    if (sentToOldLeader) {
-      takeOutstanding().forEach(read -> read.fail(ReadFailure.LEADER_CHANGED, tasks));
-    } else {
-      queued.addAll(takeOutstanding());
-    }
-    return startRoundIfIdle(nowNanos);
+  /// Starts a round if a read is not covered by any, and the limit allows it.
+  OptionalLong startRoundIfNeeded(long nowNanos) {
+    boolean isNeeded = !unconfirmed.isEmpty() && unconfirmed.getLast().round() > lastStarted;
+    return isNeeded && lastStarted - lastSettled < MAX_ROUNDS_IN_FLIGHT
+        ? startRound(nowNanos)
+        : OptionalLong.empty();
   }
 
-  /// Retries the current round if its response is overdue, or starts one if reads are queued.
+  /// Restarts if the last round was aborted, or its response is overdue.
   OptionalLong retry(long retryNanos, long nowNanos) {
-    if (outstanding.filter(round -> nowNanos - round.sentNanos() >= retryNanos).isPresent()) {
-      queued.addAll(takeOutstanding());
-    }
-    return startRoundIfIdle(nowNanos);
+    return isLastAborted || nowNanos - lastStartNanos >= retryNanos
+        ? restart(nowNanos)
+        : OptionalLong.empty();
   }
 
-  /// Starts the next round if reads are queued and none is in flight.
-  OptionalLong startRoundIfIdle(long nowNanos) {
-    if (outstanding.isPresent() || queued.isEmpty()) {
-      return OptionalLong.empty();
-    }
-    Round round = new Round(nextToken++, nowNanos, leader, queued);
-    queued = new ArrayList<>();
-    outstanding = Optional.of(round);
-    return OptionalLong.of(round.token());
+  /// Gives up on the rounds in flight, and starts one for all reads. A late response still counts.
+  OptionalLong restart(long nowNanos) {
+    lastSettled = lastStarted;
+    return unconfirmed.isEmpty() ? OptionalLong.empty() : startRound(nowNanos);
   }
 
   void failTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
-    queued.removeIf(read -> read.failIfTimedOut(timeoutNanos, nowNanos, tasks));
-    outstanding.ifPresent(
-        round ->
-            round.reads().removeIf(read -> read.failIfTimedOut(timeoutNanos, nowNanos, tasks)));
+    unconfirmed.removeIf(next -> next.read().failIfTimedOut(timeoutNanos, nowNanos, tasks));
   }
 
   void failAll(ReadFailure failure, CallbackBatch tasks) {
-    takeOutstanding().forEach(read -> read.fail(failure, tasks));
-    queued.forEach(read -> read.fail(failure, tasks));
-    queued.clear();
+    unconfirmed.forEach(next -> next.read().fail(failure, tasks));
+    unconfirmed.clear();
   }
 
-  private List<PendingRead> takeOutstanding() {
-    List<PendingRead> reads = outstanding.map(Round::reads).orElse(List.of());
-    outstanding = Optional.empty();
-    return reads;
+  private OptionalLong startRound(long nowNanos) {
+    lastStartNanos = nowNanos;
+    isLastAborted = false;
+    return OptionalLong.of(++lastStarted);
   }
 }

@@ -109,20 +109,14 @@ class ApplierTest {
             () -> System.nanoTime() + skewNanos.addAndGet(nanosPerClockRead));
     reads =
         new LinearizableReads(
-            this::confirm,
+            token -> false, // the local lessor needs no read index
             applier.appliedIndex(),
             ReadLimits.of(Duration.ofSeconds(7)),
             System::nanoTime,
             1);
-    lessor = applier.lessor(status, reads::whenReady);
+    lessor = applier.lessor(status, reads::whenLeasesKnown);
     status.becomeLeader(TERM);
     applier.start();
-  }
-
-  /// Confirms every read immediately, as if a quorum had responded.
-  private boolean confirm(long token) {
-    reads.onReadIndex(token, lastIndex);
-    return true;
   }
 
   private void installCheckpoint() {
@@ -318,6 +312,7 @@ class ApplierTest {
   private synchronized boolean commit(ByteString payload) {
     applier.onCommitted(
         List.of(new Entry(new EntryId(TERM, ++lastIndex), EntryKind.NORMAL, payload)));
+    status.becomeLeaderWithLog(TERM, lastIndex);
     return true;
   }
 

@@ -9,10 +9,13 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.FakeRaftStatus;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.ManualReadBarrier;
 import io.kvorum.replica.RecordingLeaseCallback;
 import io.kvorum.replica.peer.InMemoryPeerNetwork;
 import io.kvorum.replica.peer.ManualLocalLessor;
 import io.kvorum.replica.peer.PeerRpc;
+import io.kvorum.replica.read.LinearizableReads.Requirement;
+import io.kvorum.replica.read.ReadFailure;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,6 +36,7 @@ class ForwardingLessorTest {
       new RecordingLeaseCallback<>();
   private final RecordingLeaseCallback<TimeToLiveResult> ttlResults =
       new RecordingLeaseCallback<>();
+  private final ManualReadBarrier confirmations = new ManualReadBarrier();
   private final Node one = new Node(ONE);
   private final Node two = new Node(TWO);
   private final Node three = new Node(THREE);
@@ -40,6 +44,7 @@ class ForwardingLessorTest {
       new ForwardingLessor(
           one.member,
           one.calls,
+          confirmations,
           one.status,
           new ForwardingLessor.Limits(Duration.ofSeconds(7), Duration.ofSeconds(2), 3),
           clock);
@@ -182,19 +187,55 @@ class ForwardingLessorTest {
     assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
-  /// The leader was deposed before it could confirm its leadership, so the renewal is invalid.
   @Test
-  void leaderDeposedDuringRenewal_keepAliveIsRetriedOnNewLeader() {
-    keepAlive(LEASE_7);
-    two.reject(LeaseFailure.LEADER_CHANGED);
+  void leaderRespondsFirst_keepAliveWaitsForTheConfirmation() {
+    keepAliveUnconfirmed(LEASE_7);
+    assertThat(confirmations.requirement()).isEqualTo(Requirement.CONFIRMED);
+
+    two.respond(renewed(60));
     assertThat(keepAliveResults.all).isEmpty();
+    confirm();
+
+    assertThat(keepAliveResults.all).containsExactly(renewed(60));
+  }
+
+  /// The successor may have been elected long ago, and does not know about the renewal.
+  @Test
+  void deposedLeaderResponds_successorIsConfirmed_keepAliveIsRetriedThere() {
+    keepAliveUnconfirmed(LEASE_7);
+    two.respond(renewed(60));
 
     one.status.becomeFollower(THREE, 4);
-    three.status.becomeLeader(4);
-    tick(TICK);
+    confirm();
+    assertThat(keepAliveResults.all).isEmpty();
     three.respond(renewed(50));
 
-    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(50));
+    assertThat(keepAliveResults.all).containsExactly(renewed(50));
+  }
+
+  @Test
+  void thisMemberIsADeposedLeader_itsOwnResponseIsDiscarded() {
+    one.status.becomeLeader(4);
+    keepAliveUnconfirmed(LEASE_7);
+
+    one.status.becomeFollower(THREE, 5);
+    confirm();
+    one.respond(renewed(60));
+    assertThat(keepAliveResults.all).isEmpty();
+    three.respond(new KeepAliveResult.NotFound());
+
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.NotFound());
+  }
+
+  @Test
+  void leaderResponds_noQuorumConfirmsIt_keepAliveFails() {
+    keepAliveUnconfirmed(LEASE_7);
+    two.respond(renewed(60));
+
+    confirmations.fail(ReadFailure.TIMED_OUT);
+    settle();
+
+    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.TIMED_OUT);
   }
 
   @Test
@@ -301,7 +342,7 @@ class ForwardingLessorTest {
   @Test
   void timeToLive_onFollower_comesFromLeader() {
     lessor.timeToLive(LEASE_7, loop, ttlResults);
-    settle();
+    confirm();
     two.member.ttlRequests.remove().respond(new TimeToLiveResult.Alive(59, 60));
     settle();
 
@@ -311,7 +352,7 @@ class ForwardingLessorTest {
   @Test
   void timeToLiveForMissingLease_onFollower_isAbsent() {
     lessor.timeToLive(LEASE_7, loop, ttlResults);
-    settle();
+    confirm();
     two.member.ttlRequests.remove().respond(new TimeToLiveResult.NotFound());
     settle();
 
@@ -323,7 +364,19 @@ class ForwardingLessorTest {
   }
 
   private void keepAlive(LeaseId lease) {
+    keepAliveUnconfirmed(lease);
+    confirm();
+  }
+
+  private void keepAliveUnconfirmed(LeaseId lease) {
     lessor.keepAlive(lease, loop, keepAliveResults);
+    settle();
+  }
+
+  private void confirm() {
+    while (confirmations.pendingCount() > 0) {
+      confirmations.confirm();
+    }
     settle();
   }
 

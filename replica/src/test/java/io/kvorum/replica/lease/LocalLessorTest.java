@@ -17,6 +17,8 @@ import io.kvorum.replica.read.LinearizableReads.Requirement;
 import io.kvorum.replica.read.ReadFailure;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,6 +36,7 @@ class LocalLessorTest {
       new RecordingLeaseCallback<>();
   private final RecordingLeaseCallback<TimeToLiveResult> ttlResults =
       new RecordingLeaseCallback<>();
+  private final List<Long> awaitedIndexes = new ArrayList<>();
   private ApplyFixture fixture;
   private LocalLessor lessor;
 
@@ -42,7 +45,15 @@ class LocalLessorTest {
     fixture = new ApplyFixture(directory);
     fixture.becomeLeader(3);
     status.becomeLeader(3);
-    lessor = new LocalLessor(fixture.leases, fixture.inbox, status, reads);
+    lessor =
+        new LocalLessor(
+            fixture.leases,
+            fixture.inbox,
+            status,
+            (index, loop, callback) -> {
+              awaitedIndexes.add(index);
+              reads.whenReady(loop, Requirement.LEASES, callback);
+            });
   }
 
   @AfterEach
@@ -51,15 +62,13 @@ class LocalLessorTest {
   }
 
   @Test
-  void renewal_isAcknowledgedAfterLeadershipIsConfirmed() {
+  void renewal_isAcknowledgedOnceCommittedEntriesAreKnown() {
     grant(60);
+    status.becomeLeaderWithLog(3, 42);
     keepAlive();
-    assertThat(reads.pendingCount())
-        .as("an earlier leadership confirmation does not count")
-        .isZero();
 
     fixture.serveRequests();
-    assertThat(reads.requirement()).isEqualTo(Requirement.LEASES);
+    assertThat(awaitedIndexes).containsExactly(42L);
     confirm();
     assertThat(keepAliveResults.all).isEmpty();
     fixture.serveRequests();
@@ -83,21 +92,22 @@ class LocalLessorTest {
     assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.NotFound());
   }
 
-  /// The next leader does not know about this renewal, so it must not be acknowledged.
   @Test
-  void deposedLeader_renewed_doesNotAcknowledge() {
-    grant(60);
+  void leaseDueWhileEntriesAreAwaited_keptAliveBefore_doesNotExpire() {
+    grant(10);
+    fixture.clock.advance(Duration.ofSeconds(9));
     keepAlive();
     fixture.serveRequests();
 
-    status.becomeFollower(SUCCESSOR, 4);
+    fixture.clock.advance(Duration.ofSeconds(2));
     confirm();
+    fixture.serveRequests();
 
-    assertThat(keepAliveResults.all).containsExactly(LeaseFailure.LEADER_CHANGED);
+    assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(10));
   }
 
   @Test
-  void unknownLease_isNotFoundOnceReadIndexIsApplied() {
+  void unknownLease_isNotFoundOnceCommittedEntriesAreKnown() {
     keepAlive();
     fixture.serveRequests();
     assertThat(keepAliveResults.all).isEmpty();
@@ -119,16 +129,12 @@ class LocalLessorTest {
 
     grant(60);
     fixture.serveRequests();
-    assertThat(keepAliveResults.all)
-        .as("leadership is not confirmed for the latest renewal")
-        .isEmpty();
-    confirm();
 
     assertThat(keepAliveResults.all).containsExactly(new KeepAliveResult.Renewed(60));
   }
 
   @Test
-  void timeToLive_isReadOnceReadIndexIsApplied() {
+  void timeToLive_isReadOnceCommittedEntriesAreKnown() {
     grant(60);
     lessor.timeToLive(LEASE_7, fixture.loop, ttlResults);
     fixture.clock.advance(Duration.ofMillis(500));
@@ -178,7 +184,6 @@ class LocalLessorTest {
         .containsExactly(
             LeaseFailure.TIMED_OUT,
             LeaseFailure.NO_LEADER,
-            LeaseFailure.LEADER_CHANGED,
             LeaseFailure.TOO_MANY_REQUESTS,
             LeaseFailure.STOPPED);
   }

@@ -2,7 +2,6 @@ package io.kvorum.replica.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
 import io.kvorum.replica.proposal.CallbackBatch;
@@ -10,13 +9,9 @@ import io.kvorum.replica.read.LinearizableReads.Requirement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class LinearizableReadsTest {
-  private static final Optional<MemberId> MEMBER_5 = Optional.of(new MemberId(5));
-  private static final Optional<MemberId> MEMBER_9 = Optional.of(new MemberId(9));
-
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
   private final AppliedIndex applied = new AppliedIndex(10);
@@ -24,10 +19,6 @@ class LinearizableReadsTest {
   private final LinearizableReads reads =
       new LinearizableReads(
           sentTokens::add, applied, ReadLimits.of(Duration.ofSeconds(7)), clock, 1_000);
-
-  LinearizableReadsTest() {
-    reads.onLeaderChanged(MEMBER_5);
-  }
 
   @Test
   void roundConfirmedAtAnAppliedIndex_readIsReady() {
@@ -87,23 +78,83 @@ class LinearizableReadsTest {
   }
 
   @Test
-  void readArrivesDuringARound_joinsTheNextOne() {
+  void readArrivesDuringARound_startsItsOwn() {
     Outcome first = read();
     Outcome second = read();
-    Outcome third = read();
-    assertThat(sentTokens).containsExactly(1_000L);
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
 
     reads.onReadIndex(1_000, 10);
     loop.runAll();
 
     assertThat(first.events).containsExactly("ready");
     assertThat(second.events).isEmpty();
-    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
-    reads.onReadIndex(1_001, 10);
+  }
+
+  @Test
+  void tooManyRoundsInFlight_furtherReadsShareTheNextOne() {
+    for (int i = 0; i < ReadIndexBatcher.MAX_ROUNDS_IN_FLIGHT; i++) {
+      read();
+    }
+    long last = sentTokens.getLast();
+    Outcome first = read();
+    Outcome second = read();
+    assertThat(sentTokens).hasSize(ReadIndexBatcher.MAX_ROUNDS_IN_FLIGHT);
+
+    reads.onReadIndex(last, 10);
+    loop.runAll();
+    assertThat(first.events).isEmpty();
+    assertThat(sentTokens).endsWith(last, last + 1);
+    reads.onReadIndex(last + 1, 10);
+
     assertThat(loop.pendingTasks()).isEqualTo(1);
     loop.runAll();
-    assertThat(second.events).containsExactly("ready");
-    assertThat(third.events).containsExactly("ready");
+    assertThat(List.of(first.events, second.events)).containsOnly(List.of("ready"));
+  }
+
+  @Test
+  void responseLost_laterRoundConfirmed_coversTheEarlierRead() {
+    Outcome first = read();
+    read();
+
+    reads.onReadIndex(1_001, 10);
+    loop.runAll();
+
+    assertThat(first.events).containsExactly("ready");
+  }
+
+  @Test
+  void responseFromBeforeARestart_confirmsNothing() {
+    Outcome read = read();
+
+    reads.onReadIndex(999, 10);
+    loop.runAll();
+
+    assertThat(read.events).isEmpty();
+  }
+
+  @Test
+  void onlyTheConfirmationIsRequired_memberIsBehind_doesNotWaitForEntries() {
+    Outcome read = read(Requirement.CONFIRMED);
+    loop.runAll();
+    assertThat(read.events).isEmpty();
+
+    reads.onReadIndex(1_000, 99);
+    loop.runAll();
+
+    assertThat(read.events).containsExactly("ready");
+  }
+
+  @Test
+  void whenLeasesKnown_waitsForTheScanWithoutARound() {
+    Outcome outcome = new Outcome();
+    reads.whenLeasesKnown(12, loop, outcome);
+
+    advanceLookaheadTo(11);
+    assertThat(outcome.events).isEmpty();
+    advanceLookaheadTo(12);
+
+    assertThat(outcome.events).containsExactly("ready");
+    assertThat(sentTokens).isEmpty();
   }
 
   @Test
@@ -140,46 +191,45 @@ class LinearizableReadsTest {
   }
 
   @Test
-  void responseLost_roundIsRetriedWithNewToken_staleResponseIsIgnored() {
+  void responseOverdue_roundIsRetriedWithNewToken_lateResponseStillCounts() {
     Outcome read = read();
 
-    reads.tick(clock.advance(Duration.ofMillis(500)));
+    reads.tick(clock.advance(Duration.ofMillis(499)));
+    assertThat(sentTokens).containsExactly(1_000L);
+    reads.tick(clock.advance(Duration.ofMillis(1)));
     reads.onReadIndex(1_000, 10);
     loop.runAll();
 
     assertThat(sentTokens).containsExactly(1_000L, 1_001L);
-    assertThat(read.events).isEmpty();
-  }
-
-  @Test
-  void leaderChanges_readSentToTheOldOneFails_waitingReadIsSentToTheNewOne() {
-    Outcome first = read();
-    Outcome second = read();
-
-    reads.onLeaderChanged(MEMBER_9);
-    loop.runAll();
-
-    assertThat(first.events).containsExactly(ReadFailure.LEADER_CHANGED);
-    assertThat(second.events).isEmpty();
-    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
-  }
-
-  @Test
-  void noLeader_roundAborted_readWaitsForOne() {
-    reads.onLeaderChanged(Optional.empty());
-    Outcome read = read();
-    reads.onReadIndexAborted(1_000);
-
-    reads.onLeaderChanged(MEMBER_9);
-    reads.onReadIndex(1_001, 10);
-    loop.runAll();
-
     assertThat(read.events).containsExactly("ready");
   }
 
   @Test
+  void leaderChanges_readSentToTheOldOne_isConfirmedByTheNewOne() {
+    Outcome read = read();
+    reads.onReadIndexAborted(1_000);
+
+    reads.onNewLeader();
+    reads.onReadIndex(1_001, 10);
+    loop.runAll();
+
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
+    assertThat(read.events).containsExactly("ready");
+  }
+
+  @Test
+  void roundAborted_isRetriedAtTheNextTick() {
+    read();
+    reads.onReadIndexAborted(1_000);
+
+    reads.tick(clock.advance(Duration.ofMillis(100)));
+    reads.tick(clock.advance(Duration.ofMillis(100)));
+
+    assertThat(sentTokens).containsExactly(1_000L, 1_001L);
+  }
+
+  @Test
   void noLeader_requestTimeoutPasses_readTimesOut() {
-    reads.onLeaderChanged(Optional.empty());
     Outcome read = read();
     reads.onReadIndexAborted(1_000);
 

@@ -58,28 +58,34 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     return Get.of(queueRange(name)).sorted(SortTarget.CREATE, SortOrder.ASCEND).limit(1);
   }
 
-  /// Builds a transaction that appends a key to a queue. An existing key keeps its position.
+  /// Builds a transaction that appends a key to a queue. An existing key keeps its position. The
+  /// transaction ends by counting the queue and reading the key.
   ///
   /// @param ifExists operations to run if the key already exists
-  public static Txn enqueueTxn(ByteString key, ByteString value, long lease, Op... ifExists) {
+  public static Txn enqueueTxn(
+      ByteString name, ByteString key, ByteString value, long lease, Op... ifExists) {
+    Get count = Get.of(queueRange(name)).countOnly();
     Get current = Get.of(RequestRange.key(key));
     return Txn.when(Guard.createRevision(RequestRange.key(key), CompareResult.EQUAL, 0))
-        .then(Put.of(key, value).lease(lease), current)
+        .then(Put.of(key, value).lease(lease), count, current)
         .otherwise(ifExists)
-        .otherwise(current);
+        .otherwise(count, current);
   }
 
   /// Like [#enqueueTxn], but creates the key only if all keys in the queue have the same value.
   /// Otherwise, the [#lastRange] of the response is empty.
   static Txn enqueueIfValuesMatchTxn(
       ByteString name, ByteString key, ByteString value, long lease) {
-    Txn enqueue = enqueueTxn(key, value, lease);
+    Txn enqueue =
+        Txn.when(Guard.createRevision(RequestRange.key(key), CompareResult.EQUAL, 0))
+            .then(Put.of(key, value).lease(lease));
+    Get count = Get.of(queueRange(name)).countOnly();
     Guard isEmpty = Guard.createRevision(queueRange(name), CompareResult.EQUAL, 0);
     Guard valuesMatch = Guard.value(queueRange(name), CompareResult.EQUAL, value);
     Get current = Get.of(RequestRange.key(key));
     return Txn.when(isEmpty)
-        .then(enqueue, current)
-        .otherwise(Txn.when(valuesMatch).then(enqueue), current);
+        .then(enqueue, count, current)
+        .otherwise(Txn.when(valuesMatch).then(enqueue), count, current);
   }
 
   /// Extracts the queued key from the response to [#enqueueTxn].
@@ -115,6 +121,25 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   /// Tracks this key's position in the queue of a lock or election until it is deleted.
   public void track(RequestSequencer sequencer, Listener listener) {
     track(Contender.exclusive(name, ByteString.EMPTY), sequencer, listener);
+  }
+
+  /// Like [#track(RequestSequencer, Listener)], right after [#enqueueTxn]. If `response` shows that
+  /// the key is alone in the queue, the lock is acquired without another request.
+  public void trackEnqueued(TxnResponse response, RequestSequencer sequencer, Listener listener) {
+    trackEnqueued(response, Contender.exclusive(name, ByteString.EMPTY), sequencer, listener);
+  }
+
+  /// Like [#trackEnqueued(TxnResponse, RequestSequencer, Listener)], for any kind of queue.
+  void trackEnqueued(
+      TxnResponse response, Contender contender, RequestSequencer sequencer, Listener listener) {
+    long queueLength =
+        response.getResponses(response.getResponsesCount() - 2).getResponseRange().getCount();
+    KeyValue own = lastRange(response).getKvs(0);
+    if (queueLength == 1 && contender.contendsWith(own)) {
+      checkPosition(List.of(own), response.getHeader(), contender, sequencer, listener);
+    } else {
+      track(contender, sequencer, listener);
+    }
   }
 
   /// Like [#track(RequestSequencer, Listener)], for any kind of queue.

@@ -25,6 +25,7 @@ public final class Violation extends AssertionError {
     STANDBY,
     ARCHIVE,
     BUDGET,
+    ROUND_TRIPS,
     LIVENESS,
     NO_UNEXPLAINED_FAILURE;
 

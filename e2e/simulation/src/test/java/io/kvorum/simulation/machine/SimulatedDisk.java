@@ -16,8 +16,10 @@ import java.nio.file.PathMatcher;
 import java.nio.file.WatchService;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.spi.FileSystemProvider;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,8 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
   private Supplier<MemoryEngine.Hooks> engineHooks = () -> MemoryEngine.Hooks.NONE;
   private long freeBytes = CAPACITY_BYTES;
   private long extraSyncNanos;
+  private OptionalLong fixedSyncNanos = OptionalLong.empty();
+  private long syncs;
   private boolean isHung;
 
   private record DirectoryChange(List<Inode> directories, Runnable undo) {}
@@ -78,6 +82,16 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
   /// Makes each sync take up to `nanos` longer.
   public void slowDown(long nanos) {
     extraSyncNanos = nanos;
+  }
+
+  /// Makes each sync take exactly `time`.
+  public void fixSyncTime(Duration time) {
+    fixedSyncNanos = OptionalLong.of(time.toNanos());
+  }
+
+  /// Returns how many syncs have begun.
+  public long syncs() {
+    return syncs;
   }
 
   /// Blocks all syncs until [#heal].
@@ -123,7 +137,10 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
   }
 
   void sync(Inode inode) {
-    scheduler.sleep(1 + scheduler.random().nextLong(normalSyncNanos + extraSyncNanos));
+    syncs++;
+    scheduler.sleep(
+        fixedSyncNanos.orElseGet(
+            () -> 1 + scheduler.random().nextLong(normalSyncNanos + extraSyncNanos)));
     while (isHung) {
       scheduler.sleepMillis(100, 200);
     }

@@ -2,6 +2,7 @@ package io.kvorum.simulation.machine;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,6 +21,7 @@ public final class SimulatedNetwork {
   private final Thread carrier = Thread.currentThread();
   private final Map<InetAddress, SimulatedHost> hosts = new HashMap<>();
   private final Set<Link> blocked = new HashSet<>();
+  private final Map<Link, Long> fixedLatencyNanos = new HashMap<>();
   private final List<SimulatedListener> listeners = new ArrayList<>();
   private final List<SimulatedSocket> sockets = new ArrayList<>();
   private final long maxLatencyNanos = scheduler.logUniform(50_000, 5_000_000);
@@ -57,6 +59,15 @@ public final class SimulatedNetwork {
     windowBytes = 1 << 20;
   }
 
+  /// Makes every packet between two of `distant` take `latency`, and all others almost no time.
+  public void fixLatency(List<SimulatedHost> distant, Duration latency) {
+    for (SimulatedHost from : distant) {
+      for (SimulatedHost to : distant) {
+        fixedLatencyNanos.put(new Link(from.address(), to.address()), latency.toNanos());
+      }
+    }
+  }
+
   /// Sets how often a packet is delayed by up to two seconds.
   public void setSpikeProbability(double probability) {
     spikeProbability = probability;
@@ -83,7 +94,10 @@ public final class SimulatedNetwork {
     return target != null && canReach(from, to) && canReach(target, from.address());
   }
 
-  long latencyNanos() {
+  long latencyNanos(SimulatedHost from, InetAddress to) {
+    if (!fixedLatencyNanos.isEmpty()) {
+      return fixedLatencyNanos.getOrDefault(new Link(from.address(), to), MIN_LATENCY_NANOS);
+    }
     return scheduler.chance(spikeProbability)
         ? scheduler.logUniform(maxLatencyNanos, MAX_SPIKE_NANOS)
         : scheduler.random().nextLong(MIN_LATENCY_NANOS, maxLatencyNanos + 1);

@@ -65,7 +65,7 @@ final class SimulatedSocket extends SocketChannel implements SimulatedSelector.S
     remote = (InetSocketAddress) address;
     isConnecting = true;
     network.sockets().add(this);
-    scheduler.after(2 * network.latencyNanos(), this::shakeHands);
+    scheduler.after(2 * latencyNanos(), this::shakeHands);
     return false;
   }
 
@@ -140,12 +140,16 @@ final class SimulatedSocket extends SocketChannel implements SimulatedSelector.S
 
   private void send(Kind kind, ByteBuffer bytes) {
     if (peer != null && process.host().hasPower()) {
-      long latencyNanos = network.latencyNanos();
+      long latencyNanos = latencyNanos();
       inFlight.add(new Segment(kind, bytes, scheduler.nowNanos() + latencyNanos));
       if (inFlight.size() == 1) {
         scheduler.after(latencyNanos, this::deliver);
       }
     }
+  }
+
+  private long latencyNanos() {
+    return network.latencyNanos(process.host(), requireNonNull(remote).getAddress());
   }
 
   private void deliver() {

@@ -1,6 +1,7 @@
 package io.kvorum.server.service.lease;
 
 import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.common.Invariant;
@@ -31,6 +32,7 @@ import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.service.kv.StoredLeases;
 import io.kvorum.server.transport.net.EventLoops;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
@@ -130,23 +132,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
     Reply<LeaseTimeToLiveResponse> reply = Reply.to(observer);
-    Context callContext = Context.current();
-    lessor.timeToLive(
-        new LeaseId(request.getID()),
-        loops.current(),
-        new Lessor.Callback<>() {
-          @Override
-          public void onSuccess(TimeToLiveResult result) {
-            // The response comes from the leader, which might already have enabled auth.
-            callContext.run(
-                () -> access.runWhenCaughtUp(() -> respond(request, result, reply), reply::fail));
-          }
-
-          @Override
-          public void onFailure(LeaseFailure failure) {
-            reply.fail(GrpcErrors.toStatus(failure));
-          }
-        });
+    TimeToLiveCall call = new TimeToLiveCall(request, reply);
+    access.runWhenCaughtUp(call::onCaughtUp, call::fail);
+    lessor.timeToLive(new LeaseId(request.getID()), loops.current(), call);
   }
 
   private void respond(
@@ -175,5 +163,50 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseLeases(
       LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
     storedLeases.sendAll(Reply.to(observer));
+  }
+
+  /// Waits for two things at once: the TTL from the leader, and the local store, which has the
+  /// revision, the keys and their permissions. Confined to the call's event loop.
+  private final class TimeToLiveCall implements Lessor.Callback<TimeToLiveResult> {
+    private final Context callContext = Context.current();
+    private final LeaseTimeToLiveRequest request;
+    private final Reply<LeaseTimeToLiveResponse> reply;
+    private Optional<TimeToLiveResult> ttl = Optional.empty();
+    private boolean isCaughtUp;
+    private boolean hasFailed;
+
+    TimeToLiveCall(LeaseTimeToLiveRequest request, Reply<LeaseTimeToLiveResponse> reply) {
+      this.request = request;
+      this.reply = reply;
+    }
+
+    void onCaughtUp() {
+      isCaughtUp = true;
+      respondIfComplete();
+    }
+
+    @Override
+    public void onSuccess(TimeToLiveResult result) {
+      ttl = Optional.of(result);
+      respondIfComplete();
+    }
+
+    @Override
+    public void onFailure(LeaseFailure failure) {
+      fail(GrpcErrors.toStatus(failure));
+    }
+
+    void fail(Status status) {
+      if (!hasFailed) {
+        hasFailed = true;
+        reply.fail(status);
+      }
+    }
+
+    private void respondIfComplete() {
+      if (isCaughtUp && !reply.isCancelled()) {
+        ttl.ifPresent(result -> callContext.run(() -> respond(request, result, reply)));
+      }
+    }
   }
 }

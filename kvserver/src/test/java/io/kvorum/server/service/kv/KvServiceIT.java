@@ -97,10 +97,10 @@ class KvServiceIT {
 
   @Test
   void linearizableRange_readIndexFails_failsWithReason() {
-    fixture.failReads(ReadFailure.LEADER_CHANGED);
+    fixture.failReads(ReadFailure.TIMED_OUT);
 
     assertThat(failure(() -> kv.range(range("a").build())))
-        .isEqualTo("UNAVAILABLE: etcdserver: leader changed");
+        .isEqualTo("UNAVAILABLE: etcdserver: request timed out");
   }
 
   /// Cases 3, 4 and 5.
