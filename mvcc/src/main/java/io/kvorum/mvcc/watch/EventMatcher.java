@@ -17,6 +17,7 @@ final class EventMatcher {
   private final WatcherIndex index;
   private final Filter filter;
   private final Map<Watcher, WatchEventBatch> batches = new LinkedHashMap<>();
+  private long lookupCount;
   private long matchCount;
   private int rangesOfEvent;
   private int unchargedMatches; // the cost of finding the current range
@@ -50,6 +51,7 @@ final class EventMatcher {
   }
 
   private boolean tryAdd(EncodedEvent event, long revision, long maxMatches) {
+    lookupCount++;
     rangesOfEvent = 0;
     return index.findLists(
         event.key(),
@@ -81,5 +83,10 @@ final class EventMatcher {
   /// plus the cost of finding many different ranges.
   long matchCount() {
     return matchCount;
+  }
+
+  /// Returns how many events have been looked up in the index, with or without a result.
+  long lookupCount() {
+    return lookupCount;
   }
 }

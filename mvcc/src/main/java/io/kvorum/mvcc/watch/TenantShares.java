@@ -8,7 +8,8 @@ final class TenantShares {
   /// Sending a response costs about as much as sending this many more bytes.
   private static final long RESPONSE_COST_BYTES = 8 << 10;
 
-  /// The same for matching one event against one watcher of its key, whatever the outcome.
+  /// The same for looking up an event's key, or for matching the event against one watcher of that
+  /// key, whatever the outcome.
   private static final long MATCH_COST_BYTES = 64;
 
   private final long shareBytes;

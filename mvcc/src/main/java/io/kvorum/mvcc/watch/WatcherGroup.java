@@ -139,7 +139,9 @@ final class WatcherGroup {
       isComplete = matcher.tryAdd(block, maxMatches);
       // Stopping well before the limit makes it rare that a block is left incomplete.
     } while (isComplete && ++count < blocks.size() && matcher.matchCount() <= maxMatches / 4);
-    stream.shares().chargeMatches(stream.owner().tenant(), matcher.matchCount());
+    stream
+        .shares()
+        .chargeMatches(stream.owner().tenant(), matcher.lookupCount() + matcher.matchCount());
     if (isComplete) {
       position += count;
       blocks.subList(0, count).forEach(block -> pendingBytes += block.bytes());
@@ -175,7 +177,7 @@ final class WatcherGroup {
               ? 1
               : SyncedWatchers.MATCHES_PER_RANGE + (long) block.events().size();
     }
-    stream.shares().chargeMatches(stream.owner().tenant(), matches);
+    stream.shares().chargeMatches(stream.owner().tenant(), block.events().size() + matches);
     WatcherIndex subset = new WatcherIndex();
     unmatched.forEach(subset::add);
     EventMatcher matcher = new EventMatcher(subset, (watcher, cost) -> true);

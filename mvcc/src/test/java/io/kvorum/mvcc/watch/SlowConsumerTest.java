@@ -378,6 +378,29 @@ class SlowConsumerTest {
   }
 
   @Test
+  void manyStreamsReplayARevision_noEventMatches_theLookupsUseUpTheTurn() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    member.publish(
+        IntStream.range(0, 20_000).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new));
+    member.settle();
+    for (int i = 0; i < 64; i++) {
+      member
+          .hub
+          .open(new RecordingSink(RecordingSink.UNBOUNDED), member.loop)
+          .create(fromRevision(2, "other"));
+    }
+
+    long behind = 64;
+    while (TaskQueue.runRound(member.loop, member.workers)) {
+      long stillBehind = member.hub.stats().slowWatchers();
+      assertThat(behind - stillBehind).as("a turn is 65,536 lookups").isLessThan(8);
+      behind = stillBehind;
+    }
+
+    assertThat(behind).isZero();
+  }
+
+  @Test
   void streamWithThousandsOfWatchers_closed_removesThemInManyTasks() {
     WatchHubFixture member = WatchHubFixture.withDefaults();
     RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
