@@ -50,11 +50,13 @@ public final class MeterAgent implements ClassFileTransformer {
   private static final ClassDesc COUNTER = ClassDesc.of(LoopCounter.class.getName());
   private static final MethodTypeDesc COUNT = MethodTypeDesc.of(CD_void, CD_int);
 
-  /// Each connection has a timer that looks for stalled calls. Its work depends on how long a
-  /// request takes on this machine, and not on what the request does, so the agent removes it.
-  private static final String TIMER_CLASS = "io/kvorum/server/transport/net/Http2FrameRouter";
-
-  private static final String TIMER_METHOD = "startTickTask";
+  /// Each connection has a timer that looks for stalled calls, and each member has one that polls
+  /// its peers' health. Their work depends on how long a request takes on this machine, and not on
+  /// what the request does, so the agent removes these methods' bodies. By class name.
+  private static final Map<String, String> TIMER_METHODS =
+      Map.of(
+          "io/kvorum/server/transport/net/Http2FrameRouter", "startTickTask",
+          "io/kvorum/server/health/ClusterMonitor", "tick");
 
   /// The inserted calls change no stack frame, so the original stack maps can be copied.
   private static final ClassFile CLASS_FILES =
@@ -181,16 +183,16 @@ public final class MeterAgent implements ClassFileTransformer {
         looping.add(method);
       }
     }
-    boolean hasTimer = type.thisClass().asInternalName().equals(TIMER_CLASS);
-    if (looping.isEmpty() && !hasTimer) {
+    String timerMethod = TIMER_METHODS.get(type.thisClass().asInternalName());
+    if (looping.isEmpty() && timerMethod == null) {
       return null;
     }
     return CLASS_FILES.transformClass(
         type,
         (builder, element) -> {
-          if (hasTimer
+          if (timerMethod != null
               && element instanceof MethodModel method
-              && method.methodName().equalsString(TIMER_METHOD)) {
+              && method.methodName().equalsString(timerMethod)) {
             builder.withMethodBody(
                 method.methodName(),
                 method.methodType(),

@@ -64,7 +64,7 @@ class ProportionalWorkIT {
                 .start()) {
       meter.attach(members);
       ClusterMember member = members == 1 ? cluster.leader() : cluster.followers().getFirst();
-      try (Target target = new Target(member.process())) {
+      try (Target target = new Target(member.process(), cluster.members())) {
         return new Sweep(target, meter, scale).run();
       }
     }

@@ -99,6 +99,7 @@ final class Sweep {
 
   private void attackStates(int factor) throws Exception {
     target.growUsersAndRoles(factor * scale.size()); // not measured, because only root can do it
+    target.awaitAppliedEverywhere();
     Deque<AutoCloseable> removals = new ArrayDeque<>();
     for (AttackerState state : AttackerState.values()) {
       int size = factor * (state.isCheap ? scale.cheapSize() : scale.size());
@@ -164,7 +165,10 @@ final class Sweep {
             () -> {
               step.run();
               target.attacker().flush();
+              target.awaitAppliedEverywhere();
             });
+    // After a large revision, each stream catches up by itself, in turns that its tenant pays for.
+    target.awaitSyncedWatchers();
     Work first = atFirstSize.putIfAbsent(name, work);
     if (first != null) {
       findings.addAll(excess(name, Kind.BATCH, first, work));

@@ -6,6 +6,7 @@ import static io.kvorum.e2e.Polling.await;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.kvorum.e2e.ServerProcess;
+import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.auth.UserAddOptions;
 import io.kvorum.proto.etcd.AuthEnableRequest;
@@ -18,6 +19,7 @@ import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
@@ -34,13 +36,15 @@ final class Target implements AutoCloseable {
   static final long WRITABLE_LEASE = 3;
 
   private final ServerProcess member;
+  private final List<ClusterMember> allMembers;
   private final Client root;
   private final Client attacker;
   private final Client.Call watchStream;
   private int addedUserCount;
 
-  Target(ServerProcess member) {
+  Target(ServerProcess member, List<ClusterMember> allMembers) {
     this.member = member;
+    this.allMembers = allMembers;
     try (Client anonymous = new Client(member.clientPort(), "")) {
       enableAuth(anonymous);
       root = connect(anonymous, "root");
@@ -163,6 +167,16 @@ final class Target implements AutoCloseable {
       responses.add(WatchGrpc.getWatchMethod().parseResponse(stream.next().newInput()));
     } while (!isLast.test(responses.getLast()));
     return responses;
+  }
+
+  /// Waits until every member has applied the writes so far. A quorum does not wait for the
+  /// slowest, whose work would otherwise count toward the next step.
+  void awaitAppliedEverywhere() {
+    for (ClusterMember other : allMembers) {
+      try (Client client = new Client(other.clientPort(), root.token())) {
+        client.call(KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(copyFromUtf8("0")));
+      }
+    }
   }
 
   void awaitSyncedWatchers() {
