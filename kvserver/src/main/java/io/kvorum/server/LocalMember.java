@@ -10,7 +10,6 @@ import static io.kvorum.server.member.config.Settings.CLIENT_CERT_AUTH;
 import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
 import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.member.config.Settings.HEARTBEAT_INTERVAL;
 import static io.kvorum.server.member.config.Settings.MAX_LEARNERS;
 import static io.kvorum.server.member.config.Settings.RESERVE_DISK_SPACE;
 import static io.kvorum.server.member.config.Settings.STRICT_RECONFIG_CHECK;
@@ -606,10 +605,7 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
       lessor.close();
       replica.rejectRequests();
     } else {
-      replica
-          .transfers()
-          .transferBeforeShutdown(
-              leadership::rank, config.get(ELECTION_TIMEOUT), config.get(HEARTBEAT_INTERVAL));
+      replica.transfers().transferBeforeShutdown(leadership::rank, config.get(ELECTION_TIMEOUT));
     }
   }
 

@@ -594,6 +594,16 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
     }
 
     @Override
+    public void onProposed(long token, long term) {
+      proposalTracker.onProposed(token, term);
+    }
+
+    @Override
+    public void onTermApplied(long term) {
+      proposalTracker.onTermApplied(term);
+    }
+
+    @Override
     public void onProposalRejected(long token, ProposalRejection rejection) {
       if (!memberChangeProposer.onRejected(token, rejection)) {
         proposalTracker.onRejected(token, rejection);

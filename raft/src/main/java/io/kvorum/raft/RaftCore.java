@@ -152,6 +152,15 @@ public final class RaftCore {
     return state.commits().applied();
   }
 
+  public long term() {
+    return state.term();
+  }
+
+  /// The term of the last applied entry, or 0 while a snapshot is being installed.
+  public long appliedTerm() {
+    return state.commits().isInstalling() ? 0 : state.log().termAt(appliedIndex());
+  }
+
   /// The current disk latency. The disk is considered stalled once this reaches the election
   /// timeout (raft-H1).
   public long diskLatencyTicks() {
@@ -162,6 +171,7 @@ public final class RaftCore {
   public boolean isWaitingForApplier() {
     CommitTracker commits = state.commits();
     return commits.isInstalling()
+        || appliedTerm() < commits.committedId().term()
         || commits.hasUndispatched(state.writes().durableIndex())
         || state.log().hasUnappliedConfiguration(commits.committed());
   }
@@ -197,12 +207,6 @@ public final class RaftCore {
       case IGNORE -> {}
       case REPLY_STALE_TERM -> state.send(envelope.from(), new AppendReply.StaleTerm());
       case REJECT_PRE_VOTE -> elections.rejectPreVote(envelope.from());
-      case REJECT_PROPOSAL -> {
-        if (envelope.message() instanceof ForwardedProposal(var token, var payload)) {
-          state.send(
-              envelope.from(), new ForwardedProposalRejected(token, ProposalRejection.NOT_LEADER));
-        }
-      }
       case UPDATE_COMMIT -> {
         if (envelope.message() instanceof PreVoteReply(var response, var committed)) {
           elections.adoptCommitIndex(committed);

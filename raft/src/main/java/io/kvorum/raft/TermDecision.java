@@ -25,13 +25,10 @@ import io.kvorum.raft.quorum.VoteTally.Response;
 enum TermDecision {
   /// Drop the message.
   IGNORE,
-  /// The sender is a stale leader; reply so that it learns the newer term.
+  /// The sender is a stale leader, or follows one; reply so that it learns the newer term.
   REPLY_STALE_TERM,
   /// The pre-vote is for a stale term; the rejection carries our term.
   REJECT_PRE_VOTE,
-  /// The proposal was forwarded to the leader of a stale term; notify the sender that it was not
-  /// appended.
-  REJECT_PROPOSAL,
   /// The pre-vote reply is stale, but its commit index is valid in any term.
   UPDATE_COMMIT,
   /// The message has a higher term; advance to that term, then process it.
@@ -46,8 +43,9 @@ enum TermDecision {
       return switch (message) {
         case LeaderMessage leaderMessage -> REPLY_STALE_TERM;
         case PreVoteRequest request -> REJECT_PRE_VOTE;
-        case ForwardedProposal proposal -> REJECT_PROPOSAL;
-        case ForwardedProposalRejected rejected -> ACCEPT; // valid in any term
+        case ForwardedProposal proposal -> REPLY_STALE_TERM;
+        // The proposal may have been proposed again since, with the same token (raft-B6).
+        case ForwardedProposalRejected rejected -> IGNORE;
         case PreVoteReply reply -> UPDATE_COMMIT;
         case VoteRequest request -> IGNORE;
         case VoteReply reply -> IGNORE;

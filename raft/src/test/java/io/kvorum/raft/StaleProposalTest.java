@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.RaftMessage.ForwardedProposal;
 import io.kvorum.raft.RaftMessage.ForwardedProposalRejected;
-import io.kvorum.raft.Ready.RejectedProposal;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// Tests forwarded proposals and rejections that arrive in a later term (raft-B2, raft-B4). The
-/// proposer must learn that its proposal was never appended.
+/// Tests forwarded proposals and rejections that arrive in a later term (raft-B2, raft-B6). By
+/// then, the proposer may have made another attempt with the same token, so neither may count as a
+/// rejection.
 class StaleProposalTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId PEER = new MemberId(2);
@@ -32,23 +32,20 @@ class StaleProposalTest {
   }
 
   @Test
-  void proposalFromEarlierTerm_received_isRejected() {
+  void proposalFromEarlierTerm_received_isAnsweredWithTheNewTerm() {
     long lastIndex = member.core().lastIndex();
 
     receive(6, new ForwardedProposal(41, ByteString.copyFromUtf8("late")));
 
     assertThat(member.takeSent())
-        .containsExactly(
-            new Envelope(
-                SELF, PEER, 7, new ForwardedProposalRejected(41, ProposalRejection.NOT_LEADER)));
+        .containsExactly(new Envelope(SELF, PEER, 7, new RaftMessage.AppendReply.StaleTerm()));
     assertThat(member.core().lastIndex()).isEqualTo(lastIndex);
   }
 
   @Test
-  void rejectionFromEarlierTerm_received_isReported() {
+  void rejectionFromEarlierTerm_received_isIgnored() {
     receive(6, new ForwardedProposalRejected(41, ProposalRejection.TRANSFERRING));
 
-    assertThat(member.rejections)
-        .containsExactly(new RejectedProposal(41, ProposalRejection.TRANSFERRING));
+    assertThat(member.rejections).isEmpty();
   }
 }

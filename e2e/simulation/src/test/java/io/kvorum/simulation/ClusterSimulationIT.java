@@ -57,6 +57,11 @@ class ClusterSimulationIT {
     assertThat(lastTrace("--round-trips", "--seeds", "2")).isNotEmpty();
   }
 
+  @Test
+  void membersStoppedAndKilled_requestsToTheOthers_neitherFailNorApplyTwice() throws Exception {
+    assertThat(lastTrace("--restarts", "--seeds", IS_EXHAUSTIVE ? "30" : "2")).isNotEmpty();
+  }
+
   private String lastTrace(String... arguments) throws IOException, InterruptedException {
     Path log = directory.resolve("log");
     Process runner =

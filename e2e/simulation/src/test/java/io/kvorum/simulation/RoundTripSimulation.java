@@ -79,7 +79,7 @@ final class RoundTripSimulation {
     SimulatedHost otherFollower = hostsIn(RoleKind.FOLLOWER).getLast();
 
     for (Operation operation : Operation.values()) {
-      boolean isWrite = operation == Operation.PUT || operation == Operation.UNCONTENDED_LOCK;
+      boolean isWrite = operation.isWrite();
       checkOperation(probe, operation, leader, isWrite ? new Cost(1, 1) : new Cost(1, 0));
       checkOperation(probe, operation, follower, isWrite ? new Cost(2, 1) : new Cost(1, 0));
     }

@@ -26,7 +26,14 @@ final class SeedRunner {
   private static final int MAX_LOAD = 100;
 
   private static final List<String> SCENARIOS =
-      List.of("--standby", "--promotion", "--in-place", "--archive", "--overload", "--round-trips");
+      List.of(
+          "--standby",
+          "--promotion",
+          "--in-place",
+          "--archive",
+          "--overload",
+          "--round-trips",
+          "--restarts");
   private static final List<String> OPTIONS =
       List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
@@ -153,6 +160,7 @@ final class SeedRunner {
           case "--standby" -> StandbySimulation.run(seed, timeline);
           case "--overload" -> OverloadSimulation.run(seed, timeline);
           case "--round-trips" -> RoundTripSimulation.run(seed, timeline);
+          case "--restarts" -> RestartSimulation.run(seed, timeline);
           case "--promotion" ->
               SimulatedPlatform.run(
                   seed, timeline, it -> new MigrationRun(it, MigrationRun.Method.PROMOTION)::run);

@@ -105,8 +105,8 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   }
 
   /// Proposes a command. If the listener receives a rejection for `token`, the command was not
-  /// appended to any log. Otherwise the listener either receives the committed entry or never
-  /// learns the outcome (raft-B4).
+  /// appended to any log. Otherwise the listener receives the committed entry, learns from a later
+  /// term that there will be none (raft-B6), or never learns the outcome (raft-B4).
   ///
   /// @return false if the inbox is full or closed, in which case the command was not proposed
   public boolean propose(long token, ByteString payload) {
@@ -320,6 +320,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     private final AtomicBoolean isFailed = new AtomicBoolean();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private volatile @Nullable Thread thread; // null until the first step
+    private long appliedTerm;
     private long nextTickNanos = nanoClock.getAsLong() + options.tick().toNanos();
 
     Loop(ScheduledExecutorService eventLoop, RaftListener listener, RaftMessageSender peers) {
@@ -413,7 +414,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
     private void processInputs() {
       boolean isLast = isClosing; // read first, so that every accepted input is drained
-      inbox.drain(core::step);
+      inbox.drain(this::process);
       if (!isLast) {
         tickIfDue();
       }
@@ -421,11 +422,22 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
         progress = core.progress(); // a promotion can follow an acknowledgment at once
       }
       processReady();
+      if (core.appliedTerm() > appliedTerm && !isFailed.get()) {
+        appliedTerm = core.appliedTerm();
+        listener.onTermApplied(appliedTerm);
+      }
       isWaitingForApplier = core.isWaitingForApplier();
       if (isLast && core.isStorageIdle()) {
         core.step(new Input.Stop());
         processReady();
         stopped.complete(null);
+      }
+    }
+
+    private void process(Input input) {
+      core.step(input);
+      if (input instanceof Input.Propose(var token, var payload)) {
+        listener.onProposed(token, core.term());
       }
     }
 

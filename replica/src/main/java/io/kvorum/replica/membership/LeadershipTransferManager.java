@@ -25,10 +25,6 @@ import org.slf4j.LoggerFactory;
 public final class LeadershipTransferManager {
   private static final Logger log = LoggerFactory.getLogger(LeadershipTransferManager.class);
 
-  /// The number of heartbeat intervals to keep rejecting late proposals after a leadership
-  /// transfer.
-  private static final int LINGER_HEARTBEATS = 5;
-
   private final MemberId self;
   private final LeaderOperations raft;
   private final Supplier<ClusterState> cluster;
@@ -135,8 +131,7 @@ public final class LeadershipTransferManager {
   /// leader or no other voter is eligible.
   ///
   /// @param rank the voter with the highest rank is preferred
-  public void transferBeforeShutdown(
-      ToIntFunction<MemberId> rank, Duration electionTimeout, Duration heartbeatInterval) {
+  public void transferBeforeShutdown(ToIntFunction<MemberId> rank, Duration electionTimeout) {
     Optional<MemberId> transferee = pickTransferee(rank);
     if (transferee.isEmpty()) {
       return;
@@ -150,18 +145,6 @@ public final class LeadershipTransferManager {
                 TimeUnit.MILLISECONDS)
             .join();
     log.atInfo().addKeyValue("outcome", outcome).log("leadership transfer finished");
-    linger(heartbeatInterval);
-  }
-
-  /// Delays shutdown by a few heartbeats. Followers keep forwarding proposals here until they learn
-  /// of the new leader. Rejecting those proposals lets followers retry them safely; if this member
-  /// had already exited, their outcome would be unknown.
-  private static void linger(Duration heartbeat) {
-    try {
-      Thread.sleep(heartbeat.multipliedBy(LINGER_HEARTBEATS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /// Returns the highest-ranked, and then longest-connected, voter whose disk is not stalled, or

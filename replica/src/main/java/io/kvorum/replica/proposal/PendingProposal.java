@@ -20,11 +20,15 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
   private enum State {
     /// Submitted to the log; the outcome is not yet known.
     PROPOSED,
-    /// Rejected because no leader could accept it yet. It is not in any log and will be retried.
+    /// Rejected because no leader could accept it yet, or lost with its term. It cannot be applied
+    /// until it is retried.
     PARKED,
     /// Completed, and never retried.
     COMPLETED
   }
+
+  /// The term of a command that Raft has not processed since it was last submitted.
+  private static final long NO_TERM = Long.MAX_VALUE;
 
   final EntryKind kind;
   final CommandTraits traits;
@@ -33,6 +37,7 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
   private final Executor eventLoop;
   private final ProposalTracker.Callback callback;
   private final AtomicReference<State> state = new AtomicReference<>(State.PROPOSED);
+  private volatile long term = NO_TERM;
 
   PendingProposal(
       EntryKind kind,
@@ -49,8 +54,19 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
     this.callback = callback;
   }
 
-  /// Parks a rejected command for a retry, unless it has completed.
+  /// Records the only term in which the current attempt can become an entry.
+  void onProposed(long attemptTerm) {
+    term = attemptTerm;
+  }
+
+  /// Returns whether the current attempt was made in a term before `laterTerm`.
+  boolean wasProposedBefore(long laterTerm) {
+    return term < laterTerm;
+  }
+
+  /// Parks a rejected or lost command for a retry, unless it has completed.
   void park() {
+    term = NO_TERM;
     state.compareAndSet(State.PROPOSED, State.PARKED);
   }
 
@@ -60,7 +76,7 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
 
   /// Marks the command as completed, so that it is never retried.
   ///
-  /// @return whether the command was parked, in which case it is not in any log and never will be
+  /// @return whether the command was parked, in which case it will never be applied
   boolean markCompleted() {
     return state.getAndSet(State.COMPLETED) == State.PARKED;
   }

@@ -25,7 +25,7 @@ public sealed interface ProposalFailure {
     };
   }
 
-  /// The command is not in any log and never will be, so it is safe to retry.
+  /// The command has not been applied and never will be, so it is safe to retry.
   sealed interface NotApplied extends ProposalFailure {}
 
   /// The command may have taken effect, or still might. It is safe to retry only if it is

@@ -30,15 +30,16 @@ import org.slf4j.LoggerFactory;
 /// ```
 /// submit --accepted--> PROPOSED --applied--> completed
 ///    |                   |  ^  |--timeout, stop--> failed (indeterminate)
-///    |          no leader|  |leader known, and all members support the entry
+///    |    no leader, lost|  |leader known, and all members support the entry
 ///    |                   v  |
 ///    |                  PARKED --timeout, stop--> failed (not applied)
 ///    |--limit reached, too large, stopped--> failed (not applied)
 /// ```
 ///
-/// A command is retried only after a rejection, which guarantees that it is not in any log
-/// (raft-B4). Commands that could be stale by then are never retried ([RetryPolicy]). Callbacks
-/// always run on their event loop, never inside [#submit].
+/// A command is retried only when it is certain that the last attempt will never be applied: after
+/// a rejection (raft-B4), or once its term has ended without it ([#onTermApplied]). Commands that
+/// could be stale by then are never retried ([RetryPolicy]). Callbacks always run on their event
+/// loop, never inside [#submit].
 ///
 /// Thread-safe. The thread that removes a command from the map reports its outcome.
 public final class ProposalTracker implements AutoCloseable {
@@ -258,6 +259,31 @@ public final class ProposalTracker implements AutoCloseable {
           fail(token, new ProposalFailure.ChangeRejected(MembershipError.NOT_ENOUGH_STARTED));
       case STOPPED -> fail(token, new ProposalFailure.StoppedBeforePropose());
     }
+  }
+
+  /// Records the term in which Raft has processed a proposal. Called on the `peer` thread.
+  public void onProposed(long token, long term) {
+    PendingProposal command = pending.get(token);
+    if (command != null) {
+      command.onProposed(term);
+    }
+  }
+
+  /// Retries the commands that were lost with an earlier leader (raft-B6). Called on the `peer`
+  /// thread once an entry of `term` has been applied, and the commands before it have completed.
+  ///
+  /// A proposal can only become an entry of the term in which it was made, and terms never decrease
+  /// along the log. For example, a follower forwards a put in term 4, and the leader dies. When the
+  /// follower applies the first entry of term 5, it has applied every entry of term 4 that will
+  /// ever be committed. If the put is still pending, it is not among them.
+  public void onTermApplied(long term) {
+    pending.forEach(
+        (token, command) -> {
+          if (command.wasProposedBefore(term)) {
+            park(token);
+          }
+        });
+    proposeParked();
   }
 
   private void park(long token) {

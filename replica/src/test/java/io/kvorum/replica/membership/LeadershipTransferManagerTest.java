@@ -77,6 +77,6 @@ class LeadershipTransferManagerTest {
   }
 
   private void shutDown(ToIntFunction<MemberId> rank) {
-    transfers.transferBeforeShutdown(rank, Duration.ofMillis(1), Duration.ofMillis(1));
+    transfers.transferBeforeShutdown(rank, Duration.ofMillis(1));
   }
 }

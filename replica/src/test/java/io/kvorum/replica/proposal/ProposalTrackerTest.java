@@ -141,6 +141,47 @@ class ProposalTrackerTest {
   }
 
   @Test
+  void commandStillPending_entryOfALaterTermIsApplied_isProposedOnceMore() {
+    Outcome outcome = submitPut("a");
+    proposalTracker.onProposed(tokens.getFirst(), 4);
+
+    proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
+    proposalTracker.onTermApplied(4);
+    assertThat(tokens).as("the new leader may still commit it").hasSize(1);
+    proposalTracker.onTermApplied(5);
+    proposalTracker.onTermApplied(6);
+    loop.runAll();
+
+    assertThat(tokens).as("Raft has not processed the second attempt yet").hasSize(2);
+    assertThat(payloads.get(1)).isEqualTo(payloads.get(0));
+    assertThat(outcome.events).isEmpty();
+  }
+
+  @Test
+  void commandAppliedOrNotYetProcessed_entryOfALaterTermIsApplied_isNotProposedAgain() {
+    submitPut("applied");
+    proposalTracker.onProposed(tokens.getFirst(), 4);
+    complete(0, new CallbackBatch());
+    submitPut("queued");
+
+    proposalTracker.onTermApplied(5);
+
+    assertThat(tokens).hasSize(2);
+  }
+
+  @Test
+  void commandRejectedAndResubmitted_entryOfALaterTermIsApplied_isNotProposedAThirdTime() {
+    submitPut("a");
+    proposalTracker.onProposed(tokens.getFirst(), 4);
+    proposalTracker.onRejected(tokens.getFirst(), ProposalRejection.TRANSFERRING);
+    proposalTracker.onLeaderChanged(Optional.of(MEMBER_5));
+
+    proposalTracker.onTermApplied(5);
+
+    assertThat(tokens).hasSize(2);
+  }
+
+  @Test
   void commandRejectedWithoutLeader_noLeaderElected_isNotApplied() {
     Outcome outcome = submitPut("a");
     proposalTracker.onRejected(tokens.getFirst(), ProposalRejection.NO_LEADER);

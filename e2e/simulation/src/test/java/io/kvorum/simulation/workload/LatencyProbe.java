@@ -45,7 +45,12 @@ public final class LatencyProbe {
     READ_ONLY_TXN,
     KEEP_ALIVE,
     TIME_TO_LIVE,
-    UNCONTENDED_LOCK
+    UNCONTENDED_LOCK;
+
+    /// Returns whether the request creates a revision.
+    public boolean isWrite() {
+      return this == PUT || this == UNCONTENDED_LOCK;
+    }
   }
 
   /// Grants the lease that the operations use.
@@ -57,7 +62,18 @@ public final class LatencyProbe {
         "lease already exists");
   }
 
-  /// Sends a request without waiting for the response.
+  /// Returns the store's current revision.
+  public long revision() {
+    RangeRequest get = RangeRequest.newBuilder().setKey(KEY).build();
+    return client
+        .call(KVGrpc.getRangeMethod(), get)
+        .response()
+        .orElseThrow()
+        .getHeader()
+        .getRevision();
+  }
+
+  /// Sends a request without waiting for the response. If the request fails, so does the run.
   public CompletableFuture<Duration> send(Operation operation, SimulatedHost member) {
     RangeRequest get = RangeRequest.newBuilder().setKey(KEY).build();
     return switch (operation) {
