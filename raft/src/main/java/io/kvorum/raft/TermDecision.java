@@ -44,7 +44,7 @@ enum TermDecision {
         case LeaderMessage leaderMessage -> REPLY_STALE_TERM;
         case PreVoteRequest request -> REJECT_PRE_VOTE;
         case ForwardedProposal proposal -> REPLY_STALE_TERM;
-        // The proposal may have been proposed again since, with the same token (raft-B6).
+        // The proposal may have been proposed again since, with the same token (raft-B7).
         case ForwardedProposalRejected rejected -> IGNORE;
         case PreVoteReply reply -> UPDATE_COMMIT;
         case VoteRequest request -> IGNORE;

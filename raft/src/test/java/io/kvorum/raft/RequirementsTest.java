@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,11 +30,13 @@ class RequirementsTest {
     collect(ROOT.resolve("replica/src"));
     collect(ROOT.resolve("kvserver/src"));
     List<String> problems = new ArrayList<>();
-    int rows = 0;
+    Set<String> requirements = new HashSet<>();
     for (String line : Files.readAllLines(ROOT.resolve("docs/internals/raft.md"))) {
       var row = ROW.matcher(line);
       if (row.matches()) {
-        rows++;
+        if (!requirements.add(row.group(1))) {
+          problems.add(row.group(1) + ": listed twice");
+        }
         for (String file : row.group(2).split(", ", -1)) {
           if (!sources.containsKey(file)) {
             problems.add(row.group(1) + ": no file " + file);
@@ -47,7 +51,7 @@ class RequirementsTest {
     }
 
     assertThat(problems).isEmpty();
-    assertThat(rows).isGreaterThan(90);
+    assertThat(requirements).hasSizeGreaterThan(90);
   }
 
   /// Indexes files by class name or scenario number.

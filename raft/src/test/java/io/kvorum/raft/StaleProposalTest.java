@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/// Tests forwarded proposals and rejections that arrive in a later term (raft-B2, raft-B6). By
+/// Tests forwarded proposals and rejections that arrive in a later term (raft-B2, raft-B7). By
 /// then, the proposer may have made another attempt with the same token, so neither may count as a
 /// rejection.
 class StaleProposalTest {

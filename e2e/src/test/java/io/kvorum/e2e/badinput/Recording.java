@@ -174,7 +174,7 @@ record Recording(ByteString preamble, ByteString rest) {
   static List<Recording> ofPeers(long cluster, long receiver) {
     Handshake.Builder handshake =
         Handshake.newBuilder()
-            .setProtocolVersion(4)
+            .setProtocolVersion(5)
             .setClusterId(cluster)
             .setMemberId(UNKNOWN_MEMBER_ID)
             .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))

@@ -266,7 +266,7 @@ class BadPeersIT {
   /// Returns an acceptable handshake: the correct cluster ID and a member that is not yet known.
   private static Handshake.Builder handshake() {
     return Handshake.newBuilder()
-        .setProtocolVersion(4)
+        .setProtocolVersion(5)
         .setClusterId(cluster.member(0).status().getHeader().getClusterId())
         .setMemberId(0xbad)
         .setStoreUuid(ByteString.copyFromUtf8("16 bytes of uuid"))

@@ -328,7 +328,7 @@ enum Attack {
     return (socket, progress) -> {
       byte[] handshake =
           Handshake.newBuilder()
-              .setProtocolVersion(4)
+              .setProtocolVersion(5)
               .setClusterId(target.clusterId())
               .setMemberId(0xbad00L + connections.getAndIncrement() % 32)
               .setStoreUuid(repeat("u", 16))

@@ -38,12 +38,12 @@ public interface RaftListener {
   /// Leadership could not be confirmed. The read can be retried with a new token.
   void onReadIndexAborted(long token);
 
-  /// The core has processed a proposal, which can now only become an entry of `term` (raft-B6). A
+  /// The core has processed a proposal, which can now only become an entry of `term` (raft-B7). A
   /// rejection can follow.
   default void onProposed(long token, long term) {}
 
   /// The last applied entry has a higher term than before. A proposal from an earlier term that has
-  /// not been applied never will be, and no rejection of it follows (raft-B6).
+  /// not been applied never will be, and no rejection of it follows (raft-B7).
   default void onTermApplied(long term) {}
 
   /// The proposal was not appended to any log and never will be.

@@ -106,7 +106,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
   /// Proposes a command. If the listener receives a rejection for `token`, the command was not
   /// appended to any log. Otherwise the listener receives the committed entry, learns from a later
-  /// term that there will be none (raft-B6), or never learns the outcome (raft-B4).
+  /// term that there will be none (raft-B7), or never learns the outcome (raft-B4).
   ///
   /// @return false if the inbox is full or closed, in which case the command was not proposed
   public boolean propose(long token, ByteString payload) {

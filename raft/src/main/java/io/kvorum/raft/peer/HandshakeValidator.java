@@ -15,11 +15,12 @@ final class HandshakeValidator {
   /// The oldest supported protocol version. If the sender supports a newer version than this
   /// member, the two use the lower of their maximum versions.
   ///
-  /// Members with an older version apply entries differently, so the two must never connect.
-  static final int MIN_VERSION = 4;
+  /// Members with an older version apply entries or confirm requests differently, so the two must
+  /// never connect.
+  static final int MIN_VERSION = 5;
 
   /// The latest supported protocol version.
-  static final int MAX_VERSION = 4;
+  static final int MAX_VERSION = 5;
 
   private final PeerIdentity self;
   private final TermHistory history;

@@ -23,21 +23,21 @@ class HandshakeValidatorTest {
   @ParameterizedTest
   @CsvSource({
     // version, cluster, member, store, boot epoch, result
-    "4, 100, 2, 20, 5, ACCEPTED",
-    "4, 100, 2, 20, 6, ACCEPTED",
+    "5, 100, 2, 20, 5, ACCEPTED",
+    "5, 100, 2, 20, 6, ACCEPTED",
     "7, 100, 2, 20, 5, ACCEPTED",
-    "4, 100, 3, 30, 1, ACCEPTED",
-    "3, 100, 2, 20, 5, UNSUPPORTED_VERSION",
+    "5, 100, 3, 30, 1, ACCEPTED",
+    "4, 100, 2, 20, 5, UNSUPPORTED_VERSION",
     "0, 101, 2, 20, 5, UNSUPPORTED_VERSION",
-    "4, 101, 2, 20, 5, WRONG_CLUSTER",
-    "4, 101, 9, 90, 5, WRONG_CLUSTER",
-    "4, 100, 9, 90, 5, REMOVED",
-    "4, 100, 2, 21, 5, STORE_REPLACED",
-    "4, 100, 2, 21, 4, STORE_REPLACED",
-    "4, 100, 2, 21, 6, STORE_REPLACED",
-    "4, 100, 2, 20, 4, STALE_EPOCH",
-    "4, 100, 1, 10, 3, STORE_REPLACED",
-    "4, 100, 1, 11, 9, STORE_REPLACED",
+    "5, 101, 2, 20, 5, WRONG_CLUSTER",
+    "5, 101, 9, 90, 5, WRONG_CLUSTER",
+    "5, 100, 9, 90, 5, REMOVED",
+    "5, 100, 2, 21, 5, STORE_REPLACED",
+    "5, 100, 2, 21, 4, STORE_REPLACED",
+    "5, 100, 2, 21, 6, STORE_REPLACED",
+    "5, 100, 2, 20, 4, STALE_EPOCH",
+    "5, 100, 1, 10, 3, STORE_REPLACED",
+    "5, 100, 1, 11, 9, STORE_REPLACED",
   })
   void handshake_validated_hasExpectedResult(
       int version,
@@ -63,7 +63,7 @@ class HandshakeValidatorTest {
     PeerIdentity peer = new PeerIdentity(100, new MemberId(2), new UUID(0, 20), 1);
     KnownPeer known = new KnownPeer(peer.withBoot(new Boot(5, 71)));
 
-    assertThat(validator.validate(4, peer.withBoot(new Boot(epoch, id)), Optional.of(known)))
+    assertThat(validator.validate(5, peer.withBoot(new Boot(epoch, id)), Optional.of(known)))
         .isEqualTo(result);
   }
 }

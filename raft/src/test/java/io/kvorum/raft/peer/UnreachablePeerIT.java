@@ -75,7 +75,7 @@ class UnreachablePeerIT {
     RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
     opened.push(raw);
     raw.sendHandshake(SECOND_IDENTITY);
-    assertThat(raw.readReply().getProtocolVersion()).isEqualTo(4);
+    assertThat(raw.readReply().getProtocolVersion()).isEqualTo(5);
     return raw.writeFrame(WireCodec.encode(PeerFixture.numberedMessage(SECOND, 3)).toByteArray());
   }
 

@@ -269,7 +269,7 @@ public final class ProposalTracker implements AutoCloseable {
     }
   }
 
-  /// Retries the commands that were lost with an earlier leader (raft-B6). Called on the `peer`
+  /// Retries the commands that were lost with an earlier leader (raft-B7). Called on the `peer`
   /// thread once an entry of `term` has been applied, and the commands before it have completed.
   ///
   /// A proposal can only become an entry of the term in which it was made, and terms never decrease

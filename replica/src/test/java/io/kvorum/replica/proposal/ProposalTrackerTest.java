@@ -33,7 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Checks that every proposal completes exactly once, with the right outcome (raft-B3, raft-B4).
+/// Checks that every proposal completes exactly once, with the right outcome (raft-B3, raft-B4,
+/// raft-B7).
 class ProposalTrackerTest {
   private static final MemberId MEMBER_5 = new MemberId(5);
   private static final Proposer SELF = new Proposer(MEMBER_5, 3);

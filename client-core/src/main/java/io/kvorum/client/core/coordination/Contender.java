@@ -85,6 +85,6 @@ public record Contender(
   Txn enqueueTxn(ByteString key, long lease) {
     return permits.isPresent()
         ? QueuedKey.enqueueIfValuesMatchTxn(name, key, value, lease)
-        : QueuedKey.enqueueTxn(name, key, value, lease);
+        : QueuedKey.enqueueAndCountTxn(name, key, value, lease);
   }
 }

@@ -235,7 +235,7 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     if (released) {
       dequeue();
     } else {
-      queuedKey.trackEnqueued(response, contender, sequencer, new QueueListener());
+      queuedKey.trackCounted(response, contender, sequencer, new QueueListener());
     }
   }
 

@@ -59,21 +59,28 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
   }
 
   /// Builds a transaction that appends a key to a queue. An existing key keeps its position. The
-  /// transaction ends by counting the queue and reading the key.
+  /// transaction ends by reading the key.
   ///
   /// @param ifExists operations to run if the key already exists
-  public static Txn enqueueTxn(
-      ByteString name, ByteString key, ByteString value, long lease, Op... ifExists) {
+  public static Txn enqueueTxn(ByteString key, ByteString value, long lease, Op... ifExists) {
+    Get current = Get.of(RequestRange.key(key));
+    return Txn.when(Guard.createRevision(RequestRange.key(key), CompareResult.EQUAL, 0))
+        .then(Put.of(key, value).lease(lease), current)
+        .otherwise(ifExists)
+        .otherwise(current);
+  }
+
+  /// Like [#enqueueTxn], but also counts the queue, for [#trackCounted].
+  static Txn enqueueAndCountTxn(ByteString name, ByteString key, ByteString value, long lease) {
     Get count = Get.of(queueRange(name)).countOnly();
     Get current = Get.of(RequestRange.key(key));
     return Txn.when(Guard.createRevision(RequestRange.key(key), CompareResult.EQUAL, 0))
         .then(Put.of(key, value).lease(lease), count, current)
-        .otherwise(ifExists)
         .otherwise(count, current);
   }
 
-  /// Like [#enqueueTxn], but creates the key only if all keys in the queue have the same value.
-  /// Otherwise, the [#lastRange] of the response is empty.
+  /// Like [#enqueueAndCountTxn], but creates the key only if all keys in the queue have the same
+  /// value. Otherwise, the [#lastRange] of the response is empty.
   static Txn enqueueIfValuesMatchTxn(
       ByteString name, ByteString key, ByteString value, long lease) {
     Txn enqueue =
@@ -123,14 +130,16 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     track(Contender.exclusive(name, ByteString.EMPTY), sequencer, listener);
   }
 
-  /// Like [#track(RequestSequencer, Listener)], right after [#enqueueTxn]. If `response` shows that
-  /// the key is alone in the queue, the lock is acquired without another request.
-  public void trackEnqueued(TxnResponse response, RequestSequencer sequencer, Listener listener) {
-    trackEnqueued(response, Contender.exclusive(name, ByteString.EMPTY), sequencer, listener);
+  /// Like [#track(RequestSequencer, Listener)], for a store that is the member that has just
+  /// applied [#enqueueTxn]. Its state is no older than the call, so the first read needs no quorum.
+  public void trackOnSameMember(RequestSequencer sequencer, Listener listener) {
+    Contender contender = Contender.exclusive(name, ByteString.EMPTY);
+    readPosition(olderKeys().serializable(), contender, sequencer, listener);
   }
 
-  /// Like [#trackEnqueued(TxnResponse, RequestSequencer, Listener)], for any kind of queue.
-  void trackEnqueued(
+  /// Like [#track(Contender, RequestSequencer, Listener)], right after [#enqueueAndCountTxn]. If
+  /// `response` shows that the key is alone in the queue, it is a holder without another request.
+  void trackCounted(
       TxnResponse response, Contender contender, RequestSequencer sequencer, Listener listener) {
     long queueLength =
         response.getResponses(response.getResponsesCount() - 2).getResponseRange().getCount();
@@ -144,19 +153,26 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
 
   /// Like [#track(RequestSequencer, Listener)], for any kind of queue.
   void track(Contender contender, RequestSequencer sequencer, Listener listener) {
-    readPosition(contender, contender.maxHolders() + 1L, sequencer, listener);
+    readPosition(olderKeys(), contender, sequencer, listener);
+  }
+
+  /// Returns a request for this key and its predecessors, newest first.
+  private Get olderKeys() {
+    return Get.of(queueRange(name))
+        .maxCreateRevision(createRevision)
+        .sorted(SortTarget.CREATE, SortOrder.DESCEND);
+  }
+
+  private void readPosition(
+      Get older, Contender contender, RequestSequencer sequencer, Listener listener) {
+    readPosition(older, contender.maxHolders() + 1L, contender, sequencer, listener);
   }
 
   /// Reads `limit` keys back from this one, and more if too many of them are not contenders.
   private void readPosition(
-      Contender contender, long limit, RequestSequencer sequencer, Listener listener) {
-    Get older =
-        Get.of(queueRange(name))
-            .maxCreateRevision(createRevision)
-            .sorted(SortTarget.CREATE, SortOrder.DESCEND)
-            .limit(limit);
+      Get older, long limit, Contender contender, RequestSequencer sequencer, Listener listener) {
     // A response without values also lacks the leases, which tell contenders from data.
-    Get get = contender.ignoresOtherKeys() ? older : older.keysOnly();
+    Get get = (contender.ignoresOtherKeys() ? older : older.keysOnly()).limit(limit);
     sequencer.submit(
         coordinationStore -> coordinationStore.get(get),
         response -> {
@@ -166,7 +182,7 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
                   .limit(contender.maxHolders() + 1L)
                   .toList();
           if (queue.size() <= contender.maxHolders() && response.getMore()) {
-            readPosition(contender, 2 * limit, sequencer, listener);
+            readPosition(older, 2 * limit, contender, sequencer, listener);
           } else {
             checkPosition(queue, response.getHeader(), contender, sequencer, listener);
           }

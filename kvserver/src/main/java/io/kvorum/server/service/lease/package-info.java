@@ -3,8 +3,8 @@
 /// connection.
 ///
 /// A keep-alive passes through `ForwardingLessor`, and on the leader, `LocalLessor` →
-/// `LeaseRequestHandler` → `LeaseDeadlines`. It is not logged, so `LeadershipVerifier` confirms
-/// leadership before the response. When a lease expires, the leader proposes its revocation.
+/// `LeaseRequestHandler` → `LeaseDeadlines`. It is not logged, so `ForwardingLessor` confirms the
+/// leader's term before the response. When a lease expires, the leader proposes its revocation.
 @NullMarked
 package io.kvorum.server.service.lease;
 

@@ -97,7 +97,7 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
     reply.onClose(this::onClose);
     store.call(
         KVGrpc.getTxnMethod(),
-        QueuedKey.enqueueTxn(name, key, value.orElse(ByteString.EMPTY), lease, overwrite).request(),
+        QueuedKey.enqueueTxn(key, value.orElse(ByteString.EMPTY), lease, overwrite).request(),
         reply,
         enqueueResult -> {
           QueuedKey current = QueuedKey.fromEnqueueResponse(name, enqueueResult);
@@ -108,7 +108,7 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
           if (isClosed) {
             dequeue();
           } else {
-            current.trackEnqueued(enqueueResult, requestSequencer, this);
+            current.trackOnSameMember(requestSequencer, this);
           }
         });
   }
