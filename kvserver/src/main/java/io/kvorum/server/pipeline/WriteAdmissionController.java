@@ -59,11 +59,12 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   private static final long VALUE_COMPARE_COST = CAPACITY / 128;
 
   /// From this delay on, writes are limited to one [#CAPACITY] per tick. Each further step halves
-  /// that, down to a floor of about 80 small writes per second.
+  /// that, down to a floor of about 320 small writes per second. The floor must exceed an ordinary
+  /// load, because a member that is merely cold reaches it too, and would build up a backlog.
   private static final long MAX_DELAY_NANOS = Duration.ofMillis(50).toNanos();
 
   private static final long DELAY_STEP_NANOS = Duration.ofMillis(25).toNanos();
-  private static final int MAX_HALVINGS = 6;
+  private static final int MAX_HALVINGS = 4;
 
   private final WriteExecutor.Submitter delegate;
   private final Predicate<List<RangeQuery>> smallRangeCheck;

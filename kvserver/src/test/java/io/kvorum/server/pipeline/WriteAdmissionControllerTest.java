@@ -60,9 +60,9 @@ class WriteAdmissionControllerTest {
     delay = Duration.ofMillis(300);
 
     submit(PUT, 100);
-    assertThat(log).hasSize(8);
+    assertThat(log).hasSize(32);
     admission.tick(0);
-    assertThat(log).hasSize(16);
+    assertThat(log).hasSize(64);
     delay = Duration.ZERO;
     admission.tick(0);
     assertThat(log).hasSize(100);
