@@ -39,6 +39,21 @@ func (d *disk) stall(duration time.Duration) {
 
 // attachThread intercepts the syncs of the calling thread, and of the processes that it starts. This cannot be undone.
 func (d *disk) attachThread() error {
+	listener, err := interceptSyncs()
+	if err != nil {
+		return err
+	}
+	go serveSyncs(listener, func() {
+		d.syncs.Add(1)
+		if end := d.stalledUntil.Load(); end != nil {
+			time.Sleep(time.Until(*end))
+		}
+	})
+	return nil
+}
+
+// interceptSyncs installs the filter on the calling thread, and returns the file descriptor that receives the syncs.
+func interceptSyncs() (listener uintptr, err error) {
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // loads the number of the system call
 		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: unix.SYS_FSYNC, Jt: 2},
@@ -50,14 +65,13 @@ func (d *disk) attachThread() error {
 	listener, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER,
 		unix.SECCOMP_FILTER_FLAG_NEW_LISTENER|unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW, uintptr(unsafe.Pointer(&program)))
 	if errno != 0 {
-		return fmt.Errorf("installing a seccomp filter: %w", errno)
+		return 0, fmt.Errorf("installing a seccomp filter: %w", errno)
 	}
-	go d.serve(listener)
-	return nil
+	return listener, nil
 }
 
-// serve lets each intercepted sync continue as soon as the disk does not stall. It returns when the process has exited.
-func (d *disk) serve(listener uintptr) {
+// serveSyncs calls wait for each intercepted sync, and then lets the sync continue. It returns when the process has exited.
+func serveSyncs(listener uintptr, wait func()) {
 	for {
 		events := []unix.PollFd{{Fd: int32(listener), Events: unix.POLLIN}}
 		if _, err := unix.Poll(events, -1); err != nil {
@@ -70,11 +84,10 @@ func (d *disk) serve(listener uintptr) {
 		if _, _, errno := unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&call))); errno != 0 {
 			continue // a signal has interrupted the sync, which will be restarted
 		}
-		d.syncs.Add(1)
-		if end := d.stalledUntil.Load(); end != nil {
-			time.Sleep(time.Until(*end))
-		}
-		response := seccompResponse{id: call.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
-		_, _, _ = unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&response)))
+		go func() {
+			wait()
+			response := seccompResponse{id: call.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}
+			_, _, _ = unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&response)))
+		}()
 	}
 }

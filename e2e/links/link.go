@@ -80,18 +80,21 @@ type packet struct {
 const maxInFlight = 1 << 15
 
 // newWire starts a wire that passes each packet to deliver when it arrives.
-func newWire(link Link, limited *atomic.Bool, deliver func([]byte)) *wire {
+func newWire(link Link, limited *atomic.Bool, sleep func(time.Duration), deliver func([]byte)) *wire {
 	w := &wire{link: link, limited: limited, inFlight: make(chan packet, maxInFlight)}
 	go func() {
 		for p := range w.inFlight {
 			if wait := time.Until(p.arrival); wait > 0 {
-				time.Sleep(max(wait, time.Millisecond)) // lets one wakeup deliver several packets
+				sleep(wait)
 			}
 			deliver(p.data)
 		}
 	}()
 	return w
 }
+
+// sleepCoarsely lets one wakeup deliver several packets.
+func sleepCoarsely(duration time.Duration) { time.Sleep(max(duration, time.Millisecond)) }
 
 // send copies the packet onto the wire, or drops it. It never blocks.
 func (w *wire) send(data []byte) {

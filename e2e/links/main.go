@@ -6,6 +6,8 @@
 // Each of these runs is a trial (trial.go), in a process with its own namespaces (sandbox.go). That process carries all packets
 // between its clients and the members (network.go, link.go), stalls the members' disks (disk.go), and drives the workloads
 // (workload.go).
+//
+// The benchmarks borrow the link (mirror.go) and the disk (slowdisk.go).
 package main
 
 import (
@@ -20,14 +22,31 @@ import (
 )
 
 func main() {
-	run := compareMain
-	if slices.Equal(os.Args[1:], []string{sandboxArgument}) {
-		run = sandboxMain
-	}
-	if err := run(); err != nil {
+	if err := run(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+}
+
+// As the first argument, these select another task than comparing the servers.
+const (
+	mirrorArgument     = "--mirror"
+	slowDiskArgument   = "--slow-disk"
+	syncServerArgument = "--serve-syncs"
+)
+
+func run(arguments []string) error {
+	switch {
+	case slices.Equal(arguments, []string{sandboxArgument}):
+		return sandboxMain()
+	case slices.Equal(arguments, []string{mirrorArgument}):
+		return mirrorMain()
+	case len(arguments) > 0 && arguments[0] == slowDiskArgument:
+		return slowDiskMain(arguments[1:])
+	case len(arguments) == 2 && arguments[0] == syncServerArgument:
+		return syncServerMain(arguments[1])
+	}
+	return compareMain()
 }
 
 func compareMain() error {

@@ -54,13 +54,13 @@ func newNetwork(clientLink, peerLink Link, members int) (*network, error) {
 		n.members = append(n.members, member)
 		for j := range members {
 			if i != j && peerLink != (Link{}) {
-				n.betweenMembers[[2]byte{byte(i + 1), byte(j + 1)}] = newWire(peerLink, &n.limited, n.deliver)
+				n.betweenMembers[[2]byte{byte(i + 1), byte(j + 1)}] = newWire(peerLink, &n.limited, sleepCoarsely, n.deliver)
 			}
 		}
 	}
 	if clientLink != (Link{}) {
-		n.toClients = newWire(clientLink, &n.limited, n.deliver)
-		n.fromClients = newWire(clientLink, &n.limited, n.deliver)
+		n.toClients = newWire(clientLink, &n.limited, sleepCoarsely, n.deliver)
+		n.fromClients = newWire(clientLink, &n.limited, sleepCoarsely, n.deliver)
 	}
 	go n.forwardFrom(n.clients)
 	for _, member := range n.members {
@@ -78,23 +78,28 @@ func route(destination string, link Link) string {
 func sourceOf(packet []byte) netip.Addr      { return netip.AddrFrom4([4]byte(packet[12:16])) }
 func destinationOf(packet []byte) netip.Addr { return netip.AddrFrom4([4]byte(packet[16:20])) }
 
-func (n *network) forwardFrom(h *host) {
+// readPackets passes each IPv4 packet from a TUN device to handle, which must not keep it.
+func readPackets(tun *os.File, handle func(packet []byte)) {
 	buffer := make([]byte, maxMTU)
 	for {
-		length, err := h.tun.Read(buffer)
+		length, err := tun.Read(buffer)
 		if err != nil {
 			panic(err)
 		}
-		if length < 20 || buffer[0]>>4 != 4 {
-			continue // not IPv4
+		if length >= 20 && buffer[0]>>4 == 4 {
+			handle(buffer[:length])
 		}
-		packet := buffer[:length]
+	}
+}
+
+func (n *network) forwardFrom(h *host) {
+	readPackets(h.tun, func(packet []byte) {
 		if w := n.wireBetween(sourceOf(packet), destinationOf(packet)); w != nil {
 			w.send(packet)
 		} else {
 			n.deliver(packet)
 		}
-	}
+	})
 }
 
 // wireBetween returns nil if the path is direct.

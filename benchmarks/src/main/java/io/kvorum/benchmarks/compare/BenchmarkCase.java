@@ -13,6 +13,14 @@ interface BenchmarkCase {
   /// The metrics to report as ratios, in table order.
   List<BenchmarkMetric> ratios();
 
+  /// Returns how long the case runs, unless the command line says otherwise.
+  default Schedule schedule(Schedule ofSuite) {
+    return ofSuite;
+  }
+
+  /// Called once, before the warm-up.
+  default void prepare(Cluster kvorum, Cluster etcd) throws IOException, InterruptedException {}
+
   /// Warms up a server by running the same workload before the measurement.
   default void warmUp(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {}

@@ -1,5 +1,9 @@
 package io.kvorum.benchmarks.compare;
 
+import io.kvorum.benchmarks.Median;
+import java.util.Collections;
+import java.util.List;
+
 /// A metric to compare, and whether higher is better.
 enum BenchmarkMetric {
   THROUGHPUT("operations per second", true),
@@ -28,6 +32,7 @@ enum BenchmarkMetric {
   SLOW_WRITES("writes over 100 ms", false),
   OFFERED("requests sent, in % of the sustainable rate", true),
   FAILURES("failed requests", false),
+  LOST_LEASES("lost leases", false),
   BACKUP("backup, s", false),
   COLD_LIST("list of all pods, ms", false),
   LOADER_CPU("µs of client CPU per operation", false),
@@ -54,5 +59,15 @@ enum BenchmarkMetric {
   BenchmarkMetric(String label, boolean higherIsBetter) {
     this.label = label;
     this.higherIsBetter = higherIsBetter;
+  }
+
+  /// Combines the values of all rounds. Counts and maxima do not take the median, which would hide
+  /// a rare event.
+  double summarize(List<Double> rounds) {
+    return switch (this) {
+      case FAILURES, LOST_LEASES, SLOW_WRITES -> rounds.stream().mapToDouble(n -> n).sum();
+      case WRITE_MAX -> Collections.max(rounds);
+      default -> Median.of(rounds);
+    };
   }
 }

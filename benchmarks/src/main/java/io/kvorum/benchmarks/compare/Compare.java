@@ -1,5 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.benchmarks.RunInfo;
@@ -78,7 +79,9 @@ public final class Compare implements Callable<Integer> {
 
   /// A set of cases, with its defaults. Each run measures one suite.
   private enum Suite {
-    DAY(3, 3, 20, 180),
+    DEPLOYED(3, 3, 20, 0),
+    RESTARTS(3, 20, 0, 30),
+    BUSY_START(3, 1, 180, 5),
     OVERLOAD(3, 3, 20, 120),
     NODES(1, 1, 900, 0),
     LOADS(1, 5, 10, 10),
@@ -98,6 +101,15 @@ public final class Compare implements Callable<Integer> {
       this.rounds = rounds;
       this.seconds = seconds;
       this.warmUpSeconds = warmUpSeconds;
+    }
+
+    Schedule schedule() {
+      return new Schedule(warmUpSeconds, rounds, seconds);
+    }
+
+    /// Whether the load leaves so much CPU time that both servers can run it at once.
+    boolean isLight() {
+      return this == DEPLOYED || this == RESTARTS;
     }
 
     @Override
@@ -144,7 +156,9 @@ public final class Compare implements Callable<Integer> {
 
   private List<Stage> stages(Path directory) throws IOException {
     return switch (suite) {
-      case DAY -> Stage.ordinaryDay();
+      case DEPLOYED -> Stage.deployed();
+      case RESTARTS -> Stage.rollingRestarts();
+      case BUSY_START -> Stage.busyStart();
       case OVERLOAD -> Stage.overload();
       case NODES -> Stage.nodeCount(Optional.ofNullable(nodes));
       case LOADS -> Stage.referenceLoads();
@@ -162,26 +176,27 @@ public final class Compare implements Callable<Integer> {
     };
   }
 
+  /// Returns the command line that repeats this run.
   private String command() {
-    String command = "benchmarks/compare %s --rounds %d".formatted(suite, rounds());
-    if (nodes != null) {
-      command += " --nodes " + nodes;
-    }
-    return suite == Suite.COLD
-        ? command
-        : "%s --seconds %d --warm-up %d".formatted(command, seconds(), warmUpSeconds());
+    return "benchmarks/compare "
+        + suite
+        + option("--rounds", rounds)
+        + option("--seconds", seconds)
+        + option("--warm-up", warmUpSeconds)
+        + option("--nodes", nodes)
+        + option("--only", nameFilter.pattern().isEmpty() ? null : "'" + nameFilter + "'");
   }
 
-  private int rounds() {
-    return requireNonNullElse(rounds, suite.rounds);
+  private static String option(String name, @Nullable Object value) {
+    return value == null ? "" : " " + name + " " + value;
   }
 
-  private int seconds() {
-    return requireNonNullElse(seconds, suite.seconds);
-  }
-
-  private int warmUpSeconds() {
-    return requireNonNullElse(warmUpSeconds, suite.warmUpSeconds);
+  private Schedule schedule(BenchmarkCase benchmarkCase) {
+    Schedule usual = benchmarkCase.schedule(suite.schedule());
+    return new Schedule(
+        requireNonNullElse(warmUpSeconds, usual.warmUpSeconds()),
+        requireNonNullElse(rounds, usual.rounds()),
+        requireNonNullElse(seconds, usual.secondsPerRound()));
   }
 
   private void run(Stage stage, List<BenchmarkCase> cases, Path directory, Comparison comparison)
@@ -189,26 +204,21 @@ public final class Compare implements Callable<Integer> {
     Map<ServerKind, Cluster> clusters = new EnumMap<>(ServerKind.class);
     try {
       for (ServerKind kind : ServerKind.values()) {
-        List<String> serverCommand = new ArrayList<>(stage.commandPrefix());
-        serverCommand.addAll(kind.command());
         ClusterBuilder builder =
-            Cluster.builder(directory.resolve(kind.name()))
-                .command(serverCommand)
-                .size(suite.members)
-                .flags(flags);
+            Cluster.builder(directory.resolve(kind.name())).size(suite.members).flags(flags);
         if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file="))) {
           builder.extraTlsPort();
         }
-        Cluster cluster = builder.start();
+        Cluster cluster = stage.launcher().create(builder, kind.command()).start();
         clusters.put(kind, cluster);
         stage.preload().writeTo(cluster.leader().endpoint());
       }
       // A new process is still JIT-compiling after one warm-up period, so the first warm-up is
       // twice as long.
-      int warmUp = (suite == Suite.DAY ? 1 : 2) * warmUpSeconds();
+      int warmUps = suite.isLight() ? 1 : 2;
       for (BenchmarkCase benchmarkCase : cases) {
-        run(benchmarkCase, Duration.ofSeconds(warmUp), clusters, comparison);
-        warmUp = warmUpSeconds();
+        run(benchmarkCase, warmUps, clusters, comparison);
+        warmUps = 1;
       }
     } finally {
       clusters.values().forEach(Cluster::close);
@@ -218,15 +228,22 @@ public final class Compare implements Callable<Integer> {
 
   private void run(
       BenchmarkCase benchmarkCase,
-      Duration warmUp,
+      int warmUps,
       Map<ServerKind, Cluster> clusters,
       Comparison comparison)
       throws IOException, InterruptedException {
-    warmUp(benchmarkCase, warmUp, clusters);
-    for (int round = 1; round <= rounds(); round++) {
+    Schedule schedule = schedule(benchmarkCase);
+    benchmarkCase.prepare(
+        requireNonNull(clusters.get(ServerKind.KVORUM)),
+        requireNonNull(clusters.get(ServerKind.ETCD)));
+    warmUp(
+        benchmarkCase,
+        Duration.ofSeconds(schedule.warmUpSeconds()).multipliedBy(warmUps),
+        clusters);
+    for (int round = 1; round <= schedule.rounds(); round++) {
       for (Map.Entry<ServerKind, Cluster> entry : clusters.entrySet()) {
         Map<BenchmarkMetric, Double> metrics =
-            benchmarkCase.measure(entry.getValue(), Duration.ofSeconds(seconds()));
+            benchmarkCase.measure(entry.getValue(), Duration.ofSeconds(schedule.secondsPerRound()));
         comparison.recordRound(benchmarkCase, entry.getKey(), metrics);
         System.out.println(
             "%s, round %d, %s: %s"
@@ -242,7 +259,7 @@ public final class Compare implements Callable<Integer> {
       throws IOException, InterruptedException {
     System.out.println(benchmarkCase.name() + ": warming up");
     try (ExecutorService threads =
-        Executors.newFixedThreadPool(suite == Suite.DAY ? clusters.size() : 1)) {
+        Executors.newFixedThreadPool(suite.isLight() ? clusters.size() : 1)) {
       List<Callable<Cluster>> tasks = new ArrayList<>();
       for (Cluster cluster : clusters.values()) {
         tasks.add(

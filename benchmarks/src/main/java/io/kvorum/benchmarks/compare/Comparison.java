@@ -1,6 +1,5 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.Median;
 import io.kvorum.e2e.ServerKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -16,9 +15,9 @@ final class Comparison {
   ///
   /// @param metrics one map per round
   record ServerResults(List<Map<BenchmarkMetric, Double>> metrics) {
-    /// Returns the median of a metric across rounds, or NaN if the case does not report it.
-    double median(BenchmarkMetric metric) {
-      return Median.of(
+    /// Returns a metric's summary of all rounds, or NaN if the case does not report it.
+    double summary(BenchmarkMetric metric) {
+      return metric.summarize(
           metrics.stream().map(round -> round.getOrDefault(metric, Double.NaN)).toList());
     }
   }
@@ -51,13 +50,13 @@ final class Comparison {
         .anyMatch(metrics -> metrics.containsKey(metric));
   }
 
-  double median(BenchmarkCase benchmarkCase, ServerKind server, BenchmarkMetric metric) {
-    return results(benchmarkCase, server).median(metric);
+  double summary(BenchmarkCase benchmarkCase, ServerKind server, BenchmarkMetric metric) {
+    return results(benchmarkCase, server).summary(metric);
   }
 
-  /// Kvorum's median divided by etcd's.
+  /// Kvorum's summary divided by etcd's.
   double ratio(BenchmarkCase benchmarkCase, BenchmarkMetric metric) {
-    return median(benchmarkCase, ServerKind.KVORUM, metric)
-        / median(benchmarkCase, ServerKind.ETCD, metric);
+    return summary(benchmarkCase, ServerKind.KVORUM, metric)
+        / summary(benchmarkCase, ServerKind.ETCD, metric);
   }
 }

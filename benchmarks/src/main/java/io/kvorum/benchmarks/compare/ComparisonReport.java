@@ -45,7 +45,7 @@ final class ComparisonReport {
     lines.add("");
     lines.add(
         runInfo
-            + ". Medians of all rounds; values are 256 B unless the case or its load says otherwise.");
+            + ". Medians of all rounds, except that counts are totals and maxima are overall. Values are 256 B unless the case or its load says otherwise.");
     lines.add("");
     lines.add("| case | metric | etcd | Kvorum | ratio |");
     lines.add("|---|---|---|---|---|");
@@ -63,7 +63,7 @@ final class ComparisonReport {
       for (ServerKind server : ServerKind.values()) {
         lines.add(
             "| %s | %s | %s |"
-                .formatted(benchmarkCase.name(), server, medians(benchmarkCase, server)));
+                .formatted(benchmarkCase.name(), server, summaries(benchmarkCase, server)));
       }
     }
     return lines;
@@ -75,8 +75,8 @@ final class ComparisonReport {
         .formatted(
             benchmarkCase.name(),
             metric.label,
-            format(comparison.median(benchmarkCase, ServerKind.ETCD, metric)),
-            format(comparison.median(benchmarkCase, ServerKind.KVORUM, metric)),
+            format(comparison.summary(benchmarkCase, ServerKind.ETCD, metric)),
+            format(comparison.summary(benchmarkCase, ServerKind.KVORUM, metric)),
             Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "");
   }
 
@@ -89,9 +89,9 @@ final class ComparisonReport {
     return metrics().stream().map(metric -> metric.label).collect(Collectors.joining(" | "));
   }
 
-  private String medians(BenchmarkCase benchmarkCase, ServerKind server) {
+  private String summaries(BenchmarkCase benchmarkCase, ServerKind server) {
     return metrics().stream()
-        .map(metric -> format(comparison.median(benchmarkCase, server, metric)))
+        .map(metric -> format(comparison.summary(benchmarkCase, server, metric)))
         .collect(Collectors.joining(" | "));
   }
 

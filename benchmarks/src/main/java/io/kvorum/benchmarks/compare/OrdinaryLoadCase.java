@@ -27,7 +27,11 @@ record OrdinaryLoadCase(Shape shape) implements BenchmarkCase {
 
   @Override
   public List<BenchmarkMetric> ratios() {
-    return List.of(BenchmarkMetric.CPU, BenchmarkMetric.WRITE_P50, BenchmarkMetric.READ_P50);
+    return List.of(
+        BenchmarkMetric.CPU,
+        BenchmarkMetric.WRITE_P50,
+        BenchmarkMetric.READ_P50,
+        BenchmarkMetric.WATCH_P50);
   }
 
   @Override
@@ -39,10 +43,7 @@ record OrdinaryLoadCase(Shape shape) implements BenchmarkCase {
   @Override
   public Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException {
-    List<Long> pids = new ArrayList<>();
-    for (ClusterMember member : cluster.members()) {
-      pids.add(member.pid());
-    }
+    List<Long> pids = pids(cluster);
     try (ControlPlane load = new ControlPlane(cluster.endpoints(), shape)) {
       load.setRate(shape.requestsPerSecond());
       Thread.sleep(SETTLE_TIME);
@@ -63,6 +64,14 @@ record OrdinaryLoadCase(Shape shape) implements BenchmarkCase {
       metrics.put(BenchmarkMetric.RESIDENT, usage.residentBytes() / 1048576.0 / pids.size());
       return metrics;
     }
+  }
+
+  static List<Long> pids(Cluster cluster) throws IOException {
+    List<Long> pids = new ArrayList<>();
+    for (ClusterMember member : cluster.members()) {
+      pids.add(member.pid());
+    }
+    return pids;
   }
 
   static Map<BenchmarkMetric, Double> latencies(Stats stats) {

@@ -18,7 +18,7 @@ import java.util.Map;
 /// after it.
 final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
-  private static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
+  static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
 
   /// After a light load alone, a JVM goes on getting faster, and twice its rate is no overload. The
   /// pauses between bursts leave CPU time to its compiler.
@@ -94,6 +94,13 @@ final class OverloadCase implements BenchmarkCase {
           Stats.millis(before.writes(), 50),
           BenchmarkMetric.P50_AFTER,
           Stats.millis(after.writes(), 50));
+    }
+  }
+
+  /// Returns the requests per second that a cluster sustains without a warm-up.
+  static double findSustainableRate(Cluster cluster) throws IOException, InterruptedException {
+    try (ControlPlane load = new ControlPlane(cluster.endpoints(), SHAPE)) {
+      return findSustainableRate(load);
     }
   }
 

@@ -23,7 +23,16 @@ record RollingRestartCase(Shape shape) implements BenchmarkCase {
 
   @Override
   public List<BenchmarkMetric> ratios() {
-    return List.of(BenchmarkMetric.WRITE_P50, BenchmarkMetric.WRITE_P99, BenchmarkMetric.WRITE_MAX);
+    return List.of(
+        BenchmarkMetric.WRITE_P50,
+        BenchmarkMetric.WRITE_P99,
+        BenchmarkMetric.WRITE_MAX,
+        BenchmarkMetric.FAILURES);
+  }
+
+  @Override
+  public void warmUp(Cluster cluster, Duration duration) throws IOException, InterruptedException {
+    new OrdinaryLoadCase(shape).warmUp(cluster, duration);
   }
 
   @Override

@@ -1,6 +1,12 @@
 package io.kvorum.benchmarks.compare;
 
+import static io.kvorum.benchmarks.compare.Deployment.ONE_MACHINE;
+import static io.kvorum.benchmarks.compare.Deployment.REGIONS;
+import static io.kvorum.benchmarks.compare.Deployment.ZONES;
+
 import io.grpc.netty.GrpcSslContexts;
+import io.kvorum.benchmarks.emulation.PeerLink;
+import io.kvorum.benchmarks.emulation.SlowDisks;
 import io.kvorum.benchmarks.load.BenchmarkKeys;
 import io.kvorum.benchmarks.load.BulkWriter;
 import io.kvorum.benchmarks.load.ControlPlane.Shape;
@@ -13,8 +19,11 @@ import io.kvorum.benchmarks.load.ReferenceLoad;
 import io.kvorum.benchmarks.load.ValueGenerator;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.CertificateFiles;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterBuilder;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,14 +32,13 @@ import java.util.stream.Stream;
 /// A group of cases that share servers. Each stage starts fresh servers.
 ///
 /// @param preload writes the keys that the first case expects
-/// @param commandPrefix a command prefix for the servers, for example to pin them to specific
-///   cores; can be empty
-record Stage(String name, Preload preload, List<String> commandPrefix, List<BenchmarkCase> cases) {
+record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase> cases) {
   private static final ValueGenerator VALUES = ValueGenerator.random(256);
   private static final BenchmarkKeys SMALL_KEYSPACE = BenchmarkKeys.of(10_000);
+  private static final Launcher YIELD_TO_CLIENTS = yieldingToClients(Launcher.DIRECT);
 
-  /// An open-loop load generator must keep to its schedule even if the servers could use all cores.
-  private static final List<String> YIELD_TO_CLIENTS = List.of("nice", "-n", "10");
+  /// 200 requests per second.
+  private static final Shape ORDINARY = Shape.small(1_000);
 
   /// Populates a server.
   @FunctionalInterface
@@ -46,22 +54,63 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
             new BulkWriter("fill", endpoint, VALUES).fill(BenchmarkKeys.of(preloadedKeys));
           }
         },
-        List.of(),
+        Launcher.DIRECT,
         cases);
   }
 
-  /// What three members go through on an ordinary day.
-  static List<Stage> ordinaryDay() {
-    Shape shape = Shape.small(1_000);
+  /// An open-loop load generator must keep to its schedule even if the servers could use all cores.
+  private static Launcher yieldingToClients(Launcher launcher) {
+    return launcher.through("nice", "-n", "10");
+  }
+
+  private static Cluster withSlowDisks(ClusterBuilder builder, List<String> server, Duration delay)
+      throws IOException {
+    Cluster cluster = builder.command(server).build();
+    SlowDisks.attach(cluster, server, delay);
+    return cluster;
+  }
+
+  /// What three members go through on an ordinary day, in three zones and in three regions. The
+  /// warm-ups add up to the minutes in the titles.
+  static List<Stage> deployed() throws IOException {
+    PeerLink link = new PeerLink();
+    Launcher launcher =
+        (builder, server) -> withSlowDisks(link.connect(builder), server, ZONES.syncDelay);
+    BenchmarkCase start = new NewClusterCase("start", ORDINARY, _ -> ORDINARY.requestsPerSecond());
+    BenchmarkCase ordinary = new OrdinaryLoadCase(ORDINARY);
+    BenchmarkCase light = new OrdinaryLoadCase(Shape.small(100));
+    BenchmarkCase leaderStall = new DiskStallCase(ORDINARY, Cluster::leader);
+    BenchmarkCase followerStall =
+        new DiskStallCase(ORDINARY, cluster -> cluster.followers().getFirst());
+    Schedule warm = new Schedule(5, 3, 15);
+    Schedule stalls = new Schedule(0, 3, 10);
+    List<BenchmarkCase> cases =
+        List.of(
+            new DeployedCase(link, ZONES, "minute 1", new Schedule(15, 1, 60), start),
+            new DeployedCase(link, ZONES, "minute 3", new Schedule(60, 3, 20), ordinary),
+            new DeployedCase(link, ZONES, "minute 15", new Schedule(660, 3, 20), ordinary),
+            new DeployedCase(link, REGIONS, "warm", warm, ordinary),
+            new DeployedCase(link, ONE_MACHINE, "warm", warm, ordinary),
+            new DeployedCase(link, ZONES, light.name(), warm, light),
+            new DeployedCase(link, ZONES, "the leader's disk stalls", stalls, leaderStall),
+            new DeployedCase(link, ZONES, "a follower's disk stalls", stalls, followerStall));
+    return List.of(new Stage("deployed", _ -> {}, yieldingToClients(launcher), cases));
+  }
+
+  /// Three members that restart one after another at an ordinary load.
+  static List<Stage> rollingRestarts() {
     return List.of(
         new Stage(
-            "day",
-            _ -> {},
-            YIELD_TO_CLIENTS,
-            List.of(
-                new OrdinaryLoadCase(Shape.small(100)),
-                new OrdinaryLoadCase(shape),
-                new RollingRestartCase(shape))));
+            "restarts", _ -> {}, YIELD_TO_CLIENTS, List.of(new RollingRestartCase(ORDINARY))));
+  }
+
+  /// Three members that start under a heavy load.
+  static List<Stage> busyStart() {
+    BenchmarkCase start =
+        new NewClusterCase(
+            "new cluster at 80% of the rate that etcd sustains",
+            OverloadCase.SHAPE, etcd -> 0.8 * OverloadCase.findSustainableRate(etcd));
+    return List.of(new Stage("busy start", _ -> {}, YIELD_TO_CLIENTS, List.of(start)));
   }
 
   /// Three members at twice the rate that they sustain.
@@ -87,7 +136,7 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
     return new Stage(
         load.label(),
         load::preload,
-        List.of(),
+        Launcher.DIRECT,
         List.of(
             new DirectorySizeCase(
                 new LoadCase(load.label(), workload, connections, load.inFlight()),
@@ -104,24 +153,14 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
                     BenchmarkMetric.PEAK_RESIDENT))));
   }
 
-  /// Reads beside writes on a disk whose syncs take 20 ms. `strace` adds the delay, because Go
-  /// makes its system calls directly, which bypasses the preloaded library of the end-to-end tests.
+  /// Reads beside writes on a disk whose syncs take 20 ms.
   static List<Stage> slowDisk() {
     ValueGenerator pods = ValueGenerator.pods();
     return List.of(
         new Stage(
             "slow disk",
             endpoint -> new BulkWriter("fill", endpoint, pods).fill(SMALL_KEYSPACE),
-            List.of(
-                "strace",
-                "--daemonize",
-                "--follow-forks",
-                "--seccomp-bpf",
-                "--output=/dev/null",
-                // A thread stops at every system call until it has made a traced one, so this
-                // includes two that glibc and Go make when they start a thread.
-                "--trace=fsync,fdatasync,set_robust_list,sigaltstack",
-                "--inject=fsync,fdatasync:delay_exit=20ms"),
+            (builder, server) -> withSlowDisks(builder, server, Duration.ofMillis(20)),
             List.of(
                 new ReadsBesideWritesCase(
                     "20 ms syncs: linearizable gets beside puts of pods",
@@ -153,7 +192,7 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
         new Stage(
             "cold, one core",
             _ -> {},
-            List.of("taskset", "-c", "0"),
+            Launcher.DIRECT.through("taskset", "-c", "0"),
             List.of(
                 new ColdStartCase(
                     "cold, one core: put 4×16",
@@ -225,7 +264,7 @@ record Stage(String name, Preload preload, List<String> commandPrefix, List<Benc
     return new Stage(
         "reads of " + label,
         endpoint -> new BulkWriter("fill", endpoint, ValueGenerator.pods()).fill(keys),
-        List.of(),
+        Launcher.DIRECT,
         List.of(
             new LoadCase(
                 "linearizable get 16×4 of " + label,

@@ -38,7 +38,9 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /// The API servers of a Kubernetes cluster, one for each member. Each balances its calls across all
-/// members, and watches every resource with previous values.
+/// members, and watches every resource with previous values. Its watches start on its own member.
+/// Events reach the leader half a round trip before the followers, so a random placement would
+/// decide the median lag.
 ///
 /// The load is open-loop: requests fall due at random, at a fixed average rate, no matter how many
 /// are in flight. Latency and watch lag are measured from that time. Calls time out after five
@@ -80,6 +82,7 @@ public final class ControlPlane implements AutoCloseable {
   private final Set<Status.Code> printedFailures = EnumSet.noneOf(Status.Code.class);
   private final Shape shape;
   private final List<ManagedChannel> apiServers;
+  private final List<ManagedChannel> members;
   private final Resource leases;
   private final Resource nodes;
   private final Resource pods;
@@ -166,15 +169,17 @@ public final class ControlPlane implements AutoCloseable {
   public ControlPlane(List<String> endpoints, Shape shape) {
     this.shape = shape;
     this.apiServers = endpoints.stream().map(_ -> RoundRobinChannel.open(endpoints, loop)).toList();
+    this.members =
+        endpoints.stream().map(member -> RoundRobinChannel.open(List.of(member), loop)).toList();
     this.leases = new Resource(keys("leases", shape.nodes()), LEASE_VALUES);
     this.nodes = new Resource(keys("minions", shape.nodes()), LARGE_VALUES);
     this.pods = new Resource(shape.podKeys(), LARGE_VALUES);
     long revision = Math.max(leases.list(), Math.max(nodes.list(), pods.list()));
     onLoop(
         () -> {
-          for (ManagedChannel apiServer : apiServers) {
+          for (int i = 0; i < apiServers.size(); i++) {
             for (BenchmarkKeys keys : List.of(leases.keys, nodes.keys, pods.keys, events)) {
-              new Watch(apiServer, keys, revision).start();
+              new Watch(apiServers.get(i), keys, revision).start(members.get(i));
             }
           }
         });
@@ -405,6 +410,7 @@ public final class ControlPlane implements AutoCloseable {
     isClosed = true;
     setRate(0);
     apiServers.forEach(ManagedChannel::shutdownNow);
+    members.forEach(ManagedChannel::shutdownNow);
     var _ = loop.shutdownGracefully(100, 1_000, TimeUnit.MILLISECONDS).syncUninterruptibly();
   }
 
@@ -478,7 +484,7 @@ public final class ControlPlane implements AutoCloseable {
       this.revision = revision;
     }
 
-    void start() {
+    void start(ManagedChannel channel) {
       WatchCreateRequest.Builder create =
           WatchCreateRequest.newBuilder()
               .setKey(keys.first())
@@ -486,7 +492,7 @@ public final class ControlPlane implements AutoCloseable {
               .setStartRevision(revision + 1)
               .setPrevKv(true);
       ClientCall<WatchRequest, WatchResponse> call =
-          apiServer.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT.withWaitForReady());
+          channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT.withWaitForReady());
       call.start(this, new Metadata());
       call.request(Integer.MAX_VALUE);
       call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
@@ -512,7 +518,7 @@ public final class ControlPlane implements AutoCloseable {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      retryLater(this::start);
+      retryLater(() -> start(apiServer));
     }
   }
 }

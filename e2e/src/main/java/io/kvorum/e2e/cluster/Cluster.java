@@ -121,11 +121,15 @@ public final class Cluster implements AutoCloseable {
   /// Creates a member with this cluster's settings, but neither starts it nor adds it to the
   /// membership. It is closed with the cluster. Its peer traffic is never proxied.
   public ClusterMember newMember(String name) throws IOException {
-    return newMember(
-        name,
-        config.transport == Transport.UNIX_SOCKETS
-            ? "unix://" + config.directory.resolve(name).resolve("peer.sock")
-            : config.url(loopbackPort()));
+    if (config.transport == Transport.UNIX_SOCKETS) {
+      return newMember(name, "unix://" + config.directory.resolve(name).resolve("peer.sock"));
+    }
+    int port = loopbackPort();
+    ClusterMember member = newMember(name, config.url(config.peerAdvertiseHost, port));
+    if (!config.peerListenHost.equals(config.peerAdvertiseHost)) {
+      member.addFlags("--listen-peer-urls=" + config.url(config.peerListenHost, port));
+    }
+    return member;
   }
 
   private ClusterMember newMember(String name, String peerUrl) throws IOException {

@@ -19,10 +19,14 @@ public final class ClusterBuilder {
     UNIX_SOCKETS
   }
 
+  private static final String LOOPBACK = "127.0.0.1";
+
   final Path directory;
   final List<String> flags = new ArrayList<>();
   int size = 3;
   Transport transport = Transport.DIRECT;
+  String peerListenHost = LOOPBACK;
+  String peerAdvertiseHost = LOOPBACK;
   boolean usesDiscovery;
   boolean usesTls;
   boolean hasExtraTlsPort;
@@ -73,6 +77,13 @@ public final class ClusterBuilder {
   /// through it.
   public ClusterBuilder proxied() {
     transport = Transport.PROXIED;
+    return this;
+  }
+
+  /// Makes the members listen for peers on one IP address, and advertise another that leads to it.
+  public ClusterBuilder peerHosts(String listen, String advertise) {
+    peerListenHost = listen;
+    peerAdvertiseHost = advertise;
     return this;
   }
 
@@ -134,6 +145,10 @@ public final class ClusterBuilder {
   }
 
   String url(int port) {
-    return (usesTls ? "https" : "http") + "://127.0.0.1:" + port;
+    return url(LOOPBACK, port);
+  }
+
+  String url(String host, int port) {
+    return (usesTls ? "https" : "http") + "://" + host + ":" + port;
   }
 }
