@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 final class RestartSimulation {
   private static final long MAX_EVENTS = 20_000_000;
   private static final int RESTARTS = 8;
+  private static final List<Operation> OPERATIONS = List.of(Operation.values());
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   private final Scheduler scheduler = Scheduler.current();
@@ -82,8 +83,7 @@ final class RestartSimulation {
     Thread stopper = SimulatedProcess.current().start("stop", () -> stop(victim));
     List<CompletableFuture<Duration>> requests = new ArrayList<>();
     while (stopper.isAlive()) {
-      Operation operation =
-          Operation.values()[scheduler.random().nextInt(Operation.values().length)];
+      Operation operation = OPERATIONS.get(scheduler.random().nextInt(OPERATIONS.size()));
       writes += operation.isWrite() ? 1 : 0;
       requests.add(
           probe.send(operation, others.get(scheduler.random().nextInt(others.size())).host()));
