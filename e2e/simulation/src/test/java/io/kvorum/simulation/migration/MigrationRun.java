@@ -75,6 +75,9 @@ public final class MigrationRun {
       actions.addAll(List.of(Action.PROMOTE, Action.PROMOTE));
       enableSome(EnumSet.range(Action.PROMOTE, Action.ADD_STANDBY), 0.5);
     }
+    if (method == Method.IN_PLACE) { // it takes three members, which few other runs have
+      enableSome(EnumSet.of(Action.ROLL_BACK_TWO_STARTS), 0.5);
+    }
     if (method == Method.IN_PLACE || platform.hasRealEtcd()) {
       enableSome(
           EnumSet.range(Action.SWITCH, Action.UNPACK_OVER), method == Method.IN_PLACE ? 0.5 : 0.1);
@@ -185,7 +188,7 @@ public final class MigrationRun {
     Procedures source = operators.size() == 3 && platform.chance(0.3) ? operators.get(1) : first;
     Site site = any.site();
     switch (action) {
-      case OUTAGE -> outage(site, victim -> actWhileDown(any, victim));
+      case OUTAGE -> outage(any);
       case ROLL_BACK_TWO_STARTS -> rollBackTwoStarts(any);
       case PARTITION -> during(site, Machine::isolate);
       case PAUSE -> during(site, Machine::pause);
@@ -278,30 +281,48 @@ public final class MigrationRun {
     site.awaitServing(servers, 4_000);
   }
 
-  /// The peers can recognize such a rollback, so it must lose nothing.
+  /// Rolls one server back to a copy from two starts ago. The peers can recognize such a rollback,
+  /// so it must lose nothing.
+  ///
+  /// A missed rollback loses writes only if many things coincide, so this action arranges them
+  /// instead of drawing each at random, as [#outage] does. The first server to stop misses some
+  /// writes, the second loses them in the rollback, and these two then have time to form a quorum
+  /// without the third. Meanwhile, the second is restarted until it has had more starts than the
+  /// rollback took from it.
   private void rollBackTwoStarts(Procedures operator) {
     Site site = operator.site();
     for (int starts = 0; site.settle(10_000); starts++) {
       if (starts == 0) {
         operator.saveVolumes();
       } else if (starts == 2) {
-        outage(site, victim -> operator.rollBack(List.of(victim), false));
+        List<Server> order = stopInTurn(site);
+        Server victim = order.get(order.size() / 2);
+        operator.rollBack(List.of(victim), false);
+        for (Server server : order) {
+          startInCrashLoop(site, server, server.equals(victim) ? 4 : 0);
+        }
         return;
       }
       site.stopAll();
     }
   }
 
-  /// The servers go down one after another, so that some miss writes. Those tend to return first.
-  private void outage(Site site, Consumer<Server> whileDown) {
+  /// Stops all servers, and starts them again. Those that have missed writes tend to return first.
+  private void outage(Procedures operator) {
+    List<Server> order = stopInTurn(operator.site());
+    Server victim = platform.chance(0.5) ? order.get(order.size() / 2) : platform.anyOf(order);
+    actWhileDown(operator, victim);
+    startInTurn(operator.site(), order, victim);
+  }
+
+  /// Stops the servers one after another, so that some miss writes, and returns them in that order.
+  private List<Server> stopInTurn(Site site) {
     List<Server> order = platform.shuffled(site.servers());
     for (Server server : order) {
       server.stop();
       site.awaitServing(order, 2_000);
     }
-    Server victim = platform.chance(0.5) ? order.get(order.size() / 2) : platform.anyOf(order);
-    whileDown.accept(victim);
-    startInTurn(site, order, victim);
+    return order;
   }
 
   private void actWhileDown(Procedures operator, Server victim) {
@@ -315,14 +336,18 @@ public final class MigrationRun {
   /// @param victim can be in a crash loop until it serves
   private void startInTurn(Site site, List<Server> likelyOrder, Server victim) {
     for (Server server : platform.chance(0.6) ? likelyOrder : platform.shuffled(likelyOrder)) {
+      startInCrashLoop(site, server, server.equals(victim) && platform.chance(0.6) ? 2 : 0);
+    }
+  }
+
+  /// Starts a server, and restarts it while it does not serve, as a failing liveness probe would.
+  private static void startInCrashLoop(Site site, Server server, int maxRestarts) {
+    site.start(server);
+    site.awaitServing(List.of(server), 3_000);
+    for (int restarts = 0; restarts < maxRestarts && !server.hasServedSince(0); restarts++) {
+      server.kill();
       site.start(server);
       site.awaitServing(List.of(server), 3_000);
-      int crashes = server.equals(victim) && platform.chance(0.6) ? 2 : 0;
-      while (crashes-- > 0 && !victim.hasServedSince(0)) {
-        victim.kill();
-        site.start(victim);
-        site.awaitServing(List.of(victim), 3_000);
-      }
     }
   }
 
