@@ -57,7 +57,7 @@ final class ClientApi {
   final ServiceContext context;
   final WatchService watch;
   final AuthService auth;
-  private final LocalMember member;
+  private final MemberBackend member;
   private final KvorumServer server;
   private final ReadinessInterceptor readiness;
   private final LinearizableReads.Barrier readIndex;
@@ -69,20 +69,21 @@ final class ClientApi {
   private final StorageQuota quota;
 
   /// @throws IOException if the keys for auth tokens cannot be read
-  ClientApi(LocalMember member, ReadinessInterceptor readiness) throws IOException {
+  ClientApi(KvorumServer server, MemberBackend member, ReadinessInterceptor readiness)
+      throws IOException {
     this.member = member;
-    this.server = member.server;
+    this.server = server;
     this.config = server.config;
     this.metrics = server.metrics;
-    this.store = member.storage.store();
-    this.threads = member.threads;
-    this.replica = member.replica;
-    this.quota = member.quota;
+    this.threads = member.threads();
+    this.replica = member.replica();
+    this.store = replica.storage().store();
+    this.quota = member.quota();
     this.readiness = readiness;
     this.readIndex = readiness.guard(replica.reads()::whenReady);
     TokenProvider tokens = AuthService.tokenProvider(config.tokens(), replica.applier().tokens());
     this.context = buildRequestPipeline(tokens);
-    this.watch = WatchService.create(context, member.watches, config, threads.scheduler());
+    this.watch = WatchService.create(context, member.watches(), config, threads.scheduler());
     this.auth = new AuthService(context, tokens, config.get(BCRYPT_COST));
   }
 
@@ -94,25 +95,28 @@ final class ClientApi {
     var leases =
         new LeaseService(
             context,
-            metrics.requests().instrument(member.lessor),
+            metrics.requests().instrument(member.lessor()),
             kv.storedLeases(),
             grantPolicy(),
             config.requestTimeout());
     var members =
         new ClusterService(
-            context, member.validator, server.actions, () -> Instant.now().getEpochSecond());
+            context,
+            member.reconfigurations(),
+            server.actions,
+            () -> Instant.now().getEpochSecond());
     var maintenance =
         new MaintenanceService(
             context,
             config.get(ETCD_VERSION),
             replica.transfers(),
             threads.hashes(),
-            member.backups,
+            member.backups(),
             metrics.backupRecorder(),
             defragmentation());
 
     List<BindableService> services = new ArrayList<>(List.of(kv, watch, leases));
-    services.addAll(CoordinationServices.create(context, kv, leases, member.watches));
+    services.addAll(CoordinationServices.create(context, kv, leases, member.watches()));
     services.addAll(List.of(members, members.membership(), maintenance, auth));
     services.addAll(KvorumServer.collect(extensions, MemberExtension::services));
     var interceptors = KvorumServer.collect(extensions, MemberExtension::interceptors);
@@ -136,12 +140,12 @@ final class ClientApi {
     MemberId self = replica.self();
     var headers =
         new ResponseHeaders(
-            member.storage.identity().clusterId(), self, () -> replica.raft().status().term());
+            replica.storage().identity().clusterId(), self, () -> replica.raft().status().term());
     var reads =
         new ReadIndexBarrier(
             metrics.requests().instrumentReads(readIndex), replica, server.clients.loops());
     var access = new AccessControl(store, tokens, config.get(CLIENT_CERT_AUTH), reads);
-    metrics.member().registerDelay(() -> applyDelayNanos() + member.watches.dispatchDelayNanos());
+    metrics.member().registerDelay(() -> applyDelayNanos() + member.watches().dispatchDelayNanos());
     boolean isThrottled = config.get(WRITE_THROTTLE);
     WriteExecutor.Submitter submitter =
         WriteExecutor.pipeline(
@@ -153,7 +157,7 @@ final class ClientApi {
             threads.pools().bulkReads(),
             replica::clusterState,
             isThrottled ? this::applyDelayNanos : () -> 0,
-            isThrottled ? member.watches::dispatchDelayNanos : () -> 0,
+            isThrottled ? member.watches()::dispatchDelayNanos : () -> 0,
             task -> threads.scheduleAtFixedRate(TICK_MILLIS, now -> task.run()),
             config.requestTimeout(),
             CLOCK);
@@ -170,7 +174,7 @@ final class ClientApi {
             server.clients.loops(),
             self,
             access,
-            member.diskGuard::rejectsGrowth);
+            member::lacksDiskSpace);
     var readBudget =
         new MemoryBudget(
             new MemoryBudget.Size(

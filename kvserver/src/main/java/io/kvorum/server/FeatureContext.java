@@ -13,16 +13,21 @@ import io.kvorum.server.pipeline.ServiceContext;
 import java.util.List;
 
 /// The view of a [LocalMember] that its features get.
-record FeatureContext(LocalMember member, ClientApi api, FeatureSupervisor supervisor)
+record FeatureContext(
+    KvorumServer server,
+    MemberBackend member,
+    ClientApi api,
+    MemberFeatures features,
+    FeatureSupervisor supervisor)
     implements MemberContext {
   @Override
   public MemberConfig config() {
-    return member.config;
+    return server.config;
   }
 
   @Override
   public MemberStorage storage() {
-    return member.storage;
+    return member.replica().storage();
   }
 
   @Override
@@ -32,36 +37,36 @@ record FeatureContext(LocalMember member, ClientApi api, FeatureSupervisor super
 
   @Override
   public Clients clients() {
-    return new Clients(member.server.clients.port().budget(), api.watch, api.auth);
+    return new Clients(server.clients.port().budget(), api.watch, api.auth);
   }
 
   @Override
   public ReplicatedLog log() {
-    return member.replica;
+    return member.replica();
   }
 
   @Override
   public OnlineBackupSource backups() {
-    return member.backups;
+    return member.backups();
   }
 
   @Override
   public ClusterMonitor health() {
-    return member.monitor;
+    return member.health();
   }
 
   @Override
   public List<Findings> diagnose(ClusterReport cluster) {
-    return member.features.diagnose(cluster);
+    return features.diagnose(cluster);
   }
 
   @Override
   public boolean lacksDiskSpace() {
-    return member.diskGuard.rejectsGrowth();
+    return member.lacksDiskSpace();
   }
 
   @Override
   public Meters meters() {
-    return member.server.metrics.member().meters();
+    return server.metrics.member().meters();
   }
 }

@@ -97,21 +97,21 @@ import java.util.function.Supplier;
 ///
 /// Components are closed in reverse order, including when startup fails partway. An application can
 /// embed several members. They share only JVM-wide resources: memory, logging and native libraries.
-final class LocalMember implements AutoCloseable, Supervisor.Supervised {
-  final KvorumServer server;
-  final MemberConfig config;
-  final MemberResources resources;
-  final MemberStorage storage;
-  final MemberThreads threads;
-  final WatchHub watches;
-  final Replica replica;
-  final StorageQuota quota;
-  final OnlineBackupSource backups;
-  final ForwardingLessor lessor;
-  final ReconfigurationValidator validator;
-  final DiskSpaceGuard diskGuard;
-  final ClusterMonitor monitor;
-  final MemberFeatures features = new MemberFeatures();
+final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supervised {
+  private final KvorumServer server;
+  private final MemberConfig config;
+  private final MemberResources resources;
+  private final MemberStorage storage;
+  private final MemberThreads threads;
+  private final WatchHub watches;
+  private final Replica replica;
+  private final StorageQuota quota;
+  private final OnlineBackupSource backups;
+  private final ForwardingLessor lessor;
+  private final ReconfigurationValidator validator;
+  private final DiskSpaceGuard diskGuard;
+  private final ClusterMonitor monitor;
+  private final MemberFeatures features = new MemberFeatures();
   private final MemberMetrics metrics;
   private final MvccStore store;
   private final Optional<AuditLog> auditLog;
@@ -363,14 +363,14 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
     try {
       readiness = newReadinessInterceptor();
       replica.start();
-      api = new ClientApi(this, readiness);
+      api = new ClientApi(server, this, readiness);
     } catch (IOException e) {
       throw new StartupException(e);
     }
     resources.add(lessor);
     resources.add(features::stopBackgroundWork);
     resources.add(this::stopExtensions);
-    features.attach(this, api);
+    features.attach(server, this, api, resources::fail);
     List<MemberExtension> extensions = features.extensions();
     ListenerSpec.GrpcServices services = api.bind(extensions, auditLog);
     resources.add(this::releaseClients);
@@ -572,6 +572,51 @@ final class LocalMember implements AutoCloseable, Supervisor.Supervised {
     } catch (TimeoutException e) {
       return false;
     }
+  }
+
+  @Override
+  public Replica replica() {
+    return replica;
+  }
+
+  @Override
+  public WatchHub watches() {
+    return watches;
+  }
+
+  @Override
+  public ForwardingLessor lessor() {
+    return lessor;
+  }
+
+  @Override
+  public ReconfigurationValidator reconfigurations() {
+    return validator;
+  }
+
+  @Override
+  public OnlineBackupSource backups() {
+    return backups;
+  }
+
+  @Override
+  public StorageQuota quota() {
+    return quota;
+  }
+
+  @Override
+  public boolean lacksDiskSpace() {
+    return diskGuard.rejectsGrowth();
+  }
+
+  @Override
+  public ClusterMonitor health() {
+    return monitor;
+  }
+
+  @Override
+  public MemberThreads threads() {
+    return threads;
   }
 
   /// Shuts the member down gracefully. It transfers leadership, drains in-flight requests,

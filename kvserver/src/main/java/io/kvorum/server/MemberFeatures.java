@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /// The features of a [LocalMember]. Once it has started, the member calls them only through this
 /// class, which runs each call under the feature's [FeatureSupervisor]. Thread-safe.
@@ -23,17 +24,19 @@ final class MemberFeatures {
   private record Attached(
       Feature feature, MemberExtension extension, FeatureSupervisor supervisor) {}
 
-  void attach(LocalMember member, ClientApi api) {
-    KvorumServer server = member.server;
+  /// Creates each feature's extension for this member, in the order of the server's features.
+  ///
+  /// @param onFatalError stops the member. Only an error of the log or the store is fatal
+  void attach(
+      KvorumServer server, MemberBackend member, ClientApi api, Consumer<Throwable> onFatalError) {
     for (int i = 0; i < server.features.size(); i++) {
       Feature feature = server.features.get(i);
-      var supervisor =
-          new FeatureSupervisor(feature.name(), member.resources::fail, KvorumServer.CLOCK);
+      var supervisor = new FeatureSupervisor(feature.name(), onFatalError, KvorumServer.CLOCK);
       supervisors.add(supervisor);
-      var context = new FeatureContext(member, api, supervisor);
+      var context = new FeatureContext(server, member, api, this, supervisor);
       attached.add(new Attached(feature, server.extensions.get(i).attach(context), supervisor));
-      member.threads.scheduleAtFixedRate(TICK_MILLIS, supervisor::tick);
-      member.monitor.addListener(supervisor::onHealthPoll);
+      member.threads().scheduleAtFixedRate(TICK_MILLIS, supervisor::tick);
+      member.health().addListener(supervisor::onHealthPoll);
       context
           .meters()
           .gauge(

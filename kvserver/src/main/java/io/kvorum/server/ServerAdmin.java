@@ -37,7 +37,7 @@ public final class ServerAdmin {
   }
 
   private Replica replica() {
-    return server.member().replica;
+    return server.member().replica();
   }
 
   /// Returns this member's ID, role, term, and leader.

@@ -7,7 +7,7 @@
 ///   `Supervisor`.
 /// - [LocalMember] opens the data directory, creates the background services, and runs the startup.
 /// - [Replica] connects Raft, the applier, and the peers.
-/// - [ClientApi] creates the gRPC services and their pipeline.
+/// - [ClientApi] creates the gRPC services and their pipeline, on the member's [MemberBackend].
 @NullMarked
 package io.kvorum.server;
 
