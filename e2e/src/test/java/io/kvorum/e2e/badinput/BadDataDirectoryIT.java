@@ -85,7 +85,7 @@ class BadDataDirectoryIT {
             newFault(
                 segment,
                 BadDataDirectoryIT::newerSegment,
-                "has format 3, but this version only supports formats up to 2"),
+                "has format 3, this version reads format 2"),
             newFault(blob, Fault::leaveMissing, blob.getFileName() + " is missing"),
             newFault(member.resolve("db"), Fault::replaceWithFile, "member/db is not a directory"),
             newFault(member.resolve("db").resolve("CURRENT"), Fault::replaceWithFile, "CURRENT"))) {

@@ -87,7 +87,7 @@ final class DbDirectory {
     for (String family : families) {
       if (!knownFamilies.contains(family)) {
         throw new StoreOpenException(
-            Reason.NEWER_FORMAT, directory + " contains unknown column family " + family);
+            Reason.UNSUPPORTED_FORMAT, directory + " contains unknown column family " + family);
       }
     }
   }
@@ -112,15 +112,11 @@ final class DbDirectory {
 
   private static void checkState(Path directory, byte[] state) {
     int format = state.length == 0 ? 0 : state[0] & 0xff;
-    String mismatch =
-        "%s has format %d, this version reads format %d"
-            .formatted(directory, format, StateRecord.FORMAT_VERSION);
-    if (format > StateRecord.FORMAT_VERSION) {
-      throw new StoreOpenException(Reason.NEWER_FORMAT, mismatch);
-    }
-    if (format > 0 && format < StateRecord.FORMAT_VERSION) {
+    if (format != 0 && format != StateRecord.FORMAT_VERSION) {
       throw new StoreOpenException(
-          Reason.OLDER_FORMAT, mismatch + "; " + StoreOpenException.OLDER_FORMAT_REMEDY);
+          Reason.UNSUPPORTED_FORMAT,
+          "%s has format %d, this version reads format %d"
+              .formatted(directory, format, StateRecord.FORMAT_VERSION));
     }
     try {
       StateRecord.parse(state);

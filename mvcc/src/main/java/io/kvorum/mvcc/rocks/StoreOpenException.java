@@ -2,19 +2,12 @@ package io.kvorum.mvcc.rocks;
 
 /// Thrown when the state database cannot be opened. Nothing on disk has been modified.
 public final class StoreOpenException extends RuntimeException {
-  /// What an operator can do about data in an older format.
-  public static final String OLDER_FORMAT_REMEDY =
-      "take a backup with the version that wrote it (kvorum snapshot save), and restore the"
-          + " backup with this version (kvorum snapshot restore)";
-
   /// The failure category, as relevant to an operator.
   public enum Reason {
     /// The directory is in use by another process, or by another store in this process.
     LOCKED,
-    /// The database was written by a newer version of Kvorum.
-    NEWER_FORMAT,
-    /// The database has a format that this version no longer reads.
-    OLDER_FORMAT,
+    /// The database has a format that this version does not read, such as that of a newer release.
+    UNSUPPORTED_FORMAT,
     /// The database is corrupt, inaccessible or not a state database.
     UNREADABLE,
     /// No space left on the device.

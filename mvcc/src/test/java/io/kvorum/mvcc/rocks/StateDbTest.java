@@ -93,8 +93,8 @@ class StateDbTest {
     newer[0] = StateRecord.FORMAT_VERSION + 1;
     writeState(newer);
 
-    assertUnusable("db", Reason.NEWER_FORMAT);
-    assertUnusable("db", Reason.NEWER_FORMAT);
+    assertUnusable("db", Reason.UNSUPPORTED_FORMAT);
+    assertUnusable("db", Reason.UNSUPPORTED_FORMAT);
   }
 
   @Test
@@ -114,8 +114,8 @@ class StateDbTest {
       }
       Map<Path, ByteString> before = contents(older);
 
-      assertUnusable("db", Reason.OLDER_FORMAT);
-      assertThatThrownBy(() -> db.openSibling(older)).hasMessageContaining("snapshot restore");
+      assertUnusable("db", Reason.UNSUPPORTED_FORMAT);
+      assertThatThrownBy(() -> db.openSibling(older)).hasMessageContaining("has format 1");
       assertThatThrownBy(() -> CheckpointView.open(older, temporary))
           .hasMessageContaining("has format 1");
 
@@ -155,7 +155,7 @@ class StateDbTest {
           .close();
     }
 
-    assertUnusable("db", Reason.NEWER_FORMAT);
+    assertUnusable("db", Reason.UNSUPPORTED_FORMAT);
   }
 
   @Test

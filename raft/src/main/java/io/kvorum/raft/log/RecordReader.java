@@ -123,7 +123,7 @@ final class RecordReader {
 
   private UnusableLogException unsupported(String description) {
     return new UnusableLogException(
-        UnusableLogException.Reason.NEWER_FORMAT,
+        UnusableLogException.Reason.UNSUPPORTED_FORMAT,
         location + ": " + description + " is not supported");
   }
 }

@@ -63,22 +63,15 @@ record SegmentHeader(
       throw UnusableLogException.corrupt(name, "invalid segment header");
     }
     int version = bytes.getInt(8);
-    if (version > FORMAT_VERSION) {
+    if (version != FORMAT_VERSION) {
       throw new UnusableLogException(
-          UnusableLogException.Reason.NEWER_FORMAT,
-          "segment %s has format %d, but this version only supports formats up to %d"
+          UnusableLogException.Reason.UNSUPPORTED_FORMAT,
+          "segment %s has format %d, this version reads format %d"
               .formatted(name, version, FORMAT_VERSION));
     }
     if (bytes.getInt(CHECKSUM_OFFSET)
         != Checksum.compute(bytes.duplicate().limit(CHECKSUM_OFFSET))) {
       throw UnusableLogException.corrupt(name, "header checksum mismatch");
-    }
-    if (version < FORMAT_VERSION) {
-      throw new UnusableLogException(
-          UnusableLogException.Reason.OLDER_FORMAT,
-          ("segment %s has format %d, which is no longer supported; save a backup with the version"
-                  + " that wrote it, and restore the backup with this version")
-              .formatted(name, version));
     }
     ByteBuffer fields = bytes.duplicate().position(12);
     int capacity = fields.getInt();

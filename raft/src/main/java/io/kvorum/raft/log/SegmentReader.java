@@ -87,7 +87,7 @@ final class SegmentReader implements Closeable {
     }
     if (frameHeader.getInt(FrameLayout.KIND_OFFSET) != FrameLayout.KIND_BATCH) {
       throw new UnusableLogException(
-          UnusableLogException.Reason.NEWER_FORMAT,
+          UnusableLogException.Reason.UNSUPPORTED_FORMAT,
           "%s: unknown frame kind %d at offset %d"
               .formatted(name(), frameHeader.getInt(FrameLayout.KIND_OFFSET), offset));
     }

@@ -37,10 +37,8 @@ public final class UnusableLogException extends IOException {
     ALREADY_EXISTS,
     /// The log belongs to another cluster, member or store.
     IDENTITY_MISMATCH,
-    /// The log was written by a newer version.
-    NEWER_FORMAT,
-    /// The log has a format that is no longer supported.
-    OLDER_FORMAT,
+    /// The log has a format that this version does not read, such as that of a newer release.
+    UNSUPPORTED_FORMAT,
     /// Previously durable data is corrupt or missing.
     CORRUPT,
     /// Committed entries, or entries between the state store and the start of the log, are missing.

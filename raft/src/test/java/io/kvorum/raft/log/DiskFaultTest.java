@@ -328,16 +328,16 @@ class DiskFaultTest {
 
     assertThatThrownBy(() -> open(files))
         .hasMessageContaining("format 3")
-        .hasMessageContaining("up to 2");
+        .hasMessageContaining("reads format 2");
   }
 
   @Test
-  void olderFormat_opened_isRejectedWithAPointerToBackups() throws IOException {
+  void olderFormat_opened_isNotTakenForCorruption() throws IOException {
     FaultyFiles files = bootstrapped();
     ByteBuffer header = ByteBuffer.wrap(files.contents(LogFileNames.segment(1)));
     header.putInt(8, 1).putInt(96, Checksum.compute(header.slice(0, 96)));
 
-    assertThatThrownBy(() -> open(files)).hasMessageContainingAll("format 1", "restore");
+    assertRejected(() -> open(files), Reason.UNSUPPORTED_FORMAT);
   }
 
   @Test // 26

@@ -116,7 +116,8 @@ class LogFormatTest {
       assertThatThrownBy(reader::next)
           .isInstanceOfSatisfying(
               UnusableLogException.class,
-              e -> assertThat(e.reason()).isEqualTo(UnusableLogException.Reason.NEWER_FORMAT));
+              e ->
+                  assertThat(e.reason()).isEqualTo(UnusableLogException.Reason.UNSUPPORTED_FORMAT));
     }
   }
 

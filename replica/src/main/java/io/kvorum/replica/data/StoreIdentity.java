@@ -1,7 +1,6 @@
 package io.kvorum.replica.data;
 
 import io.kvorum.common.FileOperations;
-import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.log.LogFile;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.LogIdentity;
@@ -92,12 +91,8 @@ public record StoreIdentity(long clusterId, MemberId memberId, UUID storeUuid, S
     }
     String format = firstLine.substring("format=".length());
     if (!format.equals(Integer.toString(FORMAT))) {
-      String mismatch =
-          "data directory has format " + format + ", this version reads format " + FORMAT;
       throw new DataDirectoryException(
-          format.matches("[12]")
-              ? mismatch + "; " + StoreOpenException.OLDER_FORMAT_REMEDY
-              : mismatch);
+          "data directory has format " + format + ", this version reads format " + FORMAT);
     }
   }
 

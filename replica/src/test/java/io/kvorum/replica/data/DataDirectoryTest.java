@@ -264,7 +264,7 @@ class DataDirectoryTest {
 
     assertThatThrownBy(this::open)
         .isInstanceOf(DataDirectoryException.class)
-        .hasMessageContainingAll("has format 1", "snapshot save", "snapshot restore");
+        .hasMessageContaining("has format 1");
 
     assertThat(leftover).exists();
   }

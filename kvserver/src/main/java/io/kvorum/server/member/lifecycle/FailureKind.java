@@ -47,12 +47,12 @@ public enum FailureKind {
       case StoreOpenException e ->
           switch (e.reason()) {
             case UNREADABLE, DISK_FULL -> of(StorageException.kindOf(e));
-            case LOCKED, NEWER_FORMAT, OLDER_FORMAT, NO_NATIVE_LIBRARY -> IO_ERROR;
+            case LOCKED, UNSUPPORTED_FORMAT, NO_NATIVE_LIBRARY -> IO_ERROR;
           };
       case UnusableLogException e ->
           switch (e.reason()) {
             case MISSING, CORRUPT, GAP -> LOST_LOG;
-            case LOCKED, ALREADY_EXISTS, IDENTITY_MISMATCH, NEWER_FORMAT, OLDER_FORMAT -> IO_ERROR;
+            case LOCKED, ALREADY_EXISTS, IDENTITY_MISMATCH, UNSUPPORTED_FORMAT -> IO_ERROR;
           };
       case UnusableKnownPeersException e -> e.isCorrupt() ? LOST_LOG : IO_ERROR;
       case DataDirectoryException e when e.isStale() -> LOST_LOG;
