@@ -54,8 +54,7 @@ final class OverloadSimulation {
 
   /// See [Simulation#run].
   static Simulation.Outcome run(long seed, Optional<PrintStream> out) {
-    Timeline timeline = new Timeline(out);
-    Scheduler scheduler = Scheduler.activate(seed, timeline);
+    Scheduler.activate(seed, new Timeline(out));
     OverloadSimulation simulation = new OverloadSimulation();
     Behavior greed = GREEDY.get((int) (seed % GREEDY.size()));
     Thread main =
@@ -64,9 +63,7 @@ final class OverloadSimulation {
             .addHost("writer")
             .newProcess()
             .start("main", () -> simulation.check(greed));
-    Optional<Throwable> failure = scheduler.run(MAX_EVENTS, () -> !main.isAlive());
-    return new Simulation.Outcome(
-        failure, scheduler.trace(), Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
+    return Simulation.runUntilExit(main, MAX_EVENTS);
   }
 
   private void check(Behavior greed) {

@@ -47,14 +47,11 @@ final class RestartSimulation {
 
   /// See [Simulation#run].
   static Simulation.Outcome run(long seed, Optional<PrintStream> out) {
-    Timeline timeline = new Timeline(out);
-    Scheduler scheduler = Scheduler.activate(seed, timeline);
+    Scheduler.activate(seed, new Timeline(out));
     RestartSimulation simulation = new RestartSimulation();
     Thread main =
         simulation.cluster.addHost("client").newProcess().start("main", simulation::check);
-    Optional<Throwable> failure = scheduler.run(MAX_EVENTS, () -> !main.isAlive());
-    return new Simulation.Outcome(
-        failure, scheduler.trace(), Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
+    return Simulation.runUntilExit(main, MAX_EVENTS);
   }
 
   private void check() {

@@ -56,14 +56,11 @@ final class RoundTripSimulation {
 
   /// See [Simulation#run].
   static Simulation.Outcome run(long seed, Optional<PrintStream> out) {
-    Timeline timeline = new Timeline(out);
-    Scheduler scheduler = Scheduler.activate(seed, timeline);
+    Scheduler.activate(seed, new Timeline(out));
     RoundTripSimulation simulation = new RoundTripSimulation(seed % 2 == 1 ? 3 : 5);
     Thread main =
         simulation.cluster.addHost("client").newProcess().start("main", simulation::check);
-    Optional<Throwable> failure = scheduler.run(MAX_EVENTS, () -> !main.isAlive());
-    return new Simulation.Outcome(
-        failure, scheduler.trace(), Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
+    return Simulation.runUntilExit(main, MAX_EVENTS);
   }
 
   private void check() {

@@ -68,9 +68,7 @@ final class SimulatedPlatform implements Platform {
     Scheduler scheduler = Scheduler.activate(seed, timeline);
     SimulatedPlatform platform = new SimulatedPlatform(scheduler);
     Thread main = platform.process.start("operator", scenario.apply(platform));
-    Optional<Throwable> failure = scheduler.run(MAX_EVENTS, () -> !main.isAlive());
-    return new Simulation.Outcome(
-        failure, scheduler.trace(), Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
+    return Simulation.runUntilExit(main, MAX_EVENTS);
   }
 
   /// Returns the nodes of all machines, in order.

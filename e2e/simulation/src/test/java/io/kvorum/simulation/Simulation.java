@@ -73,6 +73,17 @@ final class Simulation {
         failure, simulation.trace, Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
   }
 
+  /// Runs the active scheduler until a scenario's main thread has exited, or a thread has failed.
+  static Outcome runUntilExit(Thread main, long maxEvents) {
+    Scheduler scheduler = Scheduler.current();
+    Optional<Throwable> failure = scheduler.run(maxEvents, () -> !main.isAlive());
+    return new Outcome(
+        failure,
+        scheduler.trace(),
+        Duration.ofNanos(scheduler.nowNanos()),
+        scheduler.timeline().counts());
+  }
+
   private void main() {
     Client client = new Client(cluster::memberHosts, "root");
     awaitWhole(client);

@@ -90,11 +90,8 @@ final class StandbySimulation {
   static Simulation.Outcome run(long seed, Optional<PrintStream> out) {
     Timeline timeline = new Timeline(out);
     StandbySimulation simulation = new StandbySimulation(seed, timeline);
-    Scheduler scheduler = simulation.scheduler;
     Thread main = simulation.process.start("main", simulation::main);
-    Optional<Throwable> failure = scheduler.run(MAX_EVENTS, () -> !main.isAlive());
-    return new Simulation.Outcome(
-        failure, scheduler.trace(), Duration.ofNanos(scheduler.nowNanos()), timeline.counts());
+    return Simulation.runUntilExit(main, MAX_EVENTS);
   }
 
   private static Client connect(SimulatedCluster cluster) {

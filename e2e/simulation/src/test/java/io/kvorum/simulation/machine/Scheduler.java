@@ -68,6 +68,7 @@ public final class Scheduler {
   }
 
   /// Makes a new scheduler the active one.
+  @CanIgnoreReturnValue
   public static Scheduler activate(long seed, Timeline timeline) {
     Scheduler scheduler = new Scheduler(seed, timeline);
     current = scheduler;
