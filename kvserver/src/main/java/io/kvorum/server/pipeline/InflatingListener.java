@@ -59,12 +59,12 @@ final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<D
     isInflating = true;
     Executor loop = loops.current();
     // A few compressed kilobytes can take as long to process as megabytes that were read.
-    Executor turns = Context.current().fixedContextExecutor(StreamResetTracer.currentTurns());
+    Executor timeSliced = Context.current().fixedContextExecutor(StreamResetTracer.currentTurns());
     executor.execute(
         () -> {
           if (!CallAccount.current().isFinished()) {
             Decoded<ReqT> message = inflate.get();
-            loop.execute(() -> turns.execute(() -> deliver(message)));
+            loop.execute(() -> timeSliced.execute(() -> deliver(message)));
           }
         });
   }

@@ -61,10 +61,12 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// From this delay on, writes are limited to one [#CAPACITY] per tick. Each further step halves
   /// that, down to a floor of about 320 small writes per second. The floor must exceed an ordinary
   /// load, because a member that is merely cold reaches it too, and would build up a backlog.
-  private static final long MAX_DELAY_NANOS = Duration.ofMillis(50).toNanos();
+  private static final long DELAY_THRESHOLD_NANOS = Duration.ofMillis(50).toNanos();
 
-  private static final long DELAY_STEP_NANOS = Duration.ofMillis(25).toNanos();
+  private static final long DELAY_PER_HALVING_NANOS = Duration.ofMillis(25).toNanos();
   private static final int MAX_HALVINGS = 4;
+  private static final long MIN_SMALL_WRITE_CAPACITY = CAPACITY / 8;
+  private static final double CAPACITY_GROWTH_FACTOR = 1.03;
 
   private final WriteExecutor.Submitter delegate;
   private final Predicate<List<RangeQuery>> smallRangeCheck;
@@ -111,7 +113,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   }
 
   private static long costPerTick(long delayNanos) {
-    double halvings = (double) (delayNanos - MAX_DELAY_NANOS) / DELAY_STEP_NANOS;
+    double halvings = (double) (delayNanos - DELAY_THRESHOLD_NANOS) / DELAY_PER_HALVING_NANOS;
     return halvings < 0
         ? Long.MAX_VALUE
         : (long) (CAPACITY / StrictMath.pow(2, Math.min(MAX_HALVINGS, halvings)));
@@ -119,8 +121,9 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
 
   /// Like a congestion window, the capacity halves while the applier lags, and grows back slowly.
   void tick(long applyDelayNanos) {
-    double factor = applyDelayNanos < MAX_DELAY_NANOS ? 1.03 : 0.5;
-    smallWriteCapacity = Math.clamp((long) (factor * smallWriteCapacity), CAPACITY / 8, CAPACITY);
+    double factor = applyDelayNanos < DELAY_THRESHOLD_NANOS ? CAPACITY_GROWTH_FACTOR : 0.5;
+    smallWriteCapacity =
+        Math.clamp((long) (factor * smallWriteCapacity), MIN_SMALL_WRITE_CAPACITY, CAPACITY);
     smallWriteLimiter.tick(smallWriteCapacity);
     bulkWriteLimiter.tick(CAPACITY);
   }

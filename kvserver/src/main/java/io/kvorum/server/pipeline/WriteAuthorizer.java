@@ -24,13 +24,13 @@ import java.util.function.BiPredicate;
 /// denied here only after a read index confirms them. Keys attached to leases are checked only by
 /// the applier. Thread-safe.
 ///
-/// @param failing receives the unauthorized commands that fail with another error. It reserves no
-///   quota for them
+/// @param nextWithoutQuota receives the unauthorized commands that fail with another error. It
+///   reserves no quota for them
 /// @param hasHigherPriorityError tests whether a command fails with an error that etcd reports
 ///   ahead of permission errors, such as a size limit or an alarm
 record WriteAuthorizer(
     WriteExecutor.Submitter next,
-    WriteExecutor.Submitter failing,
+    WriteExecutor.Submitter nextWithoutQuota,
     AccessControl access,
     LinearizableReads.Barrier reads,
     BiPredicate<Principal, LogCommand.Builder> hasHigherPriorityError)
@@ -50,7 +50,7 @@ record WriteAuthorizer(
         principal instanceof Principal.Anonymous
             && (command.hasLeaseGrant() || command.hasLeaseRevoke());
     if (!lacksUser && hasHigherPriorityError.test(principal, command)) {
-      failing.submit(principal, command, loop, callback);
+      nextWithoutQuota.submit(principal, command, loop, callback);
       return;
     }
     Context callContext = Context.current();

@@ -55,11 +55,11 @@ public final class WriteExecutor {
   private final EventLoops loops;
   private final MemberId self;
   private final AccessControl access;
-  private final BooleanSupplier rejectsGrowth;
+  private final BooleanSupplier isDiskSpaceLow;
   private final AtomicReference<@Nullable CompletableFuture<Void>> pendingAlarm =
       new AtomicReference<>();
 
-  /// @param rejectsGrowth whether too few voters have disk space (decision 11)
+  /// @param isDiskSpaceLow whether too few voters have disk space (decision 11)
   public WriteExecutor(
       Submitter submitter,
       StorageQuota quota,
@@ -67,14 +67,14 @@ public final class WriteExecutor {
       EventLoops loops,
       MemberId self,
       AccessControl access,
-      BooleanSupplier rejectsGrowth) {
+      BooleanSupplier isDiskSpaceLow) {
     this.submitter = submitter;
     this.quota = quota;
     this.headers = headers;
     this.loops = loops;
     this.self = self;
     this.access = access;
-    this.rejectsGrowth = rejectsGrowth;
+    this.isDiskSpaceLow = isDiskSpaceLow;
   }
 
   /// Returns the submitter for client commands, which pass through [WriteAuthorizer],
@@ -134,7 +134,7 @@ public final class WriteExecutor {
   }
 
   private boolean lacksDiskSpaceFor(long costBytes) {
-    return costBytes > 0 && rejectsGrowth.getAsBoolean();
+    return costBytes > 0 && isDiskSpaceLow.getAsBoolean();
   }
 
   /// Proposes a command and, once it is applied, sends the message that `response` builds from the

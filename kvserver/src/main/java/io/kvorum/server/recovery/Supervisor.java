@@ -51,7 +51,7 @@ public final class Supervisor<M extends Supervisor.Supervised> {
   private final Runnable removalListener;
   private final StoreRepair repair;
   private final ThreadFactory threads = Threads.factory("supervisor");
-  private final AtomicBoolean hasFailed = new AtomicBoolean();
+  private final AtomicBoolean hasReportedFatal = new AtomicBoolean();
   private final Object lock = new Object();
 
   /// The latest `supervisor` thread.
@@ -120,10 +120,10 @@ public final class Supervisor<M extends Supervisor.Supervised> {
         MemberConfig.Identity identity = config.identity();
         directories = DataDirectory.pin(identity.dataDirectory(), identity.logDirectory());
         member = launcher.start(resources, opened -> directories = opened);
-        var unused = resources.failure().thenAccept(this::restartLater);
+        var unused = resources.failure().thenAccept(this::restartInBackground);
         return;
       } catch (StartupException | RuntimeException e) {
-        if (!resources.hasFailed() && startsOver(diagnose(e))) {
+        if (!resources.hasFailed() && awaitNewVolumes(diagnose(e))) {
           failure = Optional.empty();
           continue;
         }
@@ -146,7 +146,7 @@ public final class Supervisor<M extends Supervisor.Supervised> {
 
   /// Returns whether a start or a recovery ended because of a change of volumes, once the new ones
   /// are in place.
-  private boolean startsOver(Throwable failure) throws StartupException {
+  private boolean awaitNewVolumes(Throwable failure) throws StartupException {
     if (FailureKind.of(failure) != FailureKind.CHANGED_DIRECTORY
         || Thread.currentThread().isInterrupted()
         || !(lifecycle.on(new LifecycleEvent.DirectoryChanged()) instanceof ServerState.Checking)) {
@@ -248,12 +248,12 @@ public final class Supervisor<M extends Supervisor.Supervised> {
   }
 
   private void reportFatal(Throwable cause) {
-    if (hasFailed.compareAndSet(false, true)) {
+    if (hasReportedFatal.compareAndSet(false, true)) {
       failureListener.accept(cause);
     }
   }
 
-  private void restartLater(Throwable failure) {
+  private void restartInBackground(Throwable failure) {
     synchronized (lock) {
       if (isRecovering(lifecycle.state())) {
         isInterruptible = false;

@@ -214,11 +214,11 @@ public final class ClientBudget {
     if (account.isClosed()) {
       closingBytes.addAndGet(bytes);
     } else if (isHeavy(before) != isHeavy(after)) {
-      setMember(share.heavyConnections, account, isHeavy(after));
+      setPresent(share.heavyConnections, account, isHeavy(after));
     }
     if (isHeavy(shareBytes - bytes) != isHeavy(shareBytes)) {
       synchronized (share) { // another connection may be crossing the threshold the other way
-        setMember(heavyShares, share, isHeavy(share.bytes.get()));
+        setPresent(heavyShares, share, isHeavy(share.bytes.get()));
       }
     }
   }
@@ -227,8 +227,8 @@ public final class ClientBudget {
     return bytes > HEAVY_BYTES;
   }
 
-  private static <T> void setMember(Set<T> set, T element, boolean isMember) {
-    if (isMember) {
+  private static <T> void setPresent(Set<T> set, T element, boolean isPresent) {
+    if (isPresent) {
       set.add(element);
     } else {
       set.remove(element);
@@ -284,13 +284,13 @@ public final class ClientBudget {
     synchronized (lock) {
       while (usedBytes.get() - closingBytes.get() > limitBytes
           && !trigger.isClosed()
-          && !isWithinReserve(trigger.share())) {
+          && !isWithinAnonymousReserve(trigger.share())) {
         Share victim = selectVictim(trigger.share(), Share::openConnectionBytes);
         evicted.add(evict(victim.largestConnection().orElse(trigger), Refusals.Reason.MEMORY));
       }
       if (isOvercommitted()
           && !trigger.isClosed()
-          && !isWithinReserve(trigger.share())
+          && !isWithinAnonymousReserve(trigger.share())
           && trigger.chargedBytes() > MIN_SHARE_BYTES / 8
           && (trigger.share().bytes.get() > limitBytes / 2
               || selectVictim(trigger.share(), share -> share.bytes.get())
@@ -321,7 +321,7 @@ public final class ClientBudget {
 
   /// If authenticated users have exhausted the limit, anonymous clients still get their reserve.
   /// The excess is reclaimed from the authenticated users on their next allocation.
-  private boolean isWithinReserve(Share requester) {
+  private boolean isWithinAnonymousReserve(Share requester) {
     return requester.isAnonymous && !isAnonymousOverReserve();
   }
 

@@ -70,7 +70,7 @@ final class ConnectionSlots {
     }
     reserve.add(connection);
     return reserve.size() > reserveCapacity
-        ? Optional.of(leastNeeded(connection))
+        ? Optional.of(findReserveVictim(connection))
         : Optional.empty();
   }
 
@@ -98,9 +98,9 @@ final class ConnectionSlots {
 
   private Optional<ConnectionAccount> findVictim(Tenant newcomer) {
     boolean isAnonymous = newcomer instanceof Tenant.Anonymous;
-    int claim = established.getOrDefault(newcomer, Set.of()).size() + 1;
+    int projectedCount = established.getOrDefault(newcomer, Set.of()).size() + 1;
     return (isAnonymous ? Optional.<Set<ConnectionAccount>>empty() : findLargest(true))
-        .or(() -> findLargest(isAnonymous).filter(all -> all.size() > 2 * claim))
+        .or(() -> findLargest(isAnonymous).filter(all -> all.size() > 2 * projectedCount))
         .map(ConnectionSlots::leastActive);
   }
 
@@ -114,7 +114,7 @@ final class ConnectionSlots {
 
   /// Selects from the addresses with the most connections in the reserve, so that a flood from one
   /// address displaces only itself. The newcomer is spared, since it has had no time to be active.
-  private ConnectionAccount leastNeeded(ConnectionAccount newcomer) {
+  private ConnectionAccount findReserveVictim(ConnectionAccount newcomer) {
     if (reserveCapacity == 0) {
       return newcomer;
     }

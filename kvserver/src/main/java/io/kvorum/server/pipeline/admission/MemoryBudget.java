@@ -182,7 +182,7 @@ public final class MemoryBudget {
           waiting.add(reservation);
           if (reservation.isHuge()) {
             waitingHuge.add(reservation);
-          } else if (connectionClaim(reservation).fitsIn(unusedSpare())) {
+          } else if (projectedConnectionUsage(reservation).fitsIn(unusedSpare())) {
             dequeue(reservation, callbacks);
           } else {
             reservation.entry = queue.add(reservation.client, reservation);
@@ -227,9 +227,9 @@ public final class MemoryBudget {
       while (!waitingHuge.isEmpty() && canGrant(waitingHuge.getFirst())) {
         dequeue(waitingHuge.getFirst(), callbacks);
       }
-      for (var head = queue.peek(this::isBelowHalf);
+      for (var head = queue.peek(this::holdsAtMostHalf);
           head.isPresent() && canGrant(head.get().item());
-          head = queue.peek(this::isBelowHalf)) {
+          head = queue.peek(this::holdsAtMostHalf)) {
         dequeue(head.get().item(), callbacks);
       }
     }
@@ -245,10 +245,10 @@ public final class MemoryBudget {
     Size held = usedBy(next.client.tenant());
     return (next.isHuge() && !held.equals(Size.ZERO))
         ? held.plus(next.size).fitsIn(limit.half())
-        : isBelowHalf(next.client.tenant());
+        : holdsAtMostHalf(next.client.tenant());
   }
 
-  private boolean isBelowHalf(Object tenant) {
+  private boolean holdsAtMostHalf(Object tenant) {
     return usedBy(tenant).fitsIn(limit.half());
   }
 
@@ -257,7 +257,7 @@ public final class MemoryBudget {
   }
 
   /// Returns what the connection of a waiting message would hold with it.
-  private Size connectionClaim(Reservation next) {
+  private Size projectedConnectionUsage(Reservation next) {
     return usedByConnection.getOrDefault(next.connectionId(), Size.ZERO).plus(next.size);
   }
 
@@ -279,18 +279,18 @@ public final class MemoryBudget {
     if (waiting.isEmpty()) {
       return false;
     }
-    Optional<Reservation> claimant =
+    Optional<Reservation> preemptor =
         waiting.stream()
             .filter(it -> it.isStarved(nowNanos) || !it.isAnonymous())
             .min(
                 Comparator.comparing(Reservation::isAnonymous)
                     .thenComparing(it -> !it.isStarved(nowNanos))
                     .thenComparingLong(it -> usedBy(it.client.tenant()).total())
-                    .thenComparingLong(it -> connectionClaim(it).total()));
-    if (claimant.isEmpty() || canGrant(claimant.get())) {
+                    .thenComparingLong(it -> projectedConnectionUsage(it).total()));
+    if (preemptor.isEmpty() || canGrant(preemptor.get())) {
       return false;
     }
-    Reservation next = claimant.get();
+    Reservation next = preemptor.get();
     List<Reservation> victims = findVictims(next, nowNanos);
     for (int i = 0; i < victims.size() && !canGrant(next); i++) {
       revoke(victims.get(i));
@@ -310,7 +310,7 @@ public final class MemoryBudget {
       var siblings =
           group(held(it -> it.client.tenant().equals(tenant)), Reservation::connectionId);
       return next.isStarved(nowNanos)
-          ? findExcess(siblings.values(), connectionClaim(next).total())
+          ? findExcess(siblings.values(), projectedConnectionUsage(next).total())
           : List.of();
     }
     List<Reservation> anonymous = held(Reservation::isAnonymous);
@@ -320,10 +320,11 @@ public final class MemoryBudget {
     if (!next.isStarved(nowNanos)) {
       return List.of();
     }
-    List<Reservation> peers = held(it -> it.isAnonymous() == next.isAnonymous());
-    long claim = usedBy(tenant).plus(next.size).total();
-    List<Reservation> excess = findExcess(group(peers, Reservation::tenantName).values(), claim);
-    return excess.isEmpty() ? findOverdue(peers, nowNanos) : excess;
+    List<Reservation> sameKind = held(it -> it.isAnonymous() == next.isAnonymous());
+    long projectedBytes = usedBy(tenant).plus(next.size).total();
+    List<Reservation> excess =
+        findExcess(group(sameKind, Reservation::tenantName).values(), projectedBytes);
+    return excess.isEmpty() ? findOverdue(sameKind, nowNanos) : excess;
   }
 
   /// Returns the reservations that have exceeded [#MAX_HOLD_TIME] and are not exempt, newest first.
@@ -346,14 +347,14 @@ public final class MemoryBudget {
   /// Returns the oldest reservations of the heaviest holder, for as long as it has more than twice
   /// `claim`. A single message is left alone unless it is huge, because its client would only ask
   /// for it again.
-  private List<Reservation> findExcess(Collection<List<Reservation>> holders, long claim) {
+  private List<Reservation> findExcess(Collection<List<Reservation>> holders, long projectedBytes) {
     List<Reservation> heaviest =
         holders.stream()
             .filter(held -> held.size() > 1 || held.getFirst().isHuge())
             .max(Comparator.comparingLong(MemoryBudget::total))
             .orElse(List.of());
     int count = 0;
-    for (long remaining = total(heaviest); remaining > 2 * claim; count++) {
+    for (long remaining = total(heaviest); remaining > 2 * projectedBytes; count++) {
       remaining -= heaviest.get(count).size.total();
     }
     return heaviest.subList(0, count);

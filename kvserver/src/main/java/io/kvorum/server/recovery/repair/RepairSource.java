@@ -84,7 +84,7 @@ public final class RepairSource {
     }
     CompletableFuture<Void> transfer = transfers.get(peer);
     if (transfer == null) {
-      return start(peer, request.getMinIndex(), configuration.voters());
+      return startTransfer(peer, request.getMinIndex(), configuration.voters());
     }
     if (!transfer.isDone()) {
       return "";
@@ -97,7 +97,7 @@ public final class RepairSource {
 
   /// Refuses early if the verification, which reads the whole store, is bound to fail.
   @GuardedBy("this")
-  private String start(MemberId peer, long minIndex, Set<MemberId> voters) {
+  private String startTransfer(MemberId peer, long minIndex, Set<MemberId> voters) {
     RaftStatus status = raft.get();
     if (!RepairPolicy.isMajority(
         voters,

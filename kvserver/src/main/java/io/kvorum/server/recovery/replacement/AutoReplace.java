@@ -105,7 +105,7 @@ public final class AutoReplace {
       throws DataDirectoryException {
     withLock(this::checkWithPeers);
     return Bootstrapper.open(
-        config, storeOptions, logOptions, lifecycle, () -> translate(this::bootstrap));
+        config, storeOptions, logOptions, lifecycle, () -> wrapFailures(this::bootstrap));
   }
 
   /// Starts watching a member that is running or being repaired, until the returned handle is
@@ -136,7 +136,7 @@ public final class AutoReplace {
       logStale(failure);
       return; // the next start asks the peers again
     }
-    withLock(directory -> discard(directory, failure));
+    withLock(directory -> replaceAndQuarantine(directory, failure));
   }
 
   private void checkWithPeers(LockedDirectory directory)
@@ -147,7 +147,7 @@ public final class AutoReplace {
     }
     RollbackMarker rollback = new RollbackMarker(config.identity().dataDirectory());
     if (!rollback.exists()) {
-      StartupLoop.Result result = askAbout(directory, identity.get());
+      StartupLoop.Result result = decideAboutUsable(directory, identity.get());
       if (result.outcome() instanceof StartupDecision.Quarantine) {
         quarantine(directory);
       } else if (result.outcome() instanceof StartupDecision.MarkRolledBack) {
@@ -157,11 +157,12 @@ public final class AutoReplace {
       }
     }
     if (rollback.exists()) {
-      discard(directory, new IOException("a peer has reported that the volume was rolled back"));
+      replaceAndQuarantine(
+          directory, new IOException("a peer has reported that the volume was rolled back"));
     }
   }
 
-  private StartupLoop.Result askAbout(LockedDirectory directory, StoreIdentity store)
+  private StartupLoop.Result decideAboutUsable(LockedDirectory directory, StoreIdentity store)
       throws IOException, DataDirectoryException, InterruptedException {
     boolean hasOtherVoters =
         lastMembers().stream()
@@ -177,10 +178,10 @@ public final class AutoReplace {
                 directory.knownPeers(store))
             .setState(State.CHECKING)
             .build();
-    return poll(directory.pin(), local, seeds(config.identity()), report);
+    return runStartupLoop(directory.pin(), local, seeds(config.identity()), report);
   }
 
-  private StartupLoop.Result poll(
+  private StartupLoop.Result runStartupLoop(
       DirectoryPin pin, StartingMember local, List<List<String>> seeds, PeerReport report)
       throws IOException, DataDirectoryException, InterruptedException {
     return new StartupLoop(config, guard, pin, local, seeds, lifecycle, nanoClock)
@@ -188,7 +189,7 @@ public final class AutoReplace {
   }
 
   /// Has the member replaced, and quarantines its directory.
-  private void discard(LockedDirectory directory, Throwable reason)
+  private void replaceAndQuarantine(LockedDirectory directory, Throwable reason)
       throws IOException, DataDirectoryException, InterruptedException {
     Identity identity =
         lastMembers().isEmpty() && !(config.identity().discovery() instanceof Discovery.None)
@@ -204,7 +205,7 @@ public final class AutoReplace {
     StartingMember local =
         localMember(identity, new StartingMember.Stale(store), lastCommitted(directory, store));
     PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
-    StartupDecision outcome = poll(directory.pin(), local, seeds, report).outcome();
+    StartupDecision outcome = runStartupLoop(directory.pin(), local, seeds, report).outcome();
     Invariant.check(
         outcome instanceof StartupDecision.Quarantine, "%s with a stale directory", outcome);
     quarantine(directory);
@@ -245,7 +246,7 @@ public final class AutoReplace {
     StartingMember local =
         localMember(identity, new StartingMember.Empty(origin), () -> Position.NONE);
     PeerReport report = PeerReport.newBuilder().setState(State.EMPTY).build();
-    StartupLoop.Result result = poll(pin, local, seeds(identity), report);
+    StartupLoop.Result result = runStartupLoop(pin, local, seeds(identity), report);
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
       return initialMember(identity);
     }
@@ -344,7 +345,7 @@ public final class AutoReplace {
   private void withLock(DirectoryStep step) throws DataDirectoryException {
     Identity identity = config.identity();
     var unused =
-        translate(
+        wrapFailures(
             () -> {
               Optional<LockedDirectory> locked =
                   LockedDirectory.lock(identity.dataDirectory(), identity.logDirectory());
@@ -357,7 +358,7 @@ public final class AutoReplace {
             });
   }
 
-  private <T> T translate(Step<T> step) throws DataDirectoryException {
+  private <T> T wrapFailures(Step<T> step) throws DataDirectoryException {
     try {
       return step.run();
     } catch (IOException e) {

@@ -47,14 +47,14 @@ record ClusterView(
       return filter(report -> isPeerOf(local, report));
     }
     List<PeerReport> withLeader = running().filter(report -> report.getLeaderId() != 0).toList();
-    List<PeerReport> deciding = withLeader.isEmpty() ? running().toList() : withLeader;
-    if (!areOneCluster(deciding)) {
+    List<PeerReport> authoritative = withLeader.isEmpty() ? running().toList() : withLeader;
+    if (!areOneCluster(authoritative)) {
       return this;
     }
     return filter(
         report ->
             report.getMemberId() == 0
-                || deciding.stream().allMatch(other -> matches(report, other)));
+                || authoritative.stream().allMatch(other -> matches(report, other)));
   }
 
   /// A directory that does not know its incarnation's ID can only be recognized by its store ID.

@@ -53,22 +53,22 @@ public final class StalenessMonitor implements AutoCloseable {
     return this;
   }
 
-  /// Called when the member has learned that its ID was removed. Runs `leave` unless the ID has a
-  /// successor with the same peer URLs. Never blocks.
-  public void onRemoved(Runnable leave) {
-    var unused = removal.offer(leave); // reported only once
+  /// Called when the member has learned that its ID was removed. Runs `onPermanentRemoval` unless
+  /// the ID has a successor with the same peer URLs. Never blocks.
+  public void onRemoved(Runnable onPermanentRemoval) {
+    var unused = removal.offer(onPermanentRemoval); // reported only once
   }
 
   private void run() {
     try {
       while (true) {
-        Runnable leave = removal.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-        if ((leave != null || !rejections.get().isEmpty()) && isStale()) {
+        Runnable onPermanentRemoval = removal.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        if ((onPermanentRemoval != null || !rejections.get().isEmpty()) && isStale()) {
           onStale.accept(new DirectoryRejectedException());
           return;
         }
-        if (leave != null) {
-          leave.run();
+        if (onPermanentRemoval != null) {
+          onPermanentRemoval.run();
           return;
         }
       }

@@ -38,7 +38,7 @@ final class StartupLoop {
   private static final Logger log = LoggerFactory.getLogger(StartupLoop.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
-  private static final PeerReport CONFLICT =
+  private static final PeerReport EMPTY_AFTER_BOOTSTRAP =
       PeerReport.newBuilder().setState(PeerReport.State.EMPTY_AFTER_BOOTSTRAP).build();
 
   private final MemberConfig config;
@@ -118,7 +118,7 @@ final class StartupLoop {
         throw new DataDirectoryException(message);
       }
       if (port == null) {
-        port = StartupPort.open(peers, () -> hasConflict ? CONFLICT : report);
+        port = StartupPort.open(peers, () -> hasConflict ? EMPTY_AFTER_BOOTSTRAP : report);
       }
       if (limit.isPresent()) {
         reportLimit(limit.get());
@@ -195,7 +195,7 @@ final class StartupLoop {
         requests.change(view, client -> client.members().join(local.peerUrls()));
       } else if (decision instanceof Wait(var waitingFor)) {
         requests.reset();
-        if (!findSeeds(view)) {
+        if (!discoverSeeds(view)) {
           logWaiting(waitingFor);
         }
       }
@@ -208,7 +208,7 @@ final class StartupLoop {
   /// must not depend on them.
   ///
   /// @return whether there are new seeds
-  private boolean findSeeds(ClusterView view)
+  private boolean discoverSeeds(ClusterView view)
       throws TransientException, DataDirectoryException, InterruptedException {
     if (view.latest().isPresent()
         || local.directory() instanceof StartingMember.Usable

@@ -74,8 +74,8 @@ final class StartupPolicy {
   static StartupDecision decide(StartingMember local, ClusterView view, Duration electionTimeout) {
     StartupPolicy policy = new StartupPolicy(local, view, electionTimeout);
     return local.directory() instanceof Usable usable
-        ? policy.decideWithData(usable)
-        : policy.decideWithoutData();
+        ? policy.decideForUsable(usable)
+        : policy.decideForEmptyOrStale();
   }
 
   /// Returns whether a running member should stop, because its directory is stale and the cluster
@@ -88,15 +88,15 @@ final class StartupPolicy {
       return false;
     }
     return policy.isRemoved(self)
-        || (policy.hasQuorumWithout(self) && policy.decideWithoutData() instanceof Replace);
+        || (policy.hasQuorumWithout(self) && policy.decideForEmptyOrStale() instanceof Replace);
   }
 
-  private StartupDecision decideWithData(Usable directory) {
+  private StartupDecision decideForUsable(Usable directory) {
     MemberId self = directory.store().memberId();
     if (isRemoved(self)) {
       // If no member has taken over its URLs, an operator removed this one. It exits once it
       // connects.
-      return findByUrls().isPresent() ? decideWithoutData() : new Open();
+      return findByUrls().isPresent() ? decideForEmptyOrStale() : new Open();
     }
     String storeUuid = directory.store().storeUuid().toString();
     Predicate<PeerReport.KnownPeer> isOtherStore =
@@ -106,7 +106,7 @@ final class StartupPolicy {
             .reports()
             .keySet();
     if (!rejecting.isEmpty()) {
-      StartupDecision next = decideWithoutData();
+      StartupDecision next = decideForEmptyOrStale();
       return next instanceof Wait(var waitingFor)
           ? new Wait(
               "%s; %s knew it with another data directory"
@@ -129,7 +129,7 @@ final class StartupPolicy {
     return new Open();
   }
 
-  private StartupDecision decideWithoutData() {
+  private StartupDecision decideForEmptyOrStale() {
     // Joining members that have only just been initialized would complete their bootstrap.
     if (local.directory() instanceof Empty(var origin, var conflict)
         && origin == Origin.NEW_CLUSTER
@@ -138,7 +138,7 @@ final class StartupPolicy {
       return new Wait("its cluster or an operator, because " + conflict.get());
     }
     if (view.latest().isEmpty()) {
-      return decideWithoutCluster();
+      return decideWithoutRunningPeers();
     }
     if (!view.isOneCluster()) {
       return new Wait(
@@ -147,15 +147,16 @@ final class StartupPolicy {
     if (isForked()) {
       return FORKED;
     }
-    Optional<Member> former = findByUrls().or(this::findByName);
-    if (former.isEmpty()) {
+    Optional<Member> predecessor = findByUrls().or(this::findByName);
+    if (predecessor.isEmpty()) {
       return isEmptyAnd(Origin.JOIN)
           ? new Join()
           : new Wait(
               "an operator to add this member with --peer-urls="
                   + String.join(",", local.peerUrls()));
     }
-    StartupDecision next = findConflict(former.get()).orElseGet(() -> succeed(former.get()));
+    StartupDecision next =
+        findIdentityMismatch(predecessor.get()).orElseGet(() -> takePlaceOf(predecessor.get()));
     long committedIndex = local.lastCommitted().get().entry().index();
     return (next instanceof Replace || next instanceof Quarantine)
             && view.latest().get().getAppliedIndex() < committedIndex
@@ -175,7 +176,7 @@ final class StartupPolicy {
         .anyMatch(history -> history.excludes(local.lastCommitted().get()));
   }
 
-  private StartupDecision decideWithoutCluster() {
+  private StartupDecision decideWithoutRunningPeers() {
     Optional<PeerReport> foreign = unfiltered.latest();
     if (foreign.isPresent()) {
       return new Wait(
@@ -192,12 +193,12 @@ final class StartupPolicy {
               + "; "
               + Remedies.RECOVER_QUORUM);
     }
-    Set<String> objecting =
+    Set<String> withEvidence =
         view.filter(report -> report.getState() == State.EMPTY_AFTER_BOOTSTRAP).reports().keySet();
-    if (!objecting.isEmpty()) {
+    if (!withEvidence.isEmpty()) {
       return new Wait(
           "its cluster or an operator, because the cluster has been formed before; see the log of "
-              + String.join(", ", objecting));
+              + String.join(", ", withEvidence));
     }
     List<List<String>> unconfirmed =
         view.seeds().stream()
@@ -215,19 +216,19 @@ final class StartupPolicy {
         "any member of an existing cluster to connect", DIAL_TIME, new CreateCluster());
   }
 
-  /// Rules out that `former` is another member, and not this one's former self.
-  private Optional<StartupDecision> findConflict(Member former) {
-    MemberId id = new MemberId(former.getId());
+  /// Rules out that `predecessor` is another member, and not this one's predecessor self.
+  private Optional<StartupDecision> findIdentityMismatch(Member predecessor) {
+    MemberId id = new MemberId(predecessor.getId());
     Optional<String> runningAt =
         view.reports().entrySet().stream()
-            .filter(entry -> entry.getValue().getMemberId() == former.getId())
+            .filter(entry -> entry.getValue().getMemberId() == predecessor.getId())
             .map(Map.Entry::getKey)
             .findFirst();
     Optional<MemberId> owner =
         ownId().filter(own -> !own.equals(id) && find(m -> m.getId() == own.value()).isPresent());
     String problem;
-    if (!former.getName().isEmpty() && !former.getName().equals(local.name())) {
-      problem = "its peer URLs belong to member " + id + ", whose name is " + former.getName();
+    if (!predecessor.getName().isEmpty() && !predecessor.getName().equals(local.name())) {
+      problem = "its peer URLs belong to member " + id + ", whose name is " + predecessor.getName();
     } else if (runningAt.isPresent()) {
       problem = "member " + id + " is already running at " + runningAt.get();
     } else if (owner.isPresent()) {
@@ -240,8 +241,8 @@ final class StartupPolicy {
     return Optional.of(new Fail("cannot take the place of " + local.name() + ": " + problem));
   }
 
-  private StartupDecision succeed(Member former) {
-    MemberId id = new MemberId(former.getId());
+  private StartupDecision takePlaceOf(Member predecessor) {
+    MemberId id = new MemberId(predecessor.getId());
     boolean hasLeader =
         view.running().map(PeerReport::getLeaderId).anyMatch(by -> by != 0 && by != id.value());
     Wait noLeader =
@@ -250,20 +251,23 @@ final class StartupPolicy {
                 + id
                 + "; "
                 + Remedies.RECOVER_QUORUM);
-    if (hasStarted(former) || !sortedUrls(former).equals(local.peerUrls())) {
+    if (hasStarted(predecessor) || !sortedUrls(predecessor).equals(local.peerUrls())) {
       return hasLeader ? new Replace(id) : noLeader;
     }
     if (!(local.directory() instanceof Empty)) {
       return hasLeader || ownId().filter(this::isRemoved).isPresent() ? new Quarantine() : noLeader;
     }
-    if (former.getLearner()) {
+    if (predecessor.getLearner()) {
       return hasLeader ? new TakeOver(id) : noLeader;
     }
     // A voter may have voted or stored entries with a quorum of which just one member knows.
     List<List<String>> unconfirmed =
         members().stream()
             .filter(
-                member -> !member.getLearner() && !member.equals(former) && !hasPeerHistory(member))
+                member ->
+                    !member.getLearner()
+                        && !member.equals(predecessor)
+                        && !canConfirmNeverStarted(member))
             .map(StartupPolicy::sortedUrls)
             .toList();
     if (unconfirmed.isEmpty()) {
@@ -288,7 +292,7 @@ final class StartupPolicy {
   }
 
   /// Returns whether `member` has responded, and would remember every peer that it has met.
-  private boolean hasPeerHistory(Member member) {
+  private boolean canConfirmNeverStarted(Member member) {
     return view.reportFrom(member.getPeerUrlsList())
         .filter(
             report ->
@@ -320,7 +324,7 @@ final class StartupPolicy {
     return find(member -> !Collections.disjoint(member.getPeerUrlsList(), local.peerUrls()));
   }
 
-  /// A directory of a former member must not claim the name back from its successor elsewhere.
+  /// A directory of a predecessor member must not claim the name back from its successor elsewhere.
   private Optional<Member> findByName() {
     return find(
         member ->
