@@ -16,8 +16,26 @@ import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Persists the store UUID and the latest [Boot] of every member that this one has dialed, and the
-/// boot that this member presents to them, in a single file.
+/// Persists what the handshake needs to detect a member whose volume has been wiped or rolled back:
+/// the store UUID and the latest [Boot] of every member that this one has dialed, and this member's
+/// own boot (raft-M12).
+///
+/// **The problem.** Such a member has forgotten votes and entries, which Raft does not tolerate. It
+/// cannot notice that itself, because an old copy of a volume is perfectly consistent.
+///
+/// **The idea.** The peers remember on its behalf. A member presents its store UUID and its boot in
+/// every handshake, and the boot's epoch counts the member's starts. A wiped volume has a new UUID,
+/// and a rolled-back one presents a boot that a peer has already seen superseded, so the peer
+/// rejects both. Restarting must not be a way around that. The epoch therefore advances only if a
+/// peer has accepted the current boot, and no peer rejects it.
+///
+/// **An example.** The volume of A is copied in epoch 4. A restarts twice, and B records epoch 6.
+/// When the copy is put back, A starts epoch 5, which B rejects. A records the rejection, and stays
+/// in epoch 5 however often it restarts. If it counted those restarts, it would reach epoch 7, and
+/// B would accept it. If the right volume is put back, which has no record of a rejection, A starts
+/// epoch 7 and is accepted.
+///
+/// Everything is stored in a single file, with these fields and sizes in bytes:
 ///
 /// ```
 /// magic KVRPEERS 8 | format 4: 4 | count 4 | store uuid of the owner 16
@@ -59,7 +77,7 @@ public final class KnownPeers {
 
   /// The permanent record kept for each peer.
   ///
-  /// @param boot the latest one seen
+  /// @param boot the latest boot of the peer that this member has accepted
   /// @param rejects whether the peer has rejected this member's boot, and not accepted it since
   public record KnownPeer(UUID storeUuid, Boot boot, boolean rejects) {
     /// Creates the record of a peer that has presented `identity`.
@@ -108,10 +126,11 @@ public final class KnownPeers {
   /// Advances [#boot] for a new start, before any peer connects. Durable on return.
   ///
   /// The previous boot is kept if no peer has accepted it, or if one still rejects it. Otherwise, a
-  /// rolled-back member would pass after enough restarts (raft-M12).
+  /// rolled-back member would be accepted after enough restarts (raft-M12).
   ///
-  /// @param logEpoch the boot epoch of the log, which has just been opened. It limits the result,
-  ///   which exposes an older copy of a separate log volume
+  /// @param logEpoch the log's own count of starts, including this one. The new epoch does not
+  ///   exceed it, so the peers also detect a rollback of the log alone, if that is on a separate
+  ///   volume
   public void beginBoot(long logEpoch, RandomGenerator random) throws IOException {
     if (isAccepted && members.values().stream().noneMatch(KnownPeer::rejects)) {
       boot = new Boot(Math.min(boot.epoch() + 1, logEpoch), random.nextLong());
@@ -130,8 +149,10 @@ public final class KnownPeers {
     }
   }
 
-  /// Records that `peer` has rejected this member as stale. The peer's own boot is not recorded,
-  /// because the peer may be a clone. Durable on return.
+  /// Records that `peer` has rejected this member as stale. Durable on return.
+  ///
+  /// The boot that the peer has presented is not recorded. The peer could be running on a copy of
+  /// the real member's volume, and its boot would then make the real member look rolled back.
   void saveRejection(PeerIdentity peer) throws IOException {
     KnownPeer known =
         find(peer.member()).orElse(new KnownPeer(peer.storeUuid(), new Boot(0, 0), false));
@@ -141,7 +162,8 @@ public final class KnownPeers {
     }
   }
 
-  /// Drops the rejections by members that have been removed. Durable on return.
+  /// Drops the rejections by members that have been removed, which could otherwise keep the epoch
+  /// from ever advancing again. Durable on return.
   void dropRejections(Predicate<MemberId> isRemoved) throws IOException {
     for (Map.Entry<MemberId, KnownPeer> member : List.copyOf(members.entrySet())) {
       KnownPeer known = member.getValue();
