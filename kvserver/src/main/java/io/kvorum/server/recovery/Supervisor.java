@@ -32,9 +32,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Does what the server's [ServerState] calls for: starts a member, and after a failure, repairs
-/// its store or has it replaced, and starts a new one. To the rest of the cluster, that is a crash
-/// and a restart (decision 19).
+/// Starts a server's member, and starts a new one after every failure that can be recovered from.
+/// To the rest of the cluster, that looks like a crash and a restart (decision 19).
+///
+/// The supervisor does not choose the recovery. It reports the failure to the [Lifecycle], and acts
+/// on the [ServerState] that results:
+///
+/// * `Repairing`: [StoreRepair] replaces the damaged store.
+/// * `Replacing`: [AutoReplace] has the cluster replace the member.
+/// * `Failed`: there is no recovery, and the failure is reported to the owner of the server.
+///
+/// For example, if a read finds a corrupt file, the thread that hit it moves the server to
+/// `Repairing`. A `supervisor` thread then marks the store as damaged, closes the member, waits for
+/// the repair, and starts a new member on the same listeners.
 ///
 /// The first start, with any recovery that it needs, runs on the caller's thread. Later ones run on
 /// a `supervisor` thread, which exists only until the new member serves clients. Thread-safe.
@@ -58,14 +68,16 @@ public final class Supervisor<M extends Supervisor.Supervised> {
   @GuardedBy("lock")
   private @Nullable Thread thread;
 
-  /// False while that thread closes a member, which an interrupt would cut short.
+  /// Whether [#stop] may interrupt [#thread]. False while that thread is closing the failed member,
+  /// because an interrupt would cut the closing short.
   @GuardedBy("lock")
   private boolean isInterruptible;
 
   /// The last member that started, which has been closed if a recovery is in progress.
   private volatile @Nullable M member;
 
-  /// The directories that the latest start found or opened, and that its failure is about.
+  /// Identifies the data and log directories of the latest start. A recovery first checks that they
+  /// are still in place, so that it cannot act on a volume that did not fail.
   private volatile DirectoryPin directories = new DirectoryPin();
 
   /// A running member.
@@ -138,14 +150,16 @@ public final class Supervisor<M extends Supervisor.Supervised> {
     }
   }
 
-  /// Returns the real cause of a failure. Files seem lost or damaged if their volume has been
-  /// swapped, but a recovery would then hit the other volume.
+  /// Returns the real cause of a failure: a swapped volume if there is one, and otherwise `failure`
+  /// itself. A swap makes files look lost or damaged, and recovering from that symptom would modify
+  /// the newly mounted volume.
   private Throwable diagnose(Throwable failure) {
     return directories.findChange().<Throwable>map(change -> change).orElse(failure);
   }
 
-  /// Returns whether a start or a recovery ended because of a change of volumes, once the new ones
-  /// are in place.
+  /// If a start or a recovery failed because a volume was swapped, blocks until the directories
+  /// exist again, and returns true so that the caller starts over. Returns false at once for any
+  /// other failure, or if the server is not going to start again.
   private boolean awaitNewVolumes(Throwable failure) throws StartupException {
     if (FailureKind.of(failure) != FailureKind.CHANGED_DIRECTORY
         || Thread.currentThread().isInterrupted()
@@ -161,7 +175,9 @@ public final class Supervisor<M extends Supervisor.Supervised> {
     return true;
   }
 
-  /// A swap takes two renames, and creating the directory between them would derail the second.
+  /// Blocks until `directory` exists. An operator swaps a directory with two renames, such as `mv
+  /// data old; mv new data`. If the member created `data` in between, the second command would move
+  /// `new` into it.
   private void awaitDirectory(Path directory) throws StartupException {
     String step = directory + " to be put back or created";
     StartupProgressLogger wait = StartupProgressLogger.begin(step);
@@ -215,7 +231,9 @@ public final class Supervisor<M extends Supervisor.Supervised> {
     }
   }
 
-  /// Damaged files show at every start, but only the current leader knows of lost entries.
+  /// Records on disk that the log has lost acknowledged entries. Unlike a damaged file, this would
+  /// not be detected again at the next start, because only the current leader knows what the member
+  /// has acknowledged.
   private void markIfRolledBack(Throwable failure) {
     try {
       if (FailureKind.of(failure) == FailureKind.ROLLED_BACK_LOG) {
@@ -231,7 +249,11 @@ public final class Supervisor<M extends Supervisor.Supervised> {
     return new MemberFailed(kind, kind.isDamage() && repair.isPossible(), autoReplace.isPresent());
   }
 
-  /// Runs on the thread that failed. A server that is stopping leaves a recovery to its next start.
+  /// Reports a member's failure to the lifecycle, on the thread that failed.
+  ///
+  /// A server that is stopping ignores the event, so the failure is also evaluated against the
+  /// initial state. If a recovery exists, it is left to the next start. If not, the failure is
+  /// fatal even during a shutdown.
   private void onFailure(Throwable symptom) {
     Throwable cause = diagnose(symptom);
     MemberFailed event = toEvent(cause);
@@ -282,7 +304,8 @@ public final class Supervisor<M extends Supervisor.Supervised> {
     }
   }
 
-  /// A damaged store can fail to close cleanly, but it still releases its resources.
+  /// Closes the failed member. An error is only logged, because a member whose store is damaged can
+  /// fail to close cleanly, and releases its resources anyway.
   private void closeFailedMember() {
     try {
       member().crash();

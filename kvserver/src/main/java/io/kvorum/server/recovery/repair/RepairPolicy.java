@@ -10,12 +10,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// Decides whether a member repairs its store. Pure.
+/// Decides whether a member may repair its damaged store. Pure.
+///
+/// A repair overwrites the store, so the snapshot has to be right: a majority of the voters must
+/// confirm it, without the damaged member. A repair also hides the cause of the damage, so the
+/// number of repairs is limited.
 final class RepairPolicy {
-  /// With fewer voters, the others are not a majority, so they cannot confirm a snapshot.
+  /// With one or two voters, the undamaged ones are not a majority, so they cannot confirm a
+  /// snapshot.
   static final int MIN_VOTERS = 3;
 
-  /// More repairs within [#WINDOW] point to a failing disk or a bug.
+  /// The number of repairs allowed within [#WINDOW]. More point to a failing disk or a bug. A much
+  /// higher limit would keep the peers busy sending snapshots to a broken member, and a limit of
+  /// one would need an operator after two unrelated faults.
   static final int MAX_REPAIRS = 3;
 
   static final Duration WINDOW = Duration.ofHours(24);
@@ -30,7 +37,8 @@ final class RepairPolicy {
     return Quorum.of(Configuration.ofVoters(voters)).hasQuorum(isCounted);
   }
 
-  /// Returns whether another repair would be too many. The clock may have been set back.
+  /// Returns whether the member has used up its [#MAX_REPAIRS]. A repair that appears to be in the
+  /// near future counts too, because the clock may have been set back.
   static boolean isAtLimit(List<Instant> repairs, Instant now) {
     return repairs.stream()
             .filter(repair -> Duration.between(repair, now).abs().compareTo(WINDOW) < 0)

@@ -19,8 +19,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Serves the peers whose stores are damaged: stops counting them as healthy, and sends a verified
-/// snapshot to one that asks for it.
+/// The healthy side of a repair: handles the `Repair` requests of peers whose stores are damaged.
+/// [SnapshotFetcher] is the other side.
+///
+/// Every request tells this member that the peer is repairing, and must not be counted as healthy.
+/// A request can also ask for a snapshot. Verifying and sending one takes far longer than a request
+/// may, so the peer polls. Its first request starts the transfer, and later ones get an empty
+/// response while the transfer is running. After a failure, the next request gets the reason, and
+/// the one after that starts a new transfer.
 ///
 /// Thread-safe.
 public final class RepairSource {
@@ -33,7 +39,8 @@ public final class RepairSource {
   private final SnapshotSender sender;
   private final Verifier verifier;
 
-  /// At most one for each member. A finished transfer stays until its result has been reported.
+  /// The snapshot transfer to each damaged peer. A finished transfer stays here until its result
+  /// has been reported to the peer.
   @GuardedBy("this")
   private final Map<MemberId, CompletableFuture<Void>> transfers = new HashMap<>();
 
@@ -67,7 +74,7 @@ public final class RepairSource {
                 reply.respond(RepairResponse.newBuilder().setRejection(serve(request)).build()));
   }
 
-  /// Returns the reason for rejecting it, which is empty if there is none.
+  /// Handles a request. Returns the reason for rejecting it, or an empty string if it is accepted.
   private synchronized String serve(RepairRequest request) {
     Configuration configuration = configuration();
     transfers.keySet().retainAll(configuration.members());
@@ -76,7 +83,7 @@ public final class RepairSource {
     }
     MemberId peer = new MemberId(request.getMemberId());
     if (peers.onPeerRepairing(peer)) {
-      // The result of an earlier repair is of no interest.
+      // A new repair has begun, which must not get the result of an earlier one.
       transfers.computeIfPresent(peer, (key, earlier) -> earlier.isDone() ? null : earlier);
     }
     if (!request.getWantsSnapshot()) {
@@ -95,7 +102,8 @@ public final class RepairSource {
         : "it has already sent a snapshot";
   }
 
-  /// Refuses early if the verification, which reads the whole store, is bound to fail.
+  /// Starts to verify and send a snapshot, or returns the reason for not doing so. Verification
+  /// reads the whole store, so it is not attempted if it is bound to fail.
   @GuardedBy("this")
   private String startTransfer(MemberId peer, long minIndex, Set<MemberId> voters) {
     RaftStatus status = raft.get();
@@ -111,6 +119,8 @@ public final class RepairSource {
     return "";
   }
 
+  /// Verifies a checkpoint, and returns the term that accompanies the snapshot. The damaged member
+  /// adopts that term if it is higher than its own (raft-S11).
   private long verify(Path checkpoint, long index) throws IOException {
     verifier.verify(checkpoint, index);
     return raft.get().term();

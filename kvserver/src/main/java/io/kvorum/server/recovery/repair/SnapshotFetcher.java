@@ -40,8 +40,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/// Connects a damaged member to its peers, without a Raft node, and receives a snapshot from one of
-/// them. It drops their Raft messages and rejects their requests, so it promises nothing.
+/// The damaged side of a repair: connects to the peers, and receives a snapshot from one of them.
+/// [RepairSource] is the other side.
+///
+/// The member has no Raft node at this point. The fetcher drops the peers' Raft messages and
+/// rejects their requests, so the member casts no votes and acknowledges no entries. On every
+/// [#poll], it tells all peers that the member is repairing, and asks the one that [SourceSelector]
+/// has chosen for a snapshot.
 ///
 /// Confined to the thread that runs the repair, except for the callbacks of the transport.
 final class SnapshotFetcher implements AutoCloseable {
@@ -68,10 +73,12 @@ final class SnapshotFetcher implements AutoCloseable {
 
   private Optional<Call> call = Optional.empty();
 
-  /// A request to the source. Its response is empty if there was none.
+  /// A request for a snapshot. `response` completes with an empty value if the source does not
+  /// respond.
   private record Call(MemberId source, CompletableFuture<Optional<RepairResponse>> response) {}
 
-  /// @param autoReplace if present, ends the repair of a directory that has to be replaced instead
+  /// @param autoReplace if present, watches whether the directory is also stale, in which case
+  ///   [#poll] throws, and the member is replaced instead of repaired
   SnapshotFetcher(
       DamagedStorage storage,
       List<Member> members,
@@ -145,7 +152,8 @@ final class SnapshotFetcher implements AutoCloseable {
 
   /// Asks for a snapshot, and waits briefly for it.
   ///
-  /// @return the offer of a snapshot that is complete, verified and durable
+  /// @return the `SnapshotOffer` message that describes a snapshot whose files have been received,
+  ///   verified, and synced; empty if there is none yet
   /// @throws ExecutionException if the disk or the transport has failed, or the directory is stale
   Optional<Envelope> poll() throws InterruptedException, ExecutionException {
     announce();
@@ -183,7 +191,8 @@ final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  /// Reminds the peers that this member is damaged. They forget it when a connection closes.
+  /// Tells every peer that this member is repairing. This has to be repeated, because a peer
+  /// forgets it when their connection closes.
   private void announce() throws ExecutionException {
     if (failure.isDone()) {
       throw new ExecutionException("cannot receive a snapshot", failure.join());
@@ -214,8 +223,9 @@ final class SnapshotFetcher implements AutoCloseable {
         .collect(Collectors.joining("; "));
   }
 
-  /// Returns whether a peer has reported this member's removal. Without a Raft node, the member is
-  /// of no use to the peers that have yet to learn of it (raft-M10).
+  /// Returns whether a peer has reported this member's removal. A removed member normally keeps
+  /// running until the others have learned of its removal (raft-M10). This one has no Raft node
+  /// with which to help them, so it can stop at once.
   boolean isRemoved() {
     return removal.isDone();
   }

@@ -5,19 +5,33 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Decides which peer to ask for a snapshot. It stays with one that is working on the request, and
-/// otherwise tries them in turn. Pure and not thread-safe.
+/// Decides which peer to ask for a snapshot, and when. Pure and not thread-safe.
+///
+/// Any peer can be down, behind, or damaged itself, so the peers are tried in turn. Changing the
+/// source restarts the transfer, so the selector stays with a peer that has accepted the request
+/// for as long as that peer responds. An accepted request makes the source read its whole store, so
+/// a backoff follows each one that fails. A request that is rejected outright costs nothing, and
+/// needs no backoff.
+///
+/// For example, if peer A is down, the selector moves to B as soon as the request fails. If B
+/// accepts and later reports that its verification failed, A is asked again after one second. The
+/// next such failure is followed by two seconds.
 final class SourceSelector {
-  /// Lets the connections come up, so that running peers are not reported as down.
+  /// The delay before the first request. Without it, peers whose connections are still coming up
+  /// would be reported as down.
   static final Duration CONNECT_TIME = Duration.ofMillis(500);
 
-  /// A busy source can miss a few requests, and changing sources restarts the transfer.
+  /// How long a source that has accepted the request can stay silent. A much shorter time would
+  /// discard a transfer whenever a busy source misses a few requests, and a much longer one would
+  /// delay the repair if the source has crashed.
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
-  /// Bounds the wait for a source that responds, but whose disk hangs.
+  /// Bounds the wait for a source that responds, but whose disk hangs. It must exceed the time to
+  /// verify and send the largest store, or that store could never be repaired.
   static final Duration ATTEMPT_TIMEOUT = Duration.ofHours(1);
 
-  /// Each attempt makes a source read its whole store, so failed ones are spaced out.
+  /// The pause after the first accepted request that fails. It doubles with each further one, up to
+  /// [#MAX_BACKOFF].
   static final Duration MIN_BACKOFF = Duration.ofSeconds(1);
 
   static final Duration MAX_BACKOFF = Duration.ofMinutes(1);

@@ -87,7 +87,8 @@ public final class StoreRepair {
 
   /// Repairs the marked store. If this method throws, the next call starts over.
   ///
-  /// @param autoReplace if present, ends the repair of a directory that has to be replaced instead
+  /// @param autoReplace if present, the repair is abandoned with an exception if the directory
+  ///   turns out to be stale as well, so that the member can be replaced instead
   public Outcome run(Optional<AutoReplace> autoReplace)
       throws IOException, DataDirectoryException, ExecutionException, InterruptedException {
     List<Member> members = MemberListFile.read(dataDirectory);
@@ -123,6 +124,8 @@ public final class StoreRepair {
     }
   }
 
+  /// Installs a received snapshot. Returns false if it is too old for the log to continue from it,
+  /// in which case another one has to be fetched.
   private boolean install(DamagedStorage storage, Envelope offer) throws IOException {
     SnapshotMetadata snapshot = ((SnapshotOffer) offer.message()).metadata();
     Optional<Path> record = storage.install(snapshot, offer.term(), clock.instant());

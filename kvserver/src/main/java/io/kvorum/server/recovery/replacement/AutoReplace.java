@@ -49,13 +49,17 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Gets a member that runs with `--auto-replace` a data directory that it may use (decision 16).
+/// Opens the data directory of a member that runs with `--auto-replace`, after having the member
+/// replaced if the directory is empty or stale (decision 16).
 ///
 /// ```
 /// usable --(peers reject it)--> stale --(the cluster replaces the member)--> quarantined
 ///    ^                                                                          |
 ///    +------(takes over the new learner)------ empty <--------------------------+
 /// ```
+///
+/// This class examines and changes the directory. For each step, it runs a [StartupLoop], which
+/// returns once the peers' reports allow the step. [StartupPolicy] has the rules and an example.
 ///
 /// The methods can wait indefinitely, until the thread is interrupted.
 public final class AutoReplace {
@@ -119,6 +123,7 @@ public final class AutoReplace {
       Supplier<List<Member>> members,
       Supplier<List<String>> rejections,
       Consumer<Throwable> onStale) {
+    // Other voters matter only for delaying a start, and this member has already started.
     var directory = new StartingMember.Usable(store, boot, /* hasOtherVoters= */ false);
     return new StalenessMonitor(
             config,
@@ -139,6 +144,9 @@ public final class AutoReplace {
     withLock(directory -> replaceAndQuarantine(directory, failure));
   }
 
+  /// Asks the peers whether the directory is still usable. If it is not, returns only after the
+  /// member has been replaced and the directory quarantined. A rollback that a peer reports is
+  /// recorded on disk first, because that peer can be down after a restart.
   private void checkWithPeers(LockedDirectory directory)
       throws IOException, DataDirectoryException, InterruptedException {
     Optional<StoreIdentity> identity = directory.identity();
@@ -188,7 +196,8 @@ public final class AutoReplace {
         .run(peers, report);
   }
 
-  /// Has the member replaced, and quarantines its directory.
+  /// Blocks until the cluster has replaced the member of a stale directory, and then quarantines
+  /// the directory.
   private void replaceAndQuarantine(LockedDirectory directory, Throwable reason)
       throws IOException, DataDirectoryException, InterruptedException {
     Identity identity =
@@ -217,6 +226,7 @@ public final class AutoReplace {
         .log("the data directory is stale; this member will replace itself");
   }
 
+  /// Returns the directory's identity, or empty if that is lost or corrupt.
   private static Optional<StoreIdentity> readableIdentity(LockedDirectory directory)
       throws IOException, DataDirectoryException {
     try {
@@ -251,7 +261,9 @@ public final class AutoReplace {
       return initialMember(identity);
     }
     PeerReport cluster = result.view().latest().orElseThrow();
-    // Once the cluster has data, as after a restore, empty members must not elect one of their own.
+    // An initial member that starts late bootstraps like the others, but only while they have no
+    // data. Once they do, as after a restore, it joins them instead. Otherwise, a majority of
+    // empty members could elect a leader that lacks the data.
     if (origin == Origin.NEW_CLUSTER
         && cluster.getAppliedIndex() <= StartupPolicy.BOOTSTRAP_INDEX) {
       BootstrapInfo initial = initialMember(identity);
@@ -290,7 +302,8 @@ public final class AutoReplace {
         lastCommitted);
   }
 
-  /// Returns a supplier that reads the log at most once.
+  /// Returns a supplier of the last entry that the directory knows to be committed. Finding it
+  /// takes a scan of the whole log, so the result is computed on demand, and cached.
   private static Supplier<Position> lastCommitted(
       LockedDirectory directory, Optional<StoreIdentity> store) {
     AtomicReference<Optional<Position>> known = new AtomicReference<>(Optional.empty());
@@ -306,8 +319,8 @@ public final class AutoReplace {
     };
   }
 
-  /// The cluster knows an initial member by its URLs in the initial cluster, which can be aliases
-  /// of the advertised ones.
+  /// Returns the sorted peer URLs by which the cluster knows this member. For an initial member,
+  /// those are its URLs in `--initial-cluster`, which can be aliases of the advertised ones.
   private static List<String> peerUrls(Identity identity) {
     List<ListenUrl> advertised = identity.advertisedUrls().peerUrls();
     return MemberIds.sortedUrls(

@@ -18,7 +18,9 @@ import java.util.function.LongSupplier;
 
 /// Makes a starting member's calls to the client API of its cluster. Not thread-safe.
 final class ClusterRequests {
-  /// A peer that has just started responds on its peer port before it opens its client port.
+  /// How long a running cluster's client URLs can be unreachable before the start fails with a
+  /// configuration error. A much shorter time would fail needlessly, because a peer that has just
+  /// started responds on its peer port before it opens its client port.
   private static final Duration MAX_UNREACHABLE_TIME = Duration.ofSeconds(30);
 
   private final ClientConfig config;
@@ -71,7 +73,8 @@ final class ClusterRequests {
     }
   }
 
-  /// Forgets earlier failures to connect, after a time in which no call was due.
+  /// Restarts the [#MAX_UNREACHABLE_TIME]. Called whenever no change is being requested, so that
+  /// only an unbroken series of failures counts.
   void reset() {
     unreachableSinceNanos = OptionalLong.empty();
   }
@@ -85,7 +88,8 @@ final class ClusterRequests {
         .toList();
   }
 
-  /// A URL such as `http://localhost:2379` can lead to a different cluster from here.
+  /// Checks that `client` reaches the cluster with the given ID. A peer can advertise a URL such as
+  /// `http://localhost:2379`, which leads to a different cluster from this host.
   private static void checkReaches(RpcClient client, long clusterId)
       throws TransientException, DataDirectoryException, InterruptedException {
     MemberListResponse response = await(client.members().listSerializable());

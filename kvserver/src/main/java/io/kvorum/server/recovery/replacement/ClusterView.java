@@ -41,7 +41,14 @@ record ClusterView(
     return urls.stream().flatMap(url -> Optional.ofNullable(reports.get(url)).stream()).findFirst();
   }
 
-  /// Returns a copy with only the reports that have a say about `local` (decision 20).
+  /// Returns a copy with only the reports of the cluster that `local` belongs to, or is going to
+  /// join. A peer URL can also lead to another incarnation, which must not cause a member to
+  /// discard its data (decision 20).
+  ///
+  /// A directory with data belongs to its own incarnation. An empty one has none, so it goes with
+  /// the running members that have a leader, or else with all running members. If those disagree
+  /// with each other, all reports are kept, and [#isOneCluster] is false. The reports of empty and
+  /// stale members, which have no member ID, are kept for an empty directory.
   ClusterView relevantTo(StartingMember local) {
     if (!(local.directory() instanceof StartingMember.Empty)) {
       return filter(report -> isPeerOf(local, report));
@@ -57,12 +64,14 @@ record ClusterView(
                 || authoritative.stream().allMatch(other -> matches(report, other)));
   }
 
-  /// A directory that does not know its incarnation's ID can only be recognized by its store ID.
+  /// Returns whether `report` comes from another member of the incarnation that wrote the directory
+  /// of `local`. If the directory does not know the ID of its incarnation, the peer must prove that
+  /// by having recorded the directory's store UUID.
   private static boolean isPeerOf(StartingMember local, PeerReport report) {
     Optional<StoreIdentity> store = local.directory().identity();
     if (report.getState() != State.RUNNING
         && store.filter(own -> own.memberId().value() == report.getMemberId()).isPresent()) {
-      return false; // the waiting member has asked itself
+      return false; // this member's own report, from a URL that leads back to it
     }
     Incarnation incarnation = PeerReports.incarnationOf(report);
     if (local.incarnation().isCommitted()) {

@@ -18,13 +18,16 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /// @param path one of the paths of [PeerReports]
 /// @param timeout see [PeerHttpResponse#get]
 record ReportCollector(TlsConfig tls, String path, Duration timeout) {
-  /// Used if the member can start without a response, so that a dead host does not delay it.
+  /// The timeout for a usable directory. Such a member can start without a response from every
+  /// peer, and a host that is down delays its start by this long.
   static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
-  /// Allows for a busy peer's first TLS handshake.
+  /// The timeout if the member has to rely on the responses. It allows for a busy peer's first TLS
+  /// handshake, which could otherwise time out in every round.
   static final Duration LONG_TIMEOUT = Duration.ofSeconds(5);
 
-  /// Far more than any cluster has. Further URLs count as not responding.
+  /// Bounds the number of parallel requests, far above what any cluster needs. Further URLs count
+  /// as not responding.
   private static final int MAX_URLS = 64;
 
   /// Asks `seeds`, and then any other members that those list, because the seeds can be out of

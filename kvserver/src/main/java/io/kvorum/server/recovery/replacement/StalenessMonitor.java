@@ -15,11 +15,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Stops a member whose data directory turns out to be stale, because the peers that know better
-/// were unreachable when it started.
+/// Stops a running member if its data directory turns out to be stale, so that the member can be
+/// replaced. The check at startup misses a stale directory if the only peers that have recorded a
+/// later start of this member are unreachable at the time.
 ///
-/// A rejection only makes it poll the peers. The member stops if [StartupPolicy] would replace it
-/// right away, and so never while the cluster needs it. Runs on the `staleness-monitor` thread.
+/// When such a peer returns, it rejects the member's connection. A rejection alone does not stop
+/// the member, or one mistaken peer could take the cluster down. Instead, the monitor collects the
+/// peers' reports every second for as long as the rejection lasts. It stops the member only if the
+/// cluster has replaced it already, or has a quorum without it and can replace it right away
+/// ([StartupPolicy#shouldStop]).
+///
+/// Runs on the `staleness-monitor` thread.
 public final class StalenessMonitor implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -53,8 +59,11 @@ public final class StalenessMonitor implements AutoCloseable {
     return this;
   }
 
-  /// Called when the member has learned that its ID was removed. Runs `onPermanentRemoval` unless
-  /// the ID has a successor with the same peer URLs. Never blocks.
+  /// Reports that the member's ID has been removed from the cluster. Never blocks.
+  ///
+  /// If the cluster has replaced the member, so that a new ID has its peer URLs, the monitor
+  /// reports the directory as stale. Otherwise, an operator has removed the member, and the monitor
+  /// runs `onPermanentRemoval`.
   public void onRemoved(Runnable onPermanentRemoval) {
     var unused = removal.offer(onPermanentRemoval); // reported only once
   }

@@ -31,10 +31,12 @@ sealed interface StartupDecision {
 
   /// Decides again later.
   ///
-  /// @param waitingFor completes "waiting for"
+  /// @param waitingFor the rest of a status message that begins with "it is waiting for"
   record Wait(String waitingFor) implements StartupDecision {}
 
-  /// Waits, and acts on `then` if this is the decision again after `delay`.
+  /// Waits like [Wait] until `delay` has passed since the policy first returned this decision. If
+  /// the policy returns it again after that, the member acts on `then`. This keeps the policy free
+  /// of a clock.
   record Defer(String waitingFor, Duration delay, StartupDecision then)
       implements StartupDecision {}
 

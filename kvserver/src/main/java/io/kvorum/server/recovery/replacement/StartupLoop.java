@@ -31,13 +31,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/// Polls the peers and acts on [StartupPolicy]'s decision, until that is an [Outcome]. It keeps
-/// nothing on disk: after a crash, the same steps lead from wherever the cluster is to the same
-/// end.
+/// Polls the peers and acts on the decision of [StartupPolicy], until that is an [Outcome]. While
+/// the member waits, a [StartupPort] serves its own report.
+///
+/// The loop records no progress on disk. Every decision follows from the current directory and
+/// reports, so a member that crashes halfway through a replacement picks it up at the right step.
+///
+/// Not thread-safe.
 final class StartupLoop {
   private static final Logger log = LoggerFactory.getLogger(StartupLoop.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
+
+  /// The report of an empty member that has evidence of an earlier cluster. It keeps the other
+  /// empty members from bootstrapping, even if they have no evidence of their own.
   private static final PeerReport EMPTY_AFTER_BOOTSTRAP =
       PeerReport.newBuilder().setState(PeerReport.State.EMPTY_AFTER_BOOTSTRAP).build();
 
@@ -129,7 +136,9 @@ final class StartupLoop {
     }
   }
 
-  /// Looks at the disks again before every decision, because they can change during the wait.
+  /// Returns the member's current state, which can change during a long wait. Throws if a volume
+  /// has been swapped. For an empty directory, looks for evidence of an earlier cluster again,
+  /// because an operator may have deleted the bootstrap marker.
   private StartingMember reexamine() throws IOException, DataDirectoryException {
     pin.check();
     if (!(local.directory() instanceof StartingMember.Empty empty)) {
@@ -145,7 +154,9 @@ final class StartupLoop {
         local.lastCommitted());
   }
 
-  /// A member that has no room for its files must not give up its ID either.
+  /// Returns what an operator has to do if `decision` leads to a quarantine, and the directory
+  /// already holds the maximum number of quarantined copies. This also holds back a replacement,
+  /// because the member would lose its ID and then be unable to start under the new one.
   private Optional<String> findQuarantineLimit(StartupDecision decision) throws IOException {
     boolean discardsFiles =
         !(local.directory() instanceof StartingMember.Empty)
@@ -168,6 +179,7 @@ final class StartupLoop {
     return new ClusterView(seeds, collector.collect(seeds), port != null && port.isContacted());
   }
 
+  /// Turns a [Defer] into a [Wait], or into the deferred decision once its delay has passed.
   private StartupDecision resolveDeferral(StartupDecision decision) {
     if (!(decision instanceof Defer deferral)) {
       return decision;
@@ -204,8 +216,9 @@ final class StartupLoop {
     }
   }
 
-  /// Asks the configured client endpoints for peers if no known one is running. A usable directory
-  /// must not depend on them.
+  /// Asks the configured client endpoints for more seeds, if none of the known peers is running.
+  /// This is skipped for a usable directory, because an ordinary restart must not be delayed or
+  /// failed by those endpoints.
   ///
   /// @return whether there are new seeds
   private boolean discoverSeeds(ClusterView view)
@@ -227,7 +240,7 @@ final class StartupLoop {
     lifecycle.on(new LifecycleEvent.StepStarted(step + "it is waiting for " + waitingFor));
     long nowNanos = nanoClock.getAsLong();
     if (!waitingFor.equals(lastLogged) || nowNanos - loggedNanos >= LOG_INTERVAL.toNanos()) {
-      // An embedded member shows only warnings by default.
+      // A wait that persists is a warning, because an embedded member hides INFO by default.
       Level level = waitingFor.equals(lastLogged) ? Level.WARN : Level.INFO;
       lastLogged = waitingFor;
       loggedNanos = nowNanos;

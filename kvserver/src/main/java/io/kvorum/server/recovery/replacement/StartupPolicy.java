@@ -33,25 +33,55 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Decides what a starting member does, from its data directory and its peers' reports (decision
-/// 16). It is a pure function, and keeps three promises:
+/// 16). A pure function.
+///
+/// **The problem.** A member cannot judge its own directory. An empty one looks the same at a first
+/// start as after a disk was wiped, and an old copy of a volume looks like the original. Starting
+/// under an ID that has forgotten votes or entries can lose acknowledged writes. Discarding a
+/// directory on the word of the wrong peers can lose them too.
+///
+/// **The idea.** Every member records the store UUID and the latest start of each peer that it has
+/// connected to (`KnownPeers`), and includes them in its report. The policy compares the directory
+/// with those records, and waits whenever the evidence is incomplete. It makes three guarantees:
 ///
 /// * An empty directory gets an ID only if nobody can have relied on that ID before (raft-M12).
 /// * A directory is quarantined only after its own incarnation of the cluster has replaced its
 ///   member, and has every entry that the directory knows to be committed.
 /// * A running member stops only if the cluster has a quorum without it.
 ///
-/// Whether a member may be replaced is up to the leader (raft-M16).
+/// The policy only asks for a replacement. Whether to grant it is up to the leader (raft-M16).
+///
+/// **An example.** In a cluster of A, B, and C, the volume of C is restored from a copy that was
+/// taken before its last restart. C then goes through four decisions:
+///
+/// ```
+/// directory  what A and B report                      decision
+/// usable     a start of C that the directory lacks    MarkRolledBack
+/// stale      C is a voter, and they have a leader     Replace(C)
+/// stale      C is removed; learner D has C's URLs     Quarantine
+/// empty      D has never started                      TakeOver(D)
+/// ```
+///
+/// Had the disk been wiped instead, C would have begun with `Replace(C)`, and skipped the
+/// quarantine.
 final class StartupPolicy {
-  /// Longer than the interval at which a running member redials a peer that is down.
+  /// How long it takes until every running member has tried to connect to this one. It must exceed
+  /// the longest backoff between attempts to dial a peer, which is three seconds, or empty members
+  /// could bootstrap a second cluster next to a running one. Every bootstrap is delayed by this
+  /// long.
   static final Duration DIAL_TIME = Duration.ofSeconds(4);
 
-  /// A member is of no use without its peers, unless its record of them is out of date.
+  /// How long a member with a usable directory waits for a first report before it starts unchecked.
+  /// The wait normally costs nothing, because the member could not form a quorum without a peer
+  /// anyway. It is bounded because the member's list of peers can be out of date.
   static final Duration MAX_CHECK_TIME = Duration.ofSeconds(30);
 
   /// The index of the entry that all initial members start with (raft-M14).
   static final long BOOTSTRAP_INDEX = 1;
 
-  /// Long enough for the other members to start up and elect a leader, if they can.
+  /// How many election timeouts an empty member waits for all other voters to confirm that its ID
+  /// is unused, before it settles for a new ID. With a much shorter wait, a voter that is merely
+  /// slow to start would cause a needless replacement.
   private static final int SETTLING_ELECTION_TIMEOUTS = 10;
 
   private static final Wait FORKED =
@@ -60,8 +90,13 @@ final class StartupPolicy {
               + Remedies.CHOOSE_DATA);
 
   private final StartingMember local;
+
+  /// All reports, including those of other incarnations.
   private final ClusterView unfiltered;
+
+  /// The reports that are [relevant][ClusterView#relevantTo] to this member.
   private final ClusterView view;
+
   private final Duration settlingTime;
 
   private StartupPolicy(StartingMember local, ClusterView view, Duration electionTimeout) {
@@ -91,11 +126,13 @@ final class StartupPolicy {
         || (policy.hasQuorumWithout(self) && policy.decideForEmptyOrStale() instanceof Replace);
   }
 
+  /// Opens a directory that looks intact, unless the peers show that its member has been replaced,
+  /// has run on another directory, or has had a start that this directory does not know of.
   private StartupDecision decideForUsable(Usable directory) {
     MemberId self = directory.store().memberId();
     if (isRemoved(self)) {
-      // If no member has taken over its URLs, an operator removed this one. It exits once it
-      // connects.
+      // A replacement leaves a new member with the same URLs. If there is none, an operator has
+      // removed this member, which learns that and exits once it connects to its peers.
       return findByUrls().isPresent() ? decideForEmptyOrStale() : new Open();
     }
     String storeUuid = directory.store().storeUuid().toString();
@@ -122,15 +159,19 @@ final class StartupPolicy {
         && local.incarnation().isCommitted()
         && view.reports().isEmpty()
         && isAnySilent) {
-      // A peer that dials but does not report is of an older version, or reachable only one way.
+      // A peer that dials this member but sends no report runs an older version, or is reachable
+      // in only one direction. A long wait for its report would not help.
       Duration delay = view.isContacted() ? DIAL_TIME : MAX_CHECK_TIME;
       return new Defer("a peer to check the data directory against", delay, new Open());
     }
     return new Open();
   }
 
+  /// Decides for a directory that the member cannot run on: finds the member's predecessor in the
+  /// running cluster, and takes the next step toward its place.
   private StartupDecision decideForEmptyOrStale() {
-    // Joining members that have only just been initialized would complete their bootstrap.
+    // There is evidence of an earlier cluster, and no running peer has any data. Those peers have
+    // bootstrapped by mistake, and joining them could give them a quorum for an empty cluster.
     if (local.directory() instanceof Empty(var origin, var conflict)
         && origin == Origin.NEW_CLUSTER
         && conflict.isPresent()
@@ -168,14 +209,23 @@ final class StartupPolicy {
         : next;
   }
 
-  /// The peers remember a later start of this member if they were all started on old copies of
-  /// their volumes. It is then not this directory that has been rolled back.
+  /// Returns whether a running peer has a log history that contradicts this directory's last
+  /// committed entry.
+  ///
+  /// That happens if the whole cluster has been started on old copies of its volumes, and this
+  /// directory is one of the originals. The peers have then recorded the starts of its copy, so the
+  /// original looks rolled back. But it has committed data that they have lost, and only an
+  /// operator can choose between the two.
   private boolean isForked() {
     return view.running()
         .flatMap(report -> PeerReports.historyOf(report).stream())
         .anyMatch(history -> history.excludes(local.lastCommitted().get()));
   }
 
+  /// Decides if no member of the cluster is running. The only alternative to waiting is to
+  /// bootstrap. That requires every other initial member to report an empty directory, and no
+  /// member with data to make contact within [#DIAL_TIME]. A member that was added later is not
+  /// among the seeds, so it can be noticed only in that way.
   private StartupDecision decideWithoutRunningPeers() {
     Optional<PeerReport> foreign = unfiltered.latest();
     if (foreign.isPresent()) {
@@ -216,7 +266,8 @@ final class StartupPolicy {
         "any member of an existing cluster to connect", DIAL_TIME, new CreateCluster());
   }
 
-  /// Rules out that `predecessor` is another member, and not this one's predecessor self.
+  /// Returns a [Fail] if `predecessor` may be a different member that this one's flags match by
+  /// mistake, and not this one's earlier identity.
   private Optional<StartupDecision> findIdentityMismatch(Member predecessor) {
     MemberId id = new MemberId(predecessor.getId());
     Optional<String> runningAt =
@@ -241,6 +292,9 @@ final class StartupPolicy {
     return Optional.of(new Fail("cannot take the place of " + local.name() + ": " + problem));
   }
 
+  /// Returns the next step toward taking the place of `predecessor`. An ID that has been used, or
+  /// that is registered with other peer URLs, has to be replaced. One that has never been used can
+  /// be taken over, once the directory is empty.
   private StartupDecision takePlaceOf(Member predecessor) {
     MemberId id = new MemberId(predecessor.getId());
     boolean hasLeader =
@@ -260,7 +314,9 @@ final class StartupPolicy {
     if (predecessor.getLearner()) {
       return hasLeader ? new TakeOver(id) : noLeader;
     }
-    // A voter may have voted or stored entries with a quorum of which just one member knows.
+    // A voter can have voted or stored entries that only one other voter knows of, so all of them
+    // must confirm that it has never started. A majority is not enough: two wiped members of three
+    // would confirm each other.
     List<List<String>> unconfirmed =
         members().stream()
             .filter(
@@ -278,6 +334,8 @@ final class StartupPolicy {
     return hasLeader ? new Defer(waitingFor, settlingTime, new Replace(id)) : new Wait(waitingFor);
   }
 
+  /// Returns whether there is evidence that `member` has run: it has published its client URLs,
+  /// this directory belongs to it, or a peer has recorded a connection to it.
   private boolean hasStarted(Member member) {
     return member.getClientUrlsCount() > 0
         || ownId().filter(own -> own.value() == member.getId()).isPresent()
@@ -291,7 +349,9 @@ final class StartupPolicy {
         .filter(known -> known.getMemberId() == member);
   }
 
-  /// Returns whether `member` has responded, and would remember every peer that it has met.
+  /// Returns whether `member` has responded, and would know if it had ever connected to the
+  /// predecessor. That is the case if it still has its data, or if it is empty because it has never
+  /// started itself.
   private boolean canConfirmNeverStarted(Member member) {
     return view.reportFrom(member.getPeerUrlsList())
         .filter(
@@ -300,7 +360,8 @@ final class StartupPolicy {
         .isPresent();
   }
 
-  /// Returns whether a quorum of voters follows one leader, and `self` is neither.
+  /// Returns whether a majority of the voters, not counting `self`, follows the same leader, and
+  /// that leader is not `self`.
   private boolean hasQuorumWithout(MemberId self) {
     Set<MemberId> voters = ClusterState.toConfiguration(members()).voters();
     return voters.stream()
@@ -324,7 +385,9 @@ final class StartupPolicy {
     return find(member -> !Collections.disjoint(member.getPeerUrlsList(), local.peerUrls()));
   }
 
-  /// A directory of a predecessor member must not claim the name back from its successor elsewhere.
+  /// Finds the predecessor of a member whose peer URLs have changed. If the directory has a member
+  /// ID, only that member matches. Otherwise, an old directory could take the name back from the
+  /// member that has replaced it at other URLs.
   private Optional<Member> findByName() {
     return find(
         member ->

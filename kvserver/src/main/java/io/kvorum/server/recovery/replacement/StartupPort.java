@@ -9,7 +9,11 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
-/// Serves the report of a waiting member to other waiting members, on the peer port.
+/// Serves the report of a waiting member on its peer port, and notices if a member of an existing
+/// cluster tries to reach it.
+///
+/// @param isAskedByMember whether a peer that has data has requested the report of this member
+///   while its directory was empty. Such peers use [PeerReports#MEMBER_PATH]
 record StartupPort(StartupPeerServer server, AtomicBoolean isAskedByMember)
     implements AutoCloseable {
   static StartupPort open(PeerEndpoint endpoint, Supplier<PeerReport> reports) throws IOException {
@@ -28,8 +32,9 @@ record StartupPort(StartupPeerServer server, AtomicBoolean isAskedByMember)
         isAskedByMember);
   }
 
-  /// Returns whether a member of some cluster has tried to connect. One that is still starting does
-  /// not dial, so for an empty directory, its request for the report counts too.
+  /// Returns whether a member of an existing cluster has tried to reach this one. A running member
+  /// dials the peer port. A member that is still starting only requests the report, so that counts
+  /// too if this member's directory is empty.
   boolean isContacted() {
     return server.isDialed() || isAskedByMember.get();
   }
