@@ -26,7 +26,9 @@ import java.util.function.Consumer;
 ///
 /// Methods that refer to the current call must run in its gRPC context. Thread-safe.
 public final class AccessControl {
-  /// The limit for a read on an event loop: about 20 µs of work and no disk I/O.
+  /// The limit for a read on an event loop: 20 rows, 64 KiB, and no disk I/O. A read that exceeds
+  /// it is repeated in a thread pool. A much higher limit would delay the loop's other connections,
+  /// and a much lower one would make ordinary point reads pay for the handoff.
   public static final ReadLimit INLINE_READ_LIMIT =
       new ReadLimit(ReadLimit.Tier.MEMORY, 20, 64 << 10, 64);
 
@@ -248,7 +250,7 @@ public final class AccessControl {
   /// it.
   ///
   /// @throws io.grpc.StatusRuntimeException if the auth state in that same view denies the read, or
-  ///   the store is being rebased
+  ///   if keys are missing because this member is a standby that is copying its source
   public ReadTxn pin(MessageLite request) {
     ReadTxn txn = store.read();
     if (txn.isRebasing()) {

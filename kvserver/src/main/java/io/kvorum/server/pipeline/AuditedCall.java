@@ -164,7 +164,9 @@ final class AuditedCall {
     };
   }
 
-  /// Returns what a command writes. These commands can differ from the client's request.
+  /// Returns the request to record for a command. A write to keys or a lease grant is taken from
+  /// the command, because it can differ from the client's request. For example, a `Lock` call
+  /// proposes a transaction.
   private MessageLite subject(LogCommand.Builder command) {
     return switch (command.getCommandCase()) {
       case PUT -> command.getPut();

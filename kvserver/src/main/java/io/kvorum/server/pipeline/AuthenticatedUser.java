@@ -10,8 +10,9 @@ import java.util.Optional;
 /// expiry but is invalidated by a password change.
 ///
 /// @param passwordHash the user's password hash at that time, or empty if there was none
-/// @param isCurrent whether the credentials had the current auth revision at that time. A stale JWT
-///   may have been issued before the password was set, so it is still treated as stale
+/// @param isCurrent whether the credentials had the current auth revision at that time. If not,
+///   they are a JWT that may predate a password change, so `passwordHash` proves nothing about
+///   them, and they keep resolving to an outdated revision
 record AuthenticatedUser(String user, Optional<ByteString> passwordHash, boolean isCurrent) {
   /// Older than every auth revision.
   private static final long STALE_REVISION = 0;

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// The credentials that a client presented with a call (spec/api.md §5.1). [AccessControl] resolves
 /// them to a user.
 ///
-/// [CallValidationInterceptor] stores them in the call's gRPC context, in which all unary and
-/// streaming callbacks run. [ReadIndexBarrier] and the read pools propagate that context, so the
-/// credentials are still available when a command is proposed or a read executes.
+/// [CallStarter] stores them in the call's gRPC context, in which all unary and streaming callbacks
+/// run. [ReadIndexBarrier] and the read pools propagate that context, so the credentials are still
+/// available when a command is proposed or a read executes.
 ///
 /// @param token the token returned by `Authenticate`
 /// @param commonName the common name of the client certificate, if certificate authentication is
@@ -29,7 +29,8 @@ record ClientCredentials(
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final String SCHEME = "Bearer ";
 
-  /// Twice what X.509 allows for a common name. The name is stored with every version.
+  /// The longest common name that is recorded as the author of a change. It is bounded because it
+  /// is stored with every version of a key. X.509 allows only half as much.
   private static final int MAX_AUTHOR_LENGTH = 128;
 
   /// Present if a gateway is proxying the call, in which case the certificate is the gateway's.

@@ -23,9 +23,16 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
-/// Installs the interceptor chain on each client API service: [TracingInterceptor] if tracing is
-/// enabled, then [MetricsInterceptor], then [CallValidationInterceptor], then [RequestDecoder],
-/// which enforces the size limit and the method's [MethodAuthPolicy].
+/// Installs the interceptor chain on each client API service. A call passes through it in this
+/// order:
+///
+/// 1. [TracingInterceptor], if tracing is enabled.
+/// 2. [ReadinessInterceptor], for the state of the member.
+/// 3. [#portInterceptor], for methods without a [MethodAuthPolicy] and health checks on a learner.
+/// 4. [MetricsInterceptor].
+/// 5. [CallValidationInterceptor], for the headers and the member's role.
+/// 6. [CallStarter], which attaches the credentials.
+/// 7. [RequestDecoder], for admission, the size limit, and the method's [MethodAuthPolicy].
 public final class ClientServices {
   final LeaderRequiredStreams leaderStreams;
   private final RpcTable rpcs;

@@ -58,7 +58,8 @@ final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<D
   private void inflate(Supplier<Decoded<ReqT>> inflate) {
     isInflating = true;
     Executor loop = loops.current();
-    // A few compressed kilobytes can take as long to process as megabytes that were read.
+    // The event loop limits a connection's time while it reads from the socket. A few compressed
+    // kilobytes can expand to megabytes, so handling the result has to count toward that limit too.
     Executor timeSliced = Context.current().fixedContextExecutor(StreamResetTracer.currentTurns());
     executor.execute(
         () -> {

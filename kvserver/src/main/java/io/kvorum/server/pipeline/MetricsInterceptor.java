@@ -17,8 +17,9 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
-/// Records metrics for every call to one service. As the outermost interceptor, it also counts
-/// calls that [CallValidationInterceptor] rejects.
+/// Records metrics for the calls to one service. It also counts those that
+/// [CallValidationInterceptor] rejects, but not those that are rejected earlier in [the
+/// chain][ClientServices], such as while the member is starting.
 final class MetricsInterceptor implements ServerInterceptor {
   private static final String UNARY = "unary";
   private static final Metadata.Key<String> CLIENT_VERSION =

@@ -15,11 +15,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ToLongFunction;
 
 /// Reserves quota for a command while it is in flight, or raises the NOSPACE alarm and rejects the
-/// command (decision 11).
+/// command (decision 11). Without the reservation, concurrent writes that each fit into the quota
+/// could exceed it together.
 ///
-/// It follows authorization, so that a denied client cannot hold any of the quota. It also follows
-/// admission control, so that few writes can change a value between its measurement and the put
-/// that retains it. Thread-safe.
+/// This step comes after authorization, so that a denied client cannot hold any of the quota. It
+/// also comes after admission control, because of puts with `ignore_value`, which write the stored
+/// value again. Their cost depends on the size of that value, and the fewer writes are ahead of
+/// such a put, the fewer can change the size after it has been looked up. Thread-safe.
 ///
 /// @param valueSizes returns the size of a key's stored value, and can block
 /// @param reads runs `valueSizes`

@@ -17,12 +17,16 @@ import java.util.function.Supplier;
 /// Rejects the calls that a member does not serve in its current [ServerState] (spec/operations.md
 /// §2.5).
 ///
-/// After a restart, the store can lack the last entries of the log until a leader confirms them.
-/// The member must not act on older data than it did before, least of all on older permissions.
+/// A starting member serves a few methods even without a quorum, such as health checks and
+/// serializable reads. That needs care: after a restart, the store can lack the last entries of the
+/// log until a leader confirms that they are committed. The member would then return older keys
+/// than it did before, or accept a permission that has been revoked. So those methods are served
+/// only once the entries that they depend on have been applied again.
 ///
 /// @param isAuthCurrent whether the member has caught up with its cluster before, and has applied
 ///   every auth change that was in its log at startup
-/// @param mayReadKeys whether all of that log has been applied, and no check of the data is pending
+/// @param mayReadKeys whether the member has applied all entries that were in its log at startup,
+///   and does not have to check its data for corruption first
 public record ReadinessInterceptor(
     RpcTable rpcs,
     Supplier<ServerState> state,
@@ -52,6 +56,8 @@ public record ReadinessInterceptor(
     if (isWaiting && CallValidationInterceptor.requiresLeader(headers)) {
       return CallValidationInterceptor.reject(call, GrpcErrors.NO_LEADER);
     }
+    // Methods that are audited only if denied write no data, so clients can retry them after any
+    // UNAVAILABLE status, and can be told the real reason.
     boolean isRead = row.audit() == AuditPolicy.IF_DENIED;
     return CallValidationInterceptor.reject(call, isRead ? statusOf(current) : NOT_EXECUTED);
   }

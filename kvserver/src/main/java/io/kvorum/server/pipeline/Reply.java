@@ -62,14 +62,16 @@ public final class Reply<RespT> {
     }
   }
 
-  /// Returns whether the response can be sent in pieces, which requires a network connection.
+  /// Returns whether the response can be streamed with [#begin] and [#sendPiece], so that it is
+  /// never in memory as a whole. That requires a network connection.
   public boolean canSendPieces() {
     return stream.isPresent();
   }
 
   /// Starts a response whose bytes follow through [#sendPiece].
   ///
-  /// @param placeholder has no bytes, but gives gRPC the length of the response
+  /// @param placeholder a message that reports the length of the whole response to gRPC, which
+  ///   sends the message header, but that has no content of its own
   public void begin(RespT placeholder) {
     if (!call.isCancelled()) {
       hasBegun = true;
@@ -89,8 +91,9 @@ public final class Reply<RespT> {
     }
   }
 
-  /// Fails the call. In the middle of a response, Go's client would not see the status, so the call
-  /// is [preempted][#preempt] instead, and its retry gets the error.
+  /// Fails the call. If part of the response has been sent, the call is [preempted][#preempt]
+  /// instead, because grpc-go would replace the status with an error that is not retried. The
+  /// client then retries, and gets the status if the cause persists.
   public void fail(Status status) {
     if (hasBegun) {
       preempt();

@@ -129,6 +129,7 @@ final class RequestDecoder {
       if (row.is(RpcTable.Trait.APPLICATION) && !account.connection().tryEstablish()) {
         return CallValidationInterceptor.reject(call, GrpcErrors.TOO_MANY_CONNECTIONS);
       }
+      // The transport has already charged for the call, so this only checks the client's share.
       if (!row.is(RpcTable.Trait.CRITICAL) && !account.tryCharge(0)) {
         return CallValidationInterceptor.reject(call, GrpcErrors.TOO_MANY_REQUESTS);
       }
@@ -184,8 +185,11 @@ final class RequestDecoder {
       this.account = account;
     }
 
-    /// Fails the call if its requests exceed the budget, or if it stalls. A call that can stay open
-    /// indefinitely does not keep the reservation for a large request.
+    /// Arranges for the call to fail if the transport has no memory for its requests, or if it
+    /// stalls.
+    ///
+    /// A large request normally keeps its reserved memory until the call ends. A call that can stay
+    /// open indefinitely releases it as soon as the handler has seen the request.
     void enforceLimits(CallStream stream, boolean isLongLived) {
       Context context = Context.current();
       if (isLongLived || !clientSendsOneMessage()) {

@@ -36,6 +36,8 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   /// exceeds its share would also lose its keep-alives and watches.
   private static final int SMALL_MESSAGE_BYTES = 1 << 10;
 
+  /// The transport charges a fixed amount for every call, which includes this much for the bytes of
+  /// a message, and as much for its objects. A typical request thus needs no charge of its own.
   private static final int BASE_CHARGE_BYTES = 384;
 
   private final HeapSizeEstimator sizeEstimator;
@@ -54,6 +56,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     if (stream instanceof KnownLength) {
       return tryDecode(() -> read(stream, account));
     }
+    // A stream of unknown length is still compressed; see DeferredGzipDecompressor.
     return tryDecode(() -> deferDecompression(readAll(stream, account), account));
   }
 
@@ -82,7 +85,7 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
     return new Decoded.Message<>(parse(bytes), chargedBytes + bytesOverBaseCharge(objectBytes));
   }
 
-  /// The base charge for a call already covers one small message.
+  /// Returns the part of `bytes` that [#BASE_CHARGE_BYTES] does not cover.
   private static long bytesOverBaseCharge(long bytes) {
     return Math.max(0, bytes - BASE_CHARGE_BYTES);
   }

@@ -12,20 +12,31 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Reserves memory for one stream's large responses (decision 13). gRPC buffers a response until
-/// the client reads it, so streams share a budget that keeps them from starving other requests of
-/// memory.
+/// the client reads it, so streams share a [MemoryBudget] that keeps them from starving other
+/// requests of memory.
+///
+/// An event loop cannot block, so a stream asks before it builds a response, and asks again when it
+/// is resumed:
 ///
 /// ```
 /// idle ──tryAcquire──▶ waiting ──▶ granted ──tryAcquire──▶ in use ──onDrained──▶ idle
 /// ```
+///
+/// For example, a stream calls [#tryAcquire] for 1 MiB while the budget is full. That queues a
+/// reservation and returns false. When the memory is granted, `resumeAction` runs, and the stream
+/// calls [#tryAcquire] again, which now returns true. The stream sends its response, and calls
+/// [#onDrained] once that has been written. If memory is available, the first call already returns
+/// true.
 ///
 /// Confined to the call's event loop.
 public final class ResponseMemoryLimiter {
   /// gRPC's per-call `onReady` threshold. Smaller responses bypass the budget.
   public static final long LARGE_RESPONSE_BYTES = 32 << 10;
 
-  /// Under memory pressure, a small response is deferred up to this many times, which staggers the
-  /// fan-out of an event to thousands of streams.
+  /// How many times a stream postpones a small response after client memory has come under
+  /// pressure. An event for thousands of streams is thus not buffered for all of them at once.
+  /// After that, and until the pressure ends, only a slow consumer that is over its share keeps
+  /// waiting.
   private static final int MAX_DEFERRALS = 5;
 
   private static final Duration DEFERRAL_DELAY = Duration.ofMillis(10);
@@ -33,8 +44,9 @@ public final class ResponseMemoryLimiter {
   /// A connection with a smaller backlog is not considered a slow consumer.
   private static final long SLOW_CONSUMER_BYTES = 256 << 10;
 
-  /// What a stream waited to send can be gone when the memory is granted, as when its watcher was
-  /// canceled. The memory is returned unless it is used within this time.
+  /// Granted memory is released if the stream does not use it within this time. The response that
+  /// the stream was waiting to send may no longer exist, for example because its watcher was
+  /// canceled.
   private static final Duration UNUSED_GRANT_TIMEOUT = Duration.ofSeconds(1);
 
   private final CallAccount account = CallAccount.current();

@@ -38,8 +38,9 @@ public record ServiceContext(
     Pools pools,
     LongSupplier nanoClock) {
 
-  /// The thread pools for work that is too expensive for an event loop (decision 13). All but the
-  /// last two are shared fairly among clients and propagate the submitting call's gRPC context.
+  /// The thread pools for work that is too expensive for an event loop (decision 13). All but
+  /// `backups` and `background` are shared fairly among clients and propagate the submitting call's
+  /// gRPC context.
   ///
   /// @param smallReads runs the first attempt at every read, which aborts after about a millisecond
   /// @param bulkReads runs reads that are too large for `smallReads`

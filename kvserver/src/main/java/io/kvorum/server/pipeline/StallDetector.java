@@ -6,10 +6,11 @@ import java.util.function.BooleanSupplier;
 
 /// Ends a call that holds resources for a client that has not made any progress for a minute
 /// (decision 13). A single byte counts as progress, so this only cleans up after clients that are
-/// gone or stuck. The budgets are what limits slow ones.
+/// gone or stuck. Clients that are merely slow are limited by the memory budgets instead.
 ///
-/// A call is never ended while the member itself is what it waits for, and neither is a stream that
-/// merely has a few small responses queued.
+/// A call can stall only while it waits for its client, either to send the rest of a request, or to
+/// read a response that pins reserved memory or a snapshot. It never stalls while it waits for the
+/// member, or with only a few small responses queued.
 ///
 /// Confined to the call's event loop.
 final class StallDetector {

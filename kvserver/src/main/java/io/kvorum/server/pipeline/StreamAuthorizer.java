@@ -56,7 +56,8 @@ public final class StreamAuthorizer {
         : authorize(range);
   }
 
-  /// Returns whether the stream's token is a JWT issued in the last few seconds.
+  /// Returns whether the stream's token is a JWT issued in the last few seconds. If such a token is
+  /// already outdated, it has raced with an auth change, and the client can succeed with a new one.
   public boolean hasFreshToken() {
     return access.hasRecentlyIssuedToken(clientCredentials);
   }

@@ -55,8 +55,10 @@ public final class StreamResetTracer extends ServerStreamTracer.Factory {
     return context.withValues(STREAM, null, CANCELLABLE_CONTEXT, null);
   }
 
-  /// Returns an executor that [defers][CallStream#defer] tasks of the current call, or runs them at
-  /// once if the call has no stream. It must be used on the call's event loop.
+  /// Returns an executor that runs tasks in the next time slice that the event loop gives to the
+  /// current call's connection, and counts their running time toward that slice
+  /// ([CallStream#defer]). If the call has no stream, tasks run at once. The executor must be used
+  /// on the call's event loop.
   public static Executor currentTurns() {
     return currentStream().<Executor>map(stream -> stream::defer).orElse(Runnable::run);
   }

@@ -27,22 +27,53 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/// Admission control for proposals (decision 13).
+/// Admission control for proposals (decision 13). Thread-safe.
 ///
-/// The Raft log is FIFO, so this class bounds the total cost in flight and holds the remaining
-/// commands in fair queues. Liveness-critical commands (leases and cluster maintenance), small
-/// writes and bulk writes each have a separate queue and capacity. The last two are throttled while
-/// this member is behind in getting committed changes to its watchers.
+/// **The problem.** The Raft log is FIFO, so one client's backlog of writes would delay everyone's,
+/// including the lease grants and revocations that others depend on. And a member can commit writes
+/// faster than it can apply them and send their events, so its watchers would fall ever further
+/// behind.
 ///
-/// Costs are in bytes. Work that is independent of a command's size is expressed as the number of
-/// bytes that would take about as long to replicate and apply. Thread-safe.
+/// **Fairness.** Only a bounded cost is in flight, and the remaining commands wait in a
+/// [FairLimiter]. Liveness-critical commands (leases and cluster maintenance), small writes, and
+/// bulk writes each have a limiter of their own. Costs are in bytes. Work that is independent of a
+/// command's size is expressed as the number of bytes that would take about as long to replicate
+/// and apply. The member's own commands bypass all of this.
+///
+/// **Throttling.** The member's *delay* is how long committed changes wait to be applied and sent
+/// to watchers. Two controls react to it, and neither affects the liveness-critical commands:
+///
+/// * The rate of small writes and of bulk writes is limited as a function of the current delay.
+///   Slowing the writes lowers the delay, so the rate settles at what the member can sustain.
+/// * If the applier's part of the delay is too long by itself, the number of small writes in flight
+///   shrinks too, so that they do not complete in one burst when it has caught up. See [#tick].
+///
+/// **An example.** A small put costs a little over 8 KiB, and there are ten ticks per second:
+///
+/// ```
+/// delay            cost per tick  small puts per second
+/// below 50 ms      unlimited      unlimited
+/// 50 ms            4 MiB          about 5,000
+/// 100 ms           1 MiB          about 1,300
+/// 150 ms or more   256 KiB        about 320
+/// ```
+///
+/// If the watchers can keep up with only 1,300 puts per second, the delay settles near 100 ms, and
+/// the excess waits in the limiter.
 final class WriteAdmissionController implements WriteExecutor.Submitter {
+  /// The fixed cost of any command. It bounds the number of tiny commands in flight.
   private static final long COMMAND_COST = 8 << 10;
+
+  /// The cost of each compare and operation in a transaction.
   private static final long OPERATION_COST = 2 << 10;
 
+  /// A command that costs more is a bulk write, whatever its type. With a much higher value, a few
+  /// commands could fill the capacity for small writes.
   private static final long MAX_SMALL_COST = 128 << 10;
 
-  /// About 500 commands: enough to fill every fsync batch, yet only a few milliseconds to apply.
+  /// The cost that each limiter allows in flight, which is about 500 small commands. Much less
+  /// would leave fsync batches partly empty, and lower the throughput. Much more would move the
+  /// backlog into the log, where other clients cannot overtake it.
   private static final long CAPACITY = 4 << 20;
 
   /// A transaction that compares large ranges can scan the entire store, so only one is admitted at
@@ -58,14 +89,27 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// A value compare reads and decompresses a stored value of unknown size.
   private static final long VALUE_COMPARE_COST = CAPACITY / 128;
 
-  /// From this delay on, writes are limited to one [#CAPACITY] per tick. Each further step halves
-  /// that, down to a floor of about 320 small writes per second. The floor must exceed an ordinary
-  /// load, because a member that is merely cold reaches it too, and would build up a backlog.
+  /// The delay at which throttling begins, with one [#CAPACITY] per tick. A much lower threshold
+  /// would throttle after every brief pause, and a much higher one would let watchers lag by that
+  /// much under overload.
   private static final long DELAY_THRESHOLD_NANOS = Duration.ofMillis(50).toNanos();
 
+  /// Each further delay of this length halves the rate. A much shorter step would make the rate
+  /// swing between its extremes, and a much longer one would let the delay grow further before the
+  /// throttle takes hold.
   private static final long DELAY_PER_HALVING_NANOS = Duration.ofMillis(25).toNanos();
+
+  /// Sets the floor of the rate, at about 320 small writes per second. The floor must exceed an
+  /// ordinary load, because a member that has just started, and has not warmed up yet, reaches it
+  /// too, and would otherwise build up a backlog.
   private static final int MAX_HALVINGS = 4;
+
+  /// About 64 small commands, so that writes still share an fsync while the applier lags.
   private static final long MIN_SMALL_WRITE_CAPACITY = CAPACITY / 8;
+
+  /// The capacity for small writes falls to its minimum in three ticks, and at this rate takes
+  /// about 70 to recover. Recovering as fast as it falls would bring back the burst that caused the
+  /// lag.
   private static final double CAPACITY_GROWTH_FACTOR = 1.03;
 
   private final WriteExecutor.Submitter delegate;
@@ -112,6 +156,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         new PendingWrite(limiter, cost, principal, command, loop, callback));
   }
 
+  /// Returns the cost that a throttled limiter may admit per tick at the given delay.
   private static long costPerTick(long delayNanos) {
     double halvings = (double) (delayNanos - DELAY_THRESHOLD_NANOS) / DELAY_PER_HALVING_NANOS;
     return halvings < 0
@@ -119,7 +164,9 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         : (long) (CAPACITY / StrictMath.pow(2, Math.min(MAX_HALVINGS, halvings)));
   }
 
-  /// Like a congestion window, the capacity halves while the applier lags, and grows back slowly.
+  /// Begins a new interval of the throttle, and adjusts the capacity for small writes like a
+  /// congestion window: it halves while the applier lags, and otherwise grows back slowly. Called
+  /// ten times per second, from a single thread.
   void tick(long applyDelayNanos) {
     double factor = applyDelayNanos < DELAY_THRESHOLD_NANOS ? CAPACITY_GROWTH_FACTOR : 0.5;
     smallWriteCapacity =
@@ -133,6 +180,7 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         || CommandTraits.of(command.getCommandCase()).priority() == CommandTraits.Priority.RESERVED;
   }
 
+  /// Estimates the work of applying a command that its size does not reflect.
   private long applyCost(LogCommand.Builder command) {
     if (command.hasTxn()) {
       return applyCost(command.getTxn());

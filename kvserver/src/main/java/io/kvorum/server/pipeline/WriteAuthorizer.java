@@ -22,12 +22,15 @@ import java.util.function.BiPredicate;
 ///
 /// The applier's check remains authoritative. Local permissions can be stale, so a command is
 /// denied here only after a read index confirms them. Keys attached to leases are checked only by
-/// the applier. Thread-safe.
+/// the applier.
 ///
-/// @param nextWithoutQuota receives the unauthorized commands that fail with another error. It
-///   reserves no quota for them
-/// @param hasHigherPriorityError tests whether a command fails with an error that etcd reports
-///   ahead of permission errors, such as a size limit or an alarm
+/// etcd reports some errors, such as a size limit or an alarm, ahead of a permission error. An
+/// unauthorized command that may fail with one of those is passed on, so that the client gets the
+/// same error as from etcd. Thread-safe.
+///
+/// @param nextWithoutQuota receives those unauthorized commands. Unlike `next`, it reserves no
+///   quota
+/// @param hasHigherPriorityError tests whether a command may fail with such an error
 record WriteAuthorizer(
     WriteExecutor.Submitter next,
     WriteExecutor.Submitter nextWithoutQuota,
@@ -45,7 +48,7 @@ record WriteAuthorizer(
       next.submit(principal, command, loop, callback);
       return;
     }
-    // etcd requires a user for these two before it looks at alarms.
+    // For lease grants and revocations, etcd reports a missing user even ahead of an alarm.
     boolean lacksUser =
         principal instanceof Principal.Anonymous
             && (command.hasLeaseGrant() || command.hasLeaseRevoke());

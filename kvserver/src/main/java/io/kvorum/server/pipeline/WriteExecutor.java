@@ -59,7 +59,8 @@ public final class WriteExecutor {
   private final AtomicReference<@Nullable CompletableFuture<Void>> pendingAlarm =
       new AtomicReference<>();
 
-  /// @param isDiskSpaceLow whether too few voters have disk space (decision 11)
+  /// @param isDiskSpaceLow whether too few voters have free disk space to accept writes that
+  ///   increase usage (decision 11)
   public WriteExecutor(
       Submitter submitter,
       StorageQuota quota,
@@ -81,8 +82,9 @@ public final class WriteExecutor {
   /// [WriteAdmissionController] and [QuotaEnforcer] on their way to `proposals`.
   ///
   /// @param reads looks up the sizes of stored values
-  /// @param applyDelayNanos how far the applier is behind, or zero to disable the throttle
-  /// @param watchDelayNanos the same for sending events
+  /// @param applyDelayNanos how long committed entries have been waiting to be applied
+  /// @param watchDelayNanos how long events have been waiting to be sent to watchers. Writes are
+  ///   throttled by the sum of the two delays, so a constant zero for both disables the throttle
   /// @param timer runs the task that it is given ten times per second
   public static Submitter pipeline(
       ProposalTracker proposals,
@@ -105,6 +107,8 @@ public final class WriteExecutor {
             requestTimeout,
             nanoClock);
     timer.accept(() -> admission.tick(applyDelayNanos.getAsLong()));
+    // Unauthorized commands that have to be proposed get a controller of their own, so that they
+    // take no capacity from authorized ones.
     return new WriteAuthorizer(
         admission,
         new WriteAdmissionController(

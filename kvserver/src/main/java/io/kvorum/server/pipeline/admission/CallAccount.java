@@ -100,8 +100,8 @@ public final class CallAccount {
     connection.chargeHeap(-refundBytes);
   }
 
-  /// Records that the call holds a [MemoryBudget]'s memory or a snapshot, until the matching
-  /// [#unpin].
+  /// Records that the call holds memory of a [MemoryBudget] or a snapshot of the store, until the
+  /// matching [#unpin]. Only such a call is ended if its client stops reading.
   public void pin() {
     pins.incrementAndGet();
   }

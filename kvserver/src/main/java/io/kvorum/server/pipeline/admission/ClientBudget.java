@@ -18,33 +18,59 @@ import java.util.function.ToLongFunction;
 
 /// The memory and connection slots shared by all clients of a member (decision 13).
 ///
+/// **The problem.** Limits per message, stream, and connection do not bound memory, because a
+/// client can open more of each. A single limit for the process does, but it fails whoever
+/// allocates next, which is rarely the client that has used up the memory.
+///
+/// **The idea.** Every allocation for a client is charged to its connection, and thereby to its
+/// [Tenant]. Nobody is restricted while memory is plentiful. When it runs short, load is shed from
+/// the *heaviest* tenant, which is the one that uses the most:
+///
 /// ```
-/// 0 ──────────────── soft limit (3/4) ──────────────── limit
-///   everyone is admitted   │  the heaviest client's       │  the heaviest client's largest
-///                          │  requests are rejected       │  connection is closed
+/// total usage      effect
+/// up to 3/4        none; this is the soft limit
+/// above 3/4        the heaviest tenants' requests are rejected
+/// above the limit  the heaviest tenant's largest connection is closed
+/// above 5/4        only connections that use very little are served
 /// ```
 ///
-/// The heaviest client is the tenant with the highest usage. Anonymous tenants never displace
-/// authenticated ones and are shed first, except for a small reserve that keeps health checks and
-/// `Authenticate` working. [ConnectionSlots] applies a similar policy to connections.
+/// Usage can exceed the limit because some memory is charged unconditionally, and because a closed
+/// connection takes a moment to free its memory.
+///
+/// Anonymous tenants never displace authenticated ones and are shed first, except for a small
+/// reserve that keeps health checks and `Authenticate` working. [ConnectionSlots] applies a similar
+/// policy to connections.
+///
+/// **An example.** The limit is 128 MiB. User A has 80 MiB on one connection, and user B has 20
+/// MiB, which together exceed the soft limit. A's next request is rejected. B's is admitted,
+/// because B uses less than half as much as A. If the total grows beyond 128 MiB anyway, A's
+/// connection is closed, even if it was B that made the last allocation.
 ///
 /// Thread-safe. Charging takes no shared lock while the budget has room. Lock order: the budget's
 /// lock before an account's, never the reverse.
 public final class ClientBudget {
   /// Connections at or below this usage are never rejected, so that ordinary small requests get
-  /// through even if they share a tenant with an attacker.
+  /// through even if they share a tenant with an attacker. With a much larger value, an attacker
+  /// could avoid rejection by spreading its load over a few connections.
   private static final long MIN_SHARE_BYTES = 256 << 10;
 
-  /// A connection is refused memory only if it needs more than [#MIN_SHARE_BYTES], and at least
-  /// half as much as the heaviest. Whoever uses no more than this therefore cannot affect the
-  /// decision, which leaves a few hundred to compare at most, however many connections there are.
+  /// Tenants and connections above this usage are tracked in separate sets, so that [#canAllocate]
+  /// can find the heaviest one without scanning all of them. Each set has at most a few hundred
+  /// elements.
+  ///
+  /// Leaving out the lighter ones changes no decision. A connection is rejected only if it would
+  /// use more than [#MIN_SHARE_BYTES], which is already at least half of what any of them uses.
   private static final long HEAVY_BYTES = 2 * MIN_SHARE_BYTES;
 
-  /// 1/n of the memory is reserved for anonymous clients.
+  /// 1/n of the limit is the reserve of anonymous clients: while they use less in total, they are
+  /// not evicted to free memory. A much smaller reserve would let busy users lock out health checks
+  /// and `Authenticate`, and a much larger one would let clients without credentials crowd out the
+  /// users.
   private static final int ANONYMOUS_RESERVE_DIVISOR = 8;
 
-  /// 1/n of the memory can hold large requests. The rest of the soft limit is for the beginnings of
-  /// those that wait for their turn, and for everything else.
+  /// 1/n of the limit can be reserved for large requests. The rest of the soft limit is needed for
+  /// everything else, including the first 64 KiB of each large request that is waiting, which its
+  /// client can send without permission.
   private static final int LARGE_REQUESTS_DIVISOR = 3;
 
   private final long limitBytes;
@@ -52,7 +78,7 @@ public final class ClientBudget {
   private final MemoryBudget requests;
   private final Refusals refusals;
   private final AtomicLong usedBytes = new AtomicLong();
-  private final AtomicLong closingBytes = new AtomicLong(); // about to be freed
+  private final AtomicLong closingBytes = new AtomicLong(); // held by closed connections
   private final AtomicLong anonymousBytes = new AtomicLong();
   private final Set<Share> heavyShares = ConcurrentHashMap.newKeySet();
   private final Object lock = new Object();
@@ -132,6 +158,8 @@ public final class ClientBudget {
     return account;
   }
 
+  /// Moves a connection and its usage to another tenant. An established connection keeps its slot.
+  /// One that is in the reserve of [ConnectionSlots] competes for a slot again, as the new tenant.
   void move(ConnectionAccount account, Tenant tenant) {
     List<Eviction> evicted = new ArrayList<>(0);
     synchronized (lock) {
@@ -151,7 +179,8 @@ public final class ClientBudget {
     evicted.forEach(Eviction::execute);
   }
 
-  /// Moves a connection out of the reserve, or else evicts it.
+  /// Tries to give a regular slot to a connection that is in the reserve of [ConnectionSlots]. If
+  /// there is none for it, evicts the connection and returns false.
   boolean tryEstablish(ConnectionAccount account) {
     List<Eviction> evicted = new ArrayList<>(1);
     synchronized (lock) {
@@ -235,9 +264,13 @@ public final class ClientBudget {
     }
   }
 
-  /// A client is over its share if it would use at least half as much as the heaviest one. The
-  /// margin prevents two equally heavy clients from avoiding rejection by taking turns as the
-  /// second heaviest.
+  /// Returns whether a connection may allocate another `bytes`.
+  ///
+  /// Above the soft limit, it may not if its tenant would use at least half as much as the heaviest
+  /// tenant, and the connection at least half as much as the tenant's heaviest connection. If only
+  /// the very heaviest were rejected, two heavy clients could avoid that by taking turns as the
+  /// second heaviest. Anonymous and authenticated tenants are ranked separately, and the latter are
+  /// exempt while the former exceed their reserve, because those are shed first.
   boolean canAllocate(ConnectionAccount account, long bytes) {
     if (usedBytes.get() + bytes <= softLimitBytes()) {
       return true;
@@ -267,7 +300,8 @@ public final class ClientBudget {
     return heaviest;
   }
 
-  /// Like [#heaviestShareBytes], for a tenant's open connections.
+  /// Returns the usage of a tenant's heaviest open connection, or 0 if none is
+  /// [heavy][#HEAVY_BYTES].
   private static long heaviestConnectionBytes(Share share) {
     return share.heavyConnections.stream()
         .mapToLong(ConnectionAccount::chargedBytes)
@@ -275,7 +309,8 @@ public final class ClientBudget {
         .orElse(0);
   }
 
-  /// Evicts connections until usage is within the limit. Called after `trigger` has been charged.
+  /// Evicts connections until usage is within the limit, not counting memory that closed
+  /// connections are about to free. Called after `trigger` has been charged.
   void reclaim(ConnectionAccount trigger) {
     if (usedBytes.get() <= limitBytes || trigger.isClosed()) {
       return;
@@ -288,6 +323,9 @@ public final class ClientBudget {
         Share victim = selectVictim(trigger.share(), Share::openConnectionBytes);
         evicted.add(evict(victim.largestConnection().orElse(trigger), Refusals.Reason.MEMORY));
       }
+      // Memory that is about to be freed can pile up, if a tenant allocates faster than its evicted
+      // connections are cleaned up. The tenant that is responsible, counting its closed
+      // connections, then loses each connection that allocates more than a trivial amount.
       if (isOvercommitted()
           && !trigger.isClosed()
           && !isWithinAnonymousReserve(trigger.share())
@@ -308,7 +346,9 @@ public final class ClientBudget {
     return usedBytes.get() > limitBytes + limitBytes / 4;
   }
 
-  /// Returns the tenant to reclaim memory from on behalf of `requester`.
+  /// Returns the tenant to reclaim memory from on behalf of `requester`. That is the heaviest
+  /// anonymous one if the requester is anonymous or those tenants exceed their reserve, and
+  /// otherwise the heaviest authenticated one.
   @GuardedBy("lock")
   private Share selectVictim(Share requester, ToLongFunction<Share> bytes) {
     return findHeaviest(shouldShedAnonymous(requester, bytes), bytes).orElse(requester);

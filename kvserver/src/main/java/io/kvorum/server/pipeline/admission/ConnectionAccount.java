@@ -78,14 +78,16 @@ public final class ConnectionAccount {
     budget.refusals().record(reason, client.tenant());
   }
 
-  /// Returns whether the connection may make an application's calls. If not, the member is at its
-  /// connection limit, and closes it ([ConnectionSlots]).
+  /// Returns whether the connection is [established][ConnectionSlots], or can be now, which it must
+  /// be to make an application's calls. If not, the member is at its connection limit, and this
+  /// method has evicted the connection.
   public boolean tryEstablish() {
     return isEstablished || budget.tryEstablish(this);
   }
 
-  /// Returns whether a gRPC client should get no response, which makes it back off and try other
-  /// members.
+  /// Returns whether a new gRPC connection should be left without a response, because its address
+  /// has recently been turned away at the connection limit. That makes the client back off and try
+  /// other members.
   public boolean mustBackOff() {
     return !isEstablished && budget.mustBackOff(this);
   }
@@ -227,6 +229,8 @@ public final class ConnectionAccount {
     budget.close(this);
   }
 
+  /// Marks the connection as closed. Its usage is refunded and charged again, so that the budget
+  /// counts it as about to be freed.
   synchronized void markClosed() {
     budget.onCharged(this, usage.chargedBytes(), 0);
     isClosed = true;

@@ -16,23 +16,38 @@ import java.util.Set;
 
 /// Decides who keeps a connection once a member has as many as it can hold (decision 13).
 ///
-/// Closing a connection to make room is useless if its client reconnects and displaces the next
-/// one. So an *established* connection stays. It yields only to an authenticated client if it is
-/// anonymous itself, or to a tenant that would have less than half as many connections as its own.
-/// Neither can be reversed by reconnecting.
+/// **The problem.** Refusing every new connection would let one client lock out all others,
+/// including operators. Closing an old one to make room is no better if its client reconnects and
+/// displaces the next, because then no connection lasts.
+///
+/// **The idea.** A connection that has a regular slot is *established*, and is displaced in only
+/// two cases, neither of which can be reversed by reconnecting:
+///
+/// * It is anonymous, and the newcomer is authenticated.
+/// * Its tenant has more than twice as many connections as the newcomer's would have, and both are
+///   anonymous or both authenticated.
 ///
 /// Whether a newcomer is a probe, an operator, or an authenticated client shows only in its first
-/// requests. Until then it takes a slot in a small *reserve*, where it can check the member's
-/// health and authenticate, but not use keys. The reserve is never full: it drops its least active
-/// connection.
+/// requests. A newcomer without a regular slot is therefore kept in a small *reserve*, where it can
+/// check the member's health and authenticate, but not use keys. The reserve admits every newcomer,
+/// and drops another of its connections if necessary.
+///
+/// **An example.** A limit of 100 gives 94 regular slots and a reserve of 6. Address A has taken
+/// all 94 when B starts to connect. Each of B's connections displaces one of A's, until B has 31
+/// and A has 63. From then on, neither can displace the other.
 ///
 /// Not thread-safe.
 final class ConnectionSlots {
-  /// A gRPC client reconnects at once after losing a connection, and backs off only if it cannot
-  /// make one. So for this long, an address that was turned away is not answered.
+  /// How long the gRPC connections from an address that was turned away get no response. A gRPC
+  /// client reconnects at once after losing a connection, and backs off only if it cannot make one.
+  /// A much longer time would keep the client out after slots have become free.
   static final Duration BACKOFF = Duration.ofSeconds(10);
 
+  /// 1/n of the connection limit is the reserve, within the following bounds. In a much smaller
+  /// reserve, newcomers would displace each other before they could authenticate. A much larger one
+  /// would waste regular slots.
   private static final int RESERVE_DIVISOR = 16;
+
   private static final int MIN_RESERVE = 2;
   private static final int MAX_RESERVE = 256;
 
@@ -96,6 +111,7 @@ final class ConnectionSlots {
     }
   }
 
+  /// Returns the established connection that a new connection of `newcomer` may displace, if any.
   private Optional<ConnectionAccount> findVictim(Tenant newcomer) {
     boolean isAnonymous = newcomer instanceof Tenant.Anonymous;
     int projectedCount = established.getOrDefault(newcomer, Set.of()).size() + 1;
@@ -112,8 +128,9 @@ final class ConnectionSlots {
         .max(Comparator.comparingInt(Set::size));
   }
 
-  /// Selects from the addresses with the most connections in the reserve, so that a flood from one
-  /// address displaces only itself. The newcomer is spared, since it has had no time to be active.
+  /// Returns the connection to drop from an overfull reserve. It comes from one of the addresses
+  /// with the most connections there, so that a flood from one address displaces only itself. The
+  /// newcomer is spared, because it has had no time to make a call.
   private ConnectionAccount findReserveVictim(ConnectionAccount newcomer) {
     if (reserveCapacity == 0) {
       return newcomer;

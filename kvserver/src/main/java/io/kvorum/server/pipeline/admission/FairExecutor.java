@@ -8,6 +8,9 @@ import java.util.function.LongSupplier;
 
 /// Shares a thread pool fairly among clients, based on the running time of their tasks.
 ///
+/// The pool's own queue is FIFO, so tasks wait in a [FairQueue] instead. For each task, the pool
+/// gets a placeholder that runs whichever task is next in fair order once a thread is free.
+///
 /// A queued task keeps its call's memory charged, so the [ClientBudget] bounds the queue. The task
 /// of a canceled call still runs and should return immediately.
 ///

@@ -13,20 +13,34 @@ import org.jspecify.annotations.Nullable;
 
 /// Limits the total cost of in-flight operations and admits queued ones fairly.
 ///
-/// It sits in front of a FIFO pipeline such as the Raft log. This keeps the pipeline short: a
-/// client's backlog queues here instead, where it does not block other clients. A queued operation
-/// keeps its call's memory charged, so the [ClientBudget] bounds the queue.
+/// **The problem.** A pipeline such as the Raft log is FIFO. If one client could put its whole
+/// backlog into it, every other client would wait behind that backlog.
 ///
-/// An operation is rejected only when it is about to miss its deadline, so a burst or a stall costs
-/// nothing but time. If that happens, its connection sends more than the member can process. In
-/// FIFO order, every one of its operations would then wait for almost its whole timeout. Its newest
-/// ones go first instead, until its backlog is gone. As many succeed, but they do so at once. This
-/// is adaptive LIFO (Maurer, "Fail at Scale", ACM Queue, 2015).
+/// **The idea.** The limiter sits in front of the pipeline, and keeps it short. Operations beyond
+/// its capacity wait in a [FairQueue], where other clients can overtake them. A queued operation
+/// keeps its call's memory charged, so the [ClientBudget] bounds the queue. The limiter can also be
+/// *throttled*, which limits the cost that it admits between two calls of [#tick].
+///
+/// An operation is rejected only if it has waited until it is about to miss its deadline, so a
+/// burst or a stall costs nothing but time. The limiter checks for such operations whenever it has
+/// room to admit one.
+///
+/// A rejection shows that the connection sends more than the member can process. In FIFO order,
+/// each of its operations would then wait for almost its whole timeout. So its newest ones go first
+/// instead, until its backlog is gone. This is adaptive LIFO (Maurer, "Fail at Scale", ACM Queue,
+/// 2015).
+///
+/// **An example.** A client sends 2,000 writes per second with a timeout of five seconds, and the
+/// member can process 1,000. The queue grows until the oldest write has waited 4.5 seconds, and is
+/// rejected. In either order, half of the writes fail from then on. But in FIFO order, the other
+/// half would take 4.5 seconds each, and in LIFO order they hardly wait.
 ///
 /// Thread-safe. Operations are started without the lock held.
 public final class FairLimiter {
-  /// The last 1/n of a call's time is left for executing it. One that started later would use
-  /// capacity and still time out, and its client would not know whether it took effect.
+  /// The last 1/n of a call's timeout is set aside for executing it. An operation that started
+  /// later would use capacity and still time out, and its client would not know whether it took
+  /// effect. Setting aside much more would reject operations after a stall that they could have
+  /// survived.
   private static final int EXECUTION_DIVISOR = 10;
 
   private static final Comparator<FairQueue<Waiter>.Entry> BY_EXPIRY =
@@ -46,7 +60,7 @@ public final class FairLimiter {
   @GuardedBy("lock")
   private final FairQueue<Waiter> queue = new FairQueue<>();
 
-  /// The entries of `queue`.
+  /// The entries of `queue`, ordered by the time at which they expire.
   @GuardedBy("lock")
   private final NavigableSet<FairQueue<Waiter>.Entry> byExpiry = new TreeSet<>(BY_EXPIRY);
 
@@ -126,7 +140,8 @@ public final class FairLimiter {
     costSinceTick += cost;
   }
 
-  /// Admits the next operations of a throttled limiter, within a new capacity.
+  /// Begins a new interval of the throttle, sets the capacity, and starts the queued operations
+  /// that now fit.
   public void tick(long newCapacity) {
     synchronized (lock) {
       capacity = newCapacity;

@@ -17,11 +17,33 @@ import org.jspecify.annotations.Nullable;
 /// A queue that serves the least-served tenant first, and within a tenant the least-served
 /// connection. Each connection's items stay in FIFO order, unless it is [reversed][#reverse].
 ///
-/// This is hierarchical start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996). An item's
-/// cost is reported after it has been served, so it can be measured rather than estimated. A newly
-/// active client starts at the current virtual time: it earns no credit for being idle and does not
-/// wait behind other clients' backlogs. The service history is reset whenever the queue becomes
-/// idle.
+/// **The problem.** In a FIFO queue, one client's backlog delays everyone. Taking turns is not
+/// enough either, because one item can cost a thousand times as much as another, and the cost may
+/// be known only afterward.
+///
+/// **The idea.** Each tenant and each connection is a *flow*, with a counter of the *service* that
+/// it has received: the sum of the costs of its items. The flow with the lowest counter goes next.
+/// An item's cost is reported after it has been served, so it can be measured rather than
+/// estimated.
+///
+/// A flow that becomes active does not start at zero, or it would have the queue to itself until it
+/// had caught up. It starts at the *virtual time*, which follows the counter of the flow that is
+/// being served. It thus earns no credit for having been idle, and does not wait behind the others'
+/// backlogs. All counters are reset whenever the queue becomes idle.
+///
+/// This is hierarchical start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996).
+///
+/// **An example.** Tenant A has a backlog of items that cost 10 each. After the first has been
+/// served, A's counter is 10, and the virtual time is 5. Tenant B then arrives with items that cost
+/// 2:
+///
+/// ```
+/// served       A   B   B   B   A   B   B   B   B   B   A
+/// A's counter  10              20                      30
+/// B's counter      7   9   11      13  15  17  19  21
+/// ```
+///
+/// B is served at once, and then five times for each time that A is, so both get the same service.
 ///
 /// Not thread-safe.
 public final class FairQueue<T> {
@@ -61,6 +83,8 @@ public final class FairQueue<T> {
   }
 
   /// Returns the next entry of an eligible tenant, without removing it.
+  ///
+  /// @param isEligible tests a [Tenant]
   public Optional<Entry> peek(Predicate<Object> isEligible) {
     return root.leastServed(isEligible)
         .flatMap(tenant -> tenant.leastServed(connectionId -> true))
@@ -115,8 +139,8 @@ public final class FairQueue<T> {
 
     private final NavigableSet<Flow> byService = new TreeSet<>(BY_SERVICE);
     private final SequencedSet<Entry> entries = new LinkedHashSet<>();
-    private long virtualTime; // the start tag of a newly active child
-    private long service;
+    private long virtualTime; // the least service that a newly active child starts with
+    private long service; // its starting point, plus the costs of its completed entries
     private long sequence; // breaks ties in favor of the flow that has waited longer
     private int waiting;
     private int running;
@@ -131,6 +155,8 @@ public final class FairQueue<T> {
       return waiting == 0 && running == 0;
     }
 
+    /// Returns the child that is about to get an entry. If it has none waiting, its service is
+    /// raised to the virtual time.
     Flow activate(Object childKey) {
       Flow child = children.computeIfAbsent(childKey, key -> new Flow(this, childKey));
       if (child.waiting == 0) {
@@ -146,8 +172,12 @@ public final class FairQueue<T> {
       byService.add(child);
     }
 
-    /// Idle children are retained until the others catch up. Otherwise a client could shed its debt
-    /// by sending one expensive request at a time.
+    /// Returns the eligible child with waiting entries that has received the least service, and
+    /// advances the virtual time to that service.
+    ///
+    /// An idle child is forgotten only here, once the others have caught up with it. If it were
+    /// forgotten as soon as it became idle, a client could reset its counter by sending one
+    /// expensive request at a time.
     Optional<Flow> leastServed(Predicate<Object> isEligible) {
       for (Iterator<Flow> iterator = byService.iterator(); iterator.hasNext(); ) {
         Flow child = iterator.next();
@@ -174,8 +204,11 @@ public final class FairQueue<T> {
       isReversed &= waiting > 0;
     }
 
-    /// Virtual time also advances with each charge, so that a steady stream of new connections
-    /// cannot starve the old ones.
+    /// Adds `cost` to the service of this flow and its ancestors.
+    ///
+    /// The parent's virtual time also advances, by about one child's share of the cost. Otherwise,
+    /// in a steady stream of new connections, each would start at the same virtual time, and go
+    /// ahead of the old connections forever.
     void charge(long cost) {
       if (parent != null) {
         parent.reorder(this, service + cost);

@@ -25,36 +25,55 @@ import org.jspecify.annotations.Nullable;
 /// Bounds the memory of large messages that are in transit (decision 13). Requests, range
 /// responses, and watch responses each have a budget of their own.
 ///
-/// A message holds its memory for as long as the client takes to send or read it, and a slow client
-/// cannot be told from a malicious one. So the budget sets no minimum speed. It only keeps any
-/// tenant from holding so much that the others cannot proceed:
+/// **The problem.** A message holds its memory for as long as the client takes to send or read it,
+/// so a few clients that stop reading could block all others. A minimum speed would prevent that,
+/// but it would also cut off honest clients on a narrow link, which look just the same.
 ///
-/// * A message that can also be sent in a cheaper way takes only [spare][#spare] memory, and never
-///   waits. At most three quarters of the budget are spare.
-/// * Any other message [waits][#reserve] in a fair queue. A tenant that already holds half of the
-///   budget waits until it has released some. A *huge* message, of more than a quarter, waits
-///   beside the queue, which it would block.
-/// * A connection that holds little does not wait for the other connections of its tenant, as long
-///   as spare memory is left. They may be unrelated clients behind one address.
-/// * A message that has waited for [#STARVATION_TIMEOUT] can overtake the queue, or take its memory
-///   from a tenant that holds more than twice as much as its own would. Clients with equal demands
-///   therefore do not preempt each other.
-/// * As a last resort, it takes memory that has been held for [#MAX_HOLD_TIME]. The oldest holders
-///   of half of the budget are exempt, so that some messages finish even on the slowest link.
+/// **The idea.** The budget limits how much a tenant holds, and never how slow it is. There are two
+/// ways to get memory:
 ///
-/// For example, with 32 MiB, one tenant that stops reading holds 16 MiB, and the others do not
-/// notice. If a second one takes the rest, a third waits five seconds for 1 MiB, and then one of
-/// their streams is ended.
+/// * [#tryReserveSpare] succeeds only while memory is plentiful, and never waits. It is for a
+///   message that can also be sent with less memory, such as a range that can be streamed from a
+///   snapshot. The first three quarters of the budget count as *spare*.
+/// * [#reserve] waits in a [FairQueue]. A tenant that holds more than half of the budget waits
+///   until it has released some.
+///
+/// Two kinds of messages bypass that queue. A *huge* one, of more than a quarter of the budget,
+/// could block the queue for a long time, so it waits in a separate list until it fits. And a
+/// message does not wait at all if it fits into the unused spare memory together with everything
+/// that its connection holds. A light connection is thus not held up by the other connections of
+/// its tenant, which may be unrelated clients behind one address.
+///
+/// A message that has waited for [#STARVATION_TIMEOUT] is *starved*. It is granted memory out of
+/// order as soon as it fits, and it can *preempt* other reservations, which ends their calls:
+///
+/// 1. It preempts a tenant that holds more than twice as much as its own tenant would. Clients with
+///    equal demands therefore do not preempt each other. If its own tenant's usage is what holds it
+///    back, the same rule applies among that tenant's connections.
+/// 2. Failing that, it preempts reservations that have been held for [#MAX_HOLD_TIME]. The oldest
+///    ones, up to half of the budget, are exempt, so that some messages finish even on the slowest
+///    link.
+///
+/// An authenticated client preempts anonymous ones without waiting to be starved, and is never
+/// preempted by them.
+///
+/// **An example.** The budget is 32 MiB, and every message takes 1 MiB. Tenant A opens many streams
+/// on one connection, and stops reading. It gets 17 MiB, and its other streams wait, while other
+/// tenants proceed as usual. Then B does the same, and gets the remaining 15 MiB. Now a message of
+/// C has to wait. After five seconds, it preempts A's oldest reservation, because A holds the most,
+/// and more than twice the 1 MiB that C would hold.
 ///
 /// Thread-safe. Callbacks run outside the lock, on the thread that triggered them, and must not
 /// block.
 public final class MemoryBudget {
-  /// Long enough for a burst to drain on an ordinary network, and short enough for a client to
-  /// still be waiting for its response.
+  /// How long a message waits before it can preempt others. A much shorter time would end calls
+  /// during a burst that an ordinary network is about to drain. After a much longer one, the
+  /// waiting client would already have timed out.
   static final Duration STARVATION_TIMEOUT = Duration.ofSeconds(5);
 
-  /// Keeps the queue moving when many tenants hold one message each. A much shorter time would make
-  /// honest clients on a narrow link preempt each other.
+  /// How long a reservation is safe from starved messages if its tenant holds no more than others.
+  /// This keeps the queue moving when many tenants hold one message each. A much shorter time would
+  /// make honest clients on a narrow link preempt each other.
   static final Duration MAX_HOLD_TIME = Duration.ofMinutes(1);
 
   /// Each preemption scans all reservations, so this bounds the time for which a tick has the lock.
@@ -141,8 +160,9 @@ public final class MemoryBudget {
     }
   }
 
-  /// Returns how much a call can take without affecting anyone: half of what is left of the spare
-  /// part. Its tenant's own usage counts twice, so one tenant always leaves some for the others.
+  /// Returns the most that a call can get from [#tryReserveSpare]: half of the unused spare memory,
+  /// after subtracting its tenant's usage a second time. Each reservation thus leaves some for the
+  /// next, and a tenant that holds a lot gets less than the others.
   public Size spare(CallAccount call) {
     synchronized (lock) {
       return unusedSpare().minus(usedBy(call.client().tenant())).half();
@@ -191,8 +211,9 @@ public final class MemoryBudget {
     return reservation;
   }
 
-  /// Serves the messages that are huge or starved, and reports the starved ones that it cannot.
-  /// Called a few times per second.
+  /// Grants memory to the huge and starved messages that fit, records a refusal for each starved
+  /// one that does not, and preempts reservations on behalf of waiting messages. Called a few times
+  /// per second.
   public void tick() {
     long nowNanos = nanoClock.getAsLong();
     update(
@@ -240,7 +261,9 @@ public final class MemoryBudget {
     return isWithinShare(next) && used.plus(next.size).fitsIn(limit);
   }
 
-  /// A message can take its tenant beyond half of the budget, but a huge one only if it is alone.
+  /// Returns whether the tenant's usage allows `next`. An ordinary message is allowed while its
+  /// tenant holds at most half of the budget, even if it takes the tenant beyond that. A huge one
+  /// may do so only if the tenant holds nothing else.
   private boolean isWithinShare(Reservation next) {
     Size held = usedBy(next.client.tenant());
     return (next.isHuge() && !held.equals(Size.ZERO))
@@ -256,11 +279,12 @@ public final class MemoryBudget {
     return usedByTenant.getOrDefault(tenant, Size.ZERO);
   }
 
-  /// Returns what the connection of a waiting message would hold with it.
+  /// Returns what the connection of a waiting message would hold if the message were granted.
   private Size projectedConnectionUsage(Reservation next) {
     return usedByConnection.getOrDefault(next.connectionId(), Size.ZERO).plus(next.size);
   }
 
+  /// Grants a waiting message its memory, and charges that to its place in the fair queue.
   private void dequeue(Reservation next, List<Runnable> callbacks) {
     waiting.remove(next);
     waitingHuge.remove(next);
@@ -272,9 +296,9 @@ public final class MemoryBudget {
     callbacks.add(next.onGranted);
   }
 
-  /// Preempts reservations for the waiting message with the best claim, and grants it their memory.
-  /// Returns false if it has no claim. Authenticated clients need not wait to displace anonymous
-  /// ones.
+  /// Preempts reservations for the waiting message with the highest priority, and grants it their
+  /// memory. Authenticated clients come first, then starved messages, then the tenant and the
+  /// connection that hold the least. Returns false if nothing was preempted.
   private boolean preempt(long nowNanos, List<Runnable> callbacks) {
     if (waiting.isEmpty()) {
       return false;
@@ -302,8 +326,8 @@ public final class MemoryBudget {
     return !victims.isEmpty();
   }
 
-  /// Returns the reservations that `next` may displace, in order. If its own tenant is what holds
-  /// it back, the tenant's connections are compared instead of the tenants.
+  /// Returns the reservations that `next` may preempt, in order. If the usage of its own tenant is
+  /// what holds it back, the tenant's connections are compared instead of the tenants.
   private List<Reservation> findVictims(Reservation next, long nowNanos) {
     Tenant tenant = next.client.tenant();
     if (!isWithinShare(next)) {
@@ -344,9 +368,12 @@ public final class MemoryBudget {
     return overdue.reversed();
   }
 
-  /// Returns the oldest reservations of the heaviest holder, for as long as it has more than twice
-  /// `claim`. A single message is left alone unless it is huge, because its client would only ask
-  /// for it again.
+  /// Returns the oldest reservations of the heaviest holder, as many as it must lose to hold at
+  /// most twice `projectedBytes`. A holder with a single message is left alone unless that is huge,
+  /// because its client would only ask for it again.
+  ///
+  /// @param holders the reservations of each tenant, or of each connection
+  /// @param projectedBytes what the waiting message's tenant or connection would hold with it
   private List<Reservation> findExcess(Collection<List<Reservation>> holders, long projectedBytes) {
     List<Reservation> heaviest =
         holders.stream()
@@ -382,7 +409,8 @@ public final class MemoryBudget {
     reservation.call.pin();
   }
 
-  /// Returns false if the reservation had no memory.
+  /// Takes a reservation's memory back. Returns false if it had none, because it is still waiting,
+  /// or has been released or preempted.
   private boolean revoke(Reservation reservation) {
     if (!granted.remove(reservation)) {
       return false;

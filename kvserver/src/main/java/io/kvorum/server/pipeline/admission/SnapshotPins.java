@@ -8,10 +8,17 @@ import java.util.function.LongSupplier;
 
 /// Bounds the disk space that slow clients pin (decision 13).
 ///
-/// A response that is read from a snapshot keeps the database from deleting whatever has been
-/// overwritten or deleted since. However many snapshots there are, the oldest bounds that. So a
-/// call is ended once the store has replaced more than the limit since its snapshot was taken. On
-/// an idle store, it can take forever.
+/// A response that is streamed from a database snapshot keeps that snapshot open until the client
+/// has read everything. Meanwhile, the database cannot free any data that has been overwritten or
+/// deleted since the snapshot was taken.
+///
+/// A time limit would end slow readers that do no harm, so this class measures a snapshot's age in
+/// bytes: the amount of data that the store has replaced since. A call is ended once that exceeds
+/// the limit. Everything that the open snapshots pin was replaced after the oldest of them was
+/// taken, so the limit holds for any number of them together.
+///
+/// For example, with a limit of 1 GiB, a reader has about 100 seconds while clients overwrite 10
+/// MiB per second, and unlimited time while the store is idle.
 ///
 /// Thread-safe.
 public final class SnapshotPins {

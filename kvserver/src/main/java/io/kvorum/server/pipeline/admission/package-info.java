@@ -1,4 +1,9 @@
-/// Admission control: per-client memory accounting and fair scheduling (decision 13).
+/// Admission control: per-client memory accounting and fair scheduling (decision 13). Its purpose
+/// is to make overload affect the client that causes it, and not whichever client comes next.
+///
+/// Resources are divided among *tenants*, and then among the connections of each tenant. A `Tenant`
+/// is an authenticated user, or all anonymous clients at one address. To *charge* memory is to
+/// record that a client uses it, and to *evict* a connection is to close it for the sake of others.
 ///
 /// Start with `ClientBudget`. It tracks a `ConnectionAccount` per connection and a `CallAccount`
 /// per call, which also identifies the client (`ClientId`). Pending work waits in a `FairQueue`,

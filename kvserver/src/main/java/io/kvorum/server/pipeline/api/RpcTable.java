@@ -48,21 +48,23 @@ public final class RpcTable {
     /// It is admitted even if the client exceeds its share of memory.
     CRITICAL,
     /// Applications call it, but probes and operators need not. At the connection limit, it is
-    /// served only on a connection that is established.
+    /// served only on a connection that has a regular slot (see `ConnectionSlots`).
     APPLICATION,
     /// Although it has a single request, it stays open indefinitely, so shutdown does not wait for
     /// it.
     LONG_LIVED,
-    /// It is served as soon as the member can authorize it, and never waits for the log.
+    /// It is served even while the member is starting, as soon as the member's auth state is
+    /// current. It never waits for the member to apply the entry that issued a token.
     IN_ANY_STATE,
     /// It is served by a member that is waiting for its first quorum.
     NO_QUORUM,
     /// Like [#NO_QUORUM], but it reads keys, so the member must have applied its whole log.
     NO_QUORUM_READ,
 
-    /// It reads no data and changes nothing, so it can be served while the users are unknown.
+    /// It reads no data and changes nothing, so a standby serves it even before it has copied the
+    /// users and roles of its source.
     WITHOUT_USERS,
-    /// It needs the leader to track the deadlines of leases.
+    /// It depends on the deadlines of leases. A standby does not track those, and rejects it.
     NEEDS_DEADLINES
   }
 

@@ -50,7 +50,8 @@ import java.util.Map;
 /// Only the fields that are named here are copied from a request, so a new field cannot leak a
 /// secret. The output is ASCII, because some tools also end a line at U+0085 or U+2028.
 final class AuditEncoder {
-  /// As many as a transaction can have by default, unless it is nested.
+  /// The maximum number of keys in a line. It equals the default limit on a transaction's
+  /// operations.
   static final int MAX_KEYS = 128;
 
   /// The length at which a key or a name is truncated.
@@ -59,7 +60,8 @@ final class AuditEncoder {
   /// No further key is added to a line of this length. Escaping can make a key six times longer.
   private static final int MAX_KEYS_BYTES = 64 << 10;
 
-  /// The same for a request without effect, which even a client without credentials can send.
+  /// Replaces [#MAX_KEYS_BYTES] for a request that had no effect. It is lower because even a client
+  /// without credentials can send such requests.
   private static final int MAX_REJECTED_KEYS_BYTES = 4 << 10;
 
   private static final int MAX_UTF8_CONTINUATION_BYTES = 3;

@@ -20,14 +20,16 @@ import java.util.Optional;
 /// Appends lines to whichever file a path currently names, so that the file can be rotated without
 /// notifying the member. Not thread-safe.
 final class AuditFile implements Closeable {
-  /// The JDK caches a direct buffer as large as a thread's largest write.
+  /// Larger batches are split, because the JDK copies each write into a direct buffer of the same
+  /// size, which it then caches for the life of the thread.
   private static final int MAX_WRITE_BYTES = 64 << 10;
 
   private final Path path;
   private FileChannel channel;
 
-  /// The identity of the file just before it was opened. If the file is replaced in between, it is
-  /// merely opened once more.
+  /// Identifies the open file, typically by its inode, so that a rotation can be detected. It is
+  /// read just before the file is opened. If a rotation falls in between, the new file is merely
+  /// opened twice.
   private Optional<Object> identity;
 
   /// Whether the file ends with an incomplete line that will never be completed.

@@ -19,13 +19,16 @@ import org.slf4j.LoggerFactory;
 
 /// A member's audit log. Thread-safe; only [#open] and [#close] can block.
 ///
-/// The caller encodes a record, so the queue retains no requests and its size is exact. The `audit`
-/// thread takes the whole queue at once, and retries until it is written. Records are therefore
-/// lost only at the limits of [#append], and a line with their number marks the gap.
+/// Records are encoded on the caller's thread, so the queue retains no requests and its size in
+/// bytes is exact. The `audit` thread takes the whole queue at once, and retries until it is
+/// written. A record is therefore dropped only at the limits of [#append], and a line with the
+/// number of dropped records marks the gap.
 public final class AuditLog implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AuditLog.class);
 
-  /// About 20,000 puts. The batch that is being written can be just as large.
+  /// Enough for the records of about 20,000 puts. A much smaller queue would drop records during a
+  /// brief stall of the disk. The batch that is being written can be just as large, and takes
+  /// memory in addition.
   static final int MAX_QUEUED_BYTES = 4 << 20;
 
   /// The rate limit for records of requests without effect: about 300 ordinary denials per second.
@@ -112,9 +115,10 @@ public final class AuditLog implements AutoCloseable {
     return true;
   }
 
-  /// Announces a write whose outcome is not known yet.
+  /// Registers a write whose outcome is not known yet, so that it is recorded even if the member
+  /// stops first.
   ///
-  /// @param fallback the record to append if the log is closed first
+  /// @param fallback the record to append if the log is closed before the outcome is known
   public PendingRecord expect(AuditRecord fallback) {
     PendingRecord pending = new PendingRecord(fallback);
     pendingRecords.add(pending);
