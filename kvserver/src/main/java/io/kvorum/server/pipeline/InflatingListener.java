@@ -58,13 +58,14 @@ final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<D
   private void inflate(Supplier<Decoded<ReqT>> inflate) {
     isInflating = true;
     Executor loop = loops.current();
-    // A few compressed kilobytes can take as long to process as megabytes that were read.
-    Executor turns = Context.current().fixedContextExecutor(StreamResetTracer.currentTurns());
+    // The event loop limits a connection's time while it reads from the socket. A few compressed
+    // kilobytes can expand to megabytes, so handling the result has to count toward that limit too.
+    Executor timeSliced = Context.current().fixedContextExecutor(StreamResetTracer.currentTurns());
     executor.execute(
         () -> {
           if (!CallAccount.current().isFinished()) {
             Decoded<ReqT> message = inflate.get();
-            loop.execute(() -> turns.execute(() -> deliver(message)));
+            loop.execute(() -> timeSliced.execute(() -> deliver(message)));
           }
         });
   }

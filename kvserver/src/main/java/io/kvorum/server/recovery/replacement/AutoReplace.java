@@ -49,13 +49,17 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Gets a member that runs with `--auto-replace` a data directory that it may use (decision 16).
+/// Opens the data directory of a member that runs with `--auto-replace`, after having the member
+/// replaced if the directory is empty or stale (decision 16).
 ///
 /// ```
 /// usable --(peers reject it)--> stale --(the cluster replaces the member)--> quarantined
 ///    ^                                                                          |
 ///    +------(takes over the new learner)------ empty <--------------------------+
 /// ```
+///
+/// This class examines and changes the directory. For each step, it runs a [StartupLoop], which
+/// returns once the peers' reports allow the step. [StartupPolicy] has the rules and an example.
 ///
 /// The methods can wait indefinitely, until the thread is interrupted.
 public final class AutoReplace {
@@ -105,7 +109,7 @@ public final class AutoReplace {
       throws DataDirectoryException {
     withLock(this::checkWithPeers);
     return Bootstrapper.open(
-        config, storeOptions, logOptions, lifecycle, () -> translate(this::bootstrap));
+        config, storeOptions, logOptions, lifecycle, () -> wrapFailures(this::bootstrap));
   }
 
   /// Starts watching a member that is running or being repaired, until the returned handle is
@@ -119,6 +123,7 @@ public final class AutoReplace {
       Supplier<List<Member>> members,
       Supplier<List<String>> rejections,
       Consumer<Throwable> onStale) {
+    // Other voters matter only for delaying a start, and this member has already started.
     var directory = new StartingMember.Usable(store, boot, /* hasOtherVoters= */ false);
     return new StalenessMonitor(
             config,
@@ -136,9 +141,12 @@ public final class AutoReplace {
       logStale(failure);
       return; // the next start asks the peers again
     }
-    withLock(directory -> discard(directory, failure));
+    withLock(directory -> replaceAndQuarantine(directory, failure));
   }
 
+  /// Asks the peers whether the directory is still usable. If it is not, returns only after the
+  /// member has been replaced and the directory quarantined. A rollback that a peer reports is
+  /// recorded on disk first, because that peer can be down after a restart.
   private void checkWithPeers(LockedDirectory directory)
       throws IOException, DataDirectoryException, InterruptedException {
     Optional<StoreIdentity> identity = directory.identity();
@@ -147,7 +155,7 @@ public final class AutoReplace {
     }
     RollbackMarker rollback = new RollbackMarker(config.identity().dataDirectory());
     if (!rollback.exists()) {
-      StartupLoop.Result result = askAbout(directory, identity.get());
+      StartupLoop.Result result = decideAboutUsable(directory, identity.get());
       if (result.outcome() instanceof StartupDecision.Quarantine) {
         quarantine(directory);
       } else if (result.outcome() instanceof StartupDecision.MarkRolledBack) {
@@ -157,11 +165,12 @@ public final class AutoReplace {
       }
     }
     if (rollback.exists()) {
-      discard(directory, new IOException("a peer has reported that the volume was rolled back"));
+      replaceAndQuarantine(
+          directory, new IOException("a peer has reported that the volume was rolled back"));
     }
   }
 
-  private StartupLoop.Result askAbout(LockedDirectory directory, StoreIdentity store)
+  private StartupLoop.Result decideAboutUsable(LockedDirectory directory, StoreIdentity store)
       throws IOException, DataDirectoryException, InterruptedException {
     boolean hasOtherVoters =
         lastMembers().stream()
@@ -177,18 +186,19 @@ public final class AutoReplace {
                 directory.knownPeers(store))
             .setState(State.CHECKING)
             .build();
-    return poll(directory.pin(), local, seeds(config.identity()), report);
+    return runStartupLoop(directory.pin(), local, seeds(config.identity()), report);
   }
 
-  private StartupLoop.Result poll(
+  private StartupLoop.Result runStartupLoop(
       DirectoryPin pin, StartingMember local, List<List<String>> seeds, PeerReport report)
       throws IOException, DataDirectoryException, InterruptedException {
     return new StartupLoop(config, guard, pin, local, seeds, lifecycle, nanoClock)
         .run(peers, report);
   }
 
-  /// Has the member replaced, and quarantines its directory.
-  private void discard(LockedDirectory directory, Throwable reason)
+  /// Blocks until the cluster has replaced the member of a stale directory, and then quarantines
+  /// the directory.
+  private void replaceAndQuarantine(LockedDirectory directory, Throwable reason)
       throws IOException, DataDirectoryException, InterruptedException {
     Identity identity =
         lastMembers().isEmpty() && !(config.identity().discovery() instanceof Discovery.None)
@@ -204,7 +214,7 @@ public final class AutoReplace {
     StartingMember local =
         localMember(identity, new StartingMember.Stale(store), lastCommitted(directory, store));
     PeerReport report = PeerReport.newBuilder().setState(State.STALE).build();
-    StartupDecision outcome = poll(directory.pin(), local, seeds, report).outcome();
+    StartupDecision outcome = runStartupLoop(directory.pin(), local, seeds, report).outcome();
     Invariant.check(
         outcome instanceof StartupDecision.Quarantine, "%s with a stale directory", outcome);
     quarantine(directory);
@@ -216,6 +226,7 @@ public final class AutoReplace {
         .log("the data directory is stale; this member will replace itself");
   }
 
+  /// Returns the directory's identity, or empty if that is lost or corrupt.
   private static Optional<StoreIdentity> readableIdentity(LockedDirectory directory)
       throws IOException, DataDirectoryException {
     try {
@@ -245,12 +256,14 @@ public final class AutoReplace {
     StartingMember local =
         localMember(identity, new StartingMember.Empty(origin), () -> Position.NONE);
     PeerReport report = PeerReport.newBuilder().setState(State.EMPTY).build();
-    StartupLoop.Result result = poll(pin, local, seeds(identity), report);
+    StartupLoop.Result result = runStartupLoop(pin, local, seeds(identity), report);
     if (!(result.outcome() instanceof StartupDecision.TakeOver(var self))) {
       return initialMember(identity);
     }
     PeerReport cluster = result.view().latest().orElseThrow();
-    // Once the cluster has data, as after a restore, empty members must not elect one of their own.
+    // An initial member that starts late bootstraps like the others, but only while they have no
+    // data. Once they do, as after a restore, it joins them instead. Otherwise, a majority of
+    // empty members could elect a leader that lacks the data.
     if (origin == Origin.NEW_CLUSTER
         && cluster.getAppliedIndex() <= StartupPolicy.BOOTSTRAP_INDEX) {
       BootstrapInfo initial = initialMember(identity);
@@ -289,7 +302,8 @@ public final class AutoReplace {
         lastCommitted);
   }
 
-  /// Returns a supplier that reads the log at most once.
+  /// Returns a supplier of the last entry that the directory knows to be committed. Finding it
+  /// takes a scan of the whole log, so the result is computed on demand, and cached.
   private static Supplier<Position> lastCommitted(
       LockedDirectory directory, Optional<StoreIdentity> store) {
     AtomicReference<Optional<Position>> known = new AtomicReference<>(Optional.empty());
@@ -305,8 +319,8 @@ public final class AutoReplace {
     };
   }
 
-  /// The cluster knows an initial member by its URLs in the initial cluster, which can be aliases
-  /// of the advertised ones.
+  /// Returns the sorted peer URLs by which the cluster knows this member. For an initial member,
+  /// those are its URLs in `--initial-cluster`, which can be aliases of the advertised ones.
   private static List<String> peerUrls(Identity identity) {
     List<ListenUrl> advertised = identity.advertisedUrls().peerUrls();
     return MemberIds.sortedUrls(
@@ -344,7 +358,7 @@ public final class AutoReplace {
   private void withLock(DirectoryStep step) throws DataDirectoryException {
     Identity identity = config.identity();
     var unused =
-        translate(
+        wrapFailures(
             () -> {
               Optional<LockedDirectory> locked =
                   LockedDirectory.lock(identity.dataDirectory(), identity.logDirectory());
@@ -357,7 +371,7 @@ public final class AutoReplace {
             });
   }
 
-  private <T> T translate(Step<T> step) throws DataDirectoryException {
+  private <T> T wrapFailures(Step<T> step) throws DataDirectoryException {
     try {
       return step.run();
     } catch (IOException e) {
