@@ -70,7 +70,7 @@ final class AdoptionPolicy {
     for (Peer peer : peers.values()) {
       if (peer instanceof Peer.Decided(var decision)
           && decision.getSource().getClusterId() == self.getClusterId()) {
-        return follow(self, decision);
+        return acceptDecision(self, decision);
       }
       if (peer instanceof Peer.Waiting(var report)
           && report.getClusterId() == self.getClusterId()) {
@@ -116,7 +116,7 @@ final class AdoptionPolicy {
       return comparison.get();
     }
     return source.getMemberId() == self.getMemberId()
-        ? lead(self, membership, voters, reports)
+        ? decideAsSource(self, membership, voters, reports)
         : awaitSource(self, source, membership);
   }
 
@@ -194,7 +194,7 @@ final class AdoptionPolicy {
     return Optional.empty();
   }
 
-  private static Step lead(
+  private static Step decideAsSource(
       AdoptionReport self,
       Membership membership,
       List<AdoptionReport> voters,
@@ -225,12 +225,12 @@ final class AdoptionPolicy {
         : new Step.DisableEtcd();
   }
 
-  private static Step follow(AdoptionReport self, AdoptionDecision decision) {
+  private static Step acceptDecision(AdoptionReport self, AdoptionDecision decision) {
     Optional<Member> member = find(decision.getMembership(), self.getMemberId());
     if (member.isEmpty()) {
       return notAMember();
     }
-    boolean isCovered =
+    boolean isAccountedFor =
         member.get().getLearner()
             ? self.getAppliedIndex() <= decision.getSource().getLastIndex()
             : decision.getVotersList().stream()
@@ -238,7 +238,7 @@ final class AdoptionPolicy {
                     voter ->
                         voter.getMemberId() == self.getMemberId()
                             && lastEntry(voter).equals(lastEntry(self)));
-    if (!isCovered || decision.getSource().getMemberId() == self.getMemberId()) {
+    if (!isAccountedFor || decision.getSource().getMemberId() == self.getMemberId()) {
       return new Step.Wait(
           "another member has already switched, and this directory has since been used by etcd or"
               + " rolled back; either side can have writes that the other lacks, so copy all directories, keep the side that clients have used last, and replace the other members; if Kvorum has never served, revert those instead");

@@ -53,10 +53,10 @@ public final class Revert {
     try (LockedDirectory directory = lock();
         BackupFile file = BackupFile.open(backup, DigestPolicy.IGNORED)) {
       Optional<StoreIdentity> identity = directory.identity();
-      RevertRecord member = identity.isPresent() ? describe(identity.get()) : readRecord();
+      RevertRecord member = identity.isPresent() ? createRecord(identity.get()) : readRecord();
       var unused = BackupVerifier.verify(backup, DigestPolicy.REQUIRED);
       EtcdDatabase database = new EtcdDatabase(file);
-      check(database, member);
+      checkBackup(database, member);
       directory.pin().check();
       if (identity.isPresent()) {
         EtcdDirectory.write(files.revertRecord(), member.toByteString());
@@ -169,7 +169,8 @@ public final class Revert {
             .formatted(files.dataDirectory(), files.wal()));
   }
 
-  private RevertRecord describe(StoreIdentity identity) throws IOException, DataDirectoryException {
+  private RevertRecord createRecord(StoreIdentity identity)
+      throws IOException, DataDirectoryException {
     // Until its first snapshot arrives, the member's share of the adopted log is in etcd's files.
     EntryId last =
         Collections.max(
@@ -202,7 +203,7 @@ public final class Revert {
     return member;
   }
 
-  private void check(EtcdDatabase backup, RevertRecord member)
+  private void checkBackup(EtcdDatabase backup, RevertRecord member)
       throws IOException, DataDirectoryException {
     boolean isListed =
         backup.membership().getMembersList().stream()

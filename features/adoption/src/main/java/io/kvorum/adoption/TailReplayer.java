@@ -161,7 +161,8 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
           case Rejection.Auth(var error) ->
               isNested
                   || (error == AuthError.PERMISSION_DENIED
-                      && TxnPath.containsOperation(command.getTxn(), TailReplayer::readsOrAttaches))
+                      && TxnPath.containsOperation(
+                          command.getTxn(), TailReplayer::usesPrevKvOrLease))
                   || (error == AuthError.INVALID_MANAGEMENT
                       && command.getAuthChange().hasRoleGrantPermission());
           case Rejection.NoSpace() -> isNested;
@@ -174,7 +175,7 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
     }
   }
 
-  private static boolean readsOrAttaches(RequestOp operation) {
+  private static boolean usesPrevKvOrLease(RequestOp operation) {
     return operation.getRequestPut().getPrevKv() || operation.getRequestPut().getLease() != 0;
   }
 

@@ -32,7 +32,7 @@ final class WalSummary {
   private long recordCount;
 
   /// A leader's snapshot, which etcd ignores unless it has also recorded what follows it.
-  private Optional<Snapshot> received = Optional.empty();
+  private Optional<Snapshot> pendingSnapshot = Optional.empty();
 
   record Snapshot(EntryId id, List<Long> voters, List<Long> learners) {}
 
@@ -73,7 +73,7 @@ final class WalSummary {
       case STATE -> {
         WalState state = WalState.parseFrom(record.getData());
         currentTerm = state.getTerm();
-        received
+        pendingSnapshot
             .filter(next -> next.id().index() <= state.getCommitIndex())
             .ifPresent(this::install);
       }
@@ -94,8 +94,8 @@ final class WalSummary {
 
   private void append(WalEntry entry) throws IOException {
     long index = entry.id().index();
-    received.filter(next -> next.id().index() + 1 == index).ifPresent(this::install);
-    received = Optional.empty();
+    pendingSnapshot.filter(next -> next.id().index() + 1 == index).ifPresent(this::install);
+    pendingSnapshot = Optional.empty();
     if (index > last.index() + 1) {
       termByFirstIndex.clear(); // the entries in between were in files that etcd has deleted
     }
@@ -122,7 +122,7 @@ final class WalSummary {
     if (contains(next.id()) || (!termByFirstIndex.isEmpty() && next.id().index() < firstIndex())) {
       snapshot = next; // of the member's own state
     } else {
-      received = Optional.of(next);
+      pendingSnapshot = Optional.of(next);
     }
   }
 
@@ -132,7 +132,7 @@ final class WalSummary {
     changes.clear();
     last = next.id();
     snapshot = next;
-    received = Optional.empty();
+    pendingSnapshot = Optional.empty();
   }
 
   long memberId() {

@@ -147,12 +147,12 @@ public final class ClientInspector {
   }
 
   private static Status notFound(List<MemberResponse<BoolValue>> results) {
-    long silent = results.stream().filter(member -> member.response().isEmpty()).count();
+    long unreachable = results.stream().filter(member -> member.response().isEmpty()).count();
     return Status.NOT_FOUND.withDescription(
-        silent == 0
+        unreachable == 0
             ? "kvorum: connection not found"
             : "kvorum: connection not found, but %d of %d members did not respond"
-                .formatted(silent, results.size()));
+                .formatted(unreachable, results.size()));
   }
 
   private static BoolValue close(Optional<ConnectionAccount> found) {

@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 /// whose data is known to conflict with that of its peers (decision 20).
 final class PresenceCheck {
   /// The states in which a server can be waiting because of what is in its data directory.
-  private static final List<String> DOUBTFUL_STATES = List.of("checking", "rejected", "replacing");
+  private static final List<String> POSSIBLE_CONFLICT_STATES =
+      List.of("checking", "rejected", "replacing");
 
   private static final String KEEP_DATA =
       "Do not remove it or delete its files: it may have writes that the others lack.";
@@ -49,7 +50,7 @@ final class PresenceCheck {
       } else if (status.isPresent()) {
         check.disconnected(member, status.get());
       } else {
-        check.silent(member);
+        check.unreachable(member);
       }
     }
     check.findings.addOkIfEmpty("Every member responds.");
@@ -104,12 +105,12 @@ final class PresenceCheck {
                 cluster.observer(),
                 status.getDescription(),
                 describe(unmentioned)),
-        status.getRejectionsCount() > 0 || DOUBTFUL_STATES.contains(status.getState())
+        status.getRejectionsCount() > 0 || POSSIBLE_CONFLICT_STATES.contains(status.getState())
             ? RESOLVE_CONFLICT
             : KEEP_DATA + " If this lasts, check its log, and the network between the two.");
   }
 
-  private void silent(Member member) {
+  private void unreachable(Member member) {
     String urls = String.join(", ", member.getPeerUrlsList());
     String absence = "does not respond to %s at %s.".formatted(cluster.observer(), urls);
     String removal = "`kvorum ctl member remove " + new MemberId(member.getId()) + "`";

@@ -75,10 +75,10 @@ final class BackupRollback {
       try {
         write(writes);
       } catch (RuntimeException e) {
-        consumer.accept(send(State.RUNNING)); // so that the totals are accurate
+        consumer.accept(nextResponse(State.RUNNING)); // so that the totals are accurate
         throw e;
       }
-      RollbackResponse response = send(keys.isDone() ? State.COMPLETE : State.RUNNING);
+      RollbackResponse response = nextResponse(keys.isDone() ? State.COMPLETE : State.RUNNING);
       consumer.accept(response);
       if (keys.isDone()) {
         return response;
@@ -108,8 +108,8 @@ final class BackupRollback {
     return deleted;
   }
 
-  private RollbackResponse send(State state) {
-    return report.send(state, keys.header()).response().orElseThrow();
+  private RollbackResponse nextResponse(State state) {
+    return report.nextResponse(state, keys.header()).response().orElseThrow();
   }
 
   private void write(List<Difference> writes) {

@@ -91,11 +91,13 @@ final class ChildPage {
   }
 
   /// Returns whether a child is on this page, and otherwise ends the page before it.
-  private boolean admit(ByteString child, boolean hasTime) {
+  private boolean admit(ByteString child, boolean isWithinScanLimit) {
     if (children.containsKey(child)) {
       return true;
     }
-    if (hasTime && children.size() < maxChildren && heapBytes < StoreScan.TARGET_RESPONSE_BYTES) {
+    if (isWithinScanLimit
+        && children.size() < maxChildren
+        && heapBytes < StoreScan.TARGET_RESPONSE_BYTES) {
       heapBytes += CHILD_OVERHEAD_BYTES + child.size();
       return true;
     }

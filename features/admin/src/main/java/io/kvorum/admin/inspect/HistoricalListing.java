@@ -38,10 +38,10 @@ final class HistoricalListing {
 
   /// Runs one step, and returns whether the page is complete.
   boolean fill(StoreScan.View view, ChildPage page) {
-    if (creations != null && !creations.covers(view.readable())) {
+    if (creations != null && !creations.hasRanges(view.readable())) {
       creations = new NetCreations(directory, view.readable(), revision);
     }
-    if (creations != null && creations.cost(view.txn()) > maxChanges) {
+    if (creations != null && creations.minChangesToRead(view.txn()) > maxChanges) {
       creations = null;
     }
     boolean isComplete = creations != null ? subtract(view, page, creations) : lookUp(view, page);
@@ -57,7 +57,7 @@ final class HistoricalListing {
     if (total.isEmpty()) {
       total = Optional.of(new KeyUsage(view.readableUsage().keys() - since.total(), 0));
     }
-    if (!since.hasChildren()) {
+    if (!since.hasCountsByChild()) {
       creations = null;
       return false;
     }

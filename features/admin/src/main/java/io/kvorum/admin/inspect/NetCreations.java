@@ -41,7 +41,7 @@ final class NetCreations {
   }
 
   /// Returns whether these are the counts for exactly these parts of the directory.
-  boolean covers(List<KeyRange> readable) {
+  boolean hasRanges(List<KeyRange> readable) {
     return List.copyOf(readableByStart.values()).equals(readable);
   }
 
@@ -78,7 +78,7 @@ final class NetCreations {
 
   private void add(ByteString key, long keys) {
     total += keys;
-    if (hasChildren()) {
+    if (hasCountsByChild()) {
       ByteString child = directory.childOf(key);
       heapBytes += byChild.containsKey(child) ? 0 : ChildPage.CHILD_OVERHEAD_BYTES + child.size();
       byChild.merge(child, keys, Long::sum);
@@ -86,7 +86,7 @@ final class NetCreations {
   }
 
   /// Returns a lower bound on the changes that must be read in total to catch up with `txn`.
-  long cost(ReadTxn txn) {
+  long minChangesToRead(ReadTxn txn) {
     return changesRead + txn.currentRevision() - lastRevision;
   }
 
@@ -99,7 +99,7 @@ final class NetCreations {
   }
 
   /// Returns false if too many children have changed to count them separately.
-  boolean hasChildren() {
+  boolean hasCountsByChild() {
     return heapBytes <= MAX_HEAP_BYTES;
   }
 

@@ -113,8 +113,12 @@ final class RollbackPlanner {
     } else if (!hasChanged) {
       result = Result.APPLIED;
     } else {
-      boolean isByAnother = modRevision(key.lastChangeAt(interval.last())) > changes.last();
-      result = isByAnother || request.getSkipChanged() ? Result.SKIPPED_CHANGED : Result.CONFLICT;
+      boolean isOverwrittenInInterval =
+          modRevision(key.lastChangeAt(interval.last())) > changes.last();
+      result =
+          isOverwrittenInInterval || request.getSkipChanged()
+              ? Result.SKIPPED_CHANGED
+              : Result.CONFLICT;
     }
     RollbackAction.Builder action =
         RollbackAction.newBuilder().setKey(key.key()).setKind(kind(target, base)).setResult(result);

@@ -70,7 +70,8 @@ final class RollbackReport {
 
   /// Returns a step that sends the totals and the new actions. Any state but `RUNNING` ends the
   /// call.
-  StoreScan.Step<RollbackResponse> send(RollbackSummary.State state, ResponseHeader header) {
+  StoreScan.Step<RollbackResponse> nextResponse(
+      RollbackSummary.State state, ResponseHeader header) {
     RollbackResponse built = response.setHeader(header).setSummary(summary.setState(state)).build();
     response.clearActions().clearWrittenRevisions();
     return new StoreScan.Step<>(Optional.of(built), state != RollbackSummary.State.RUNNING);

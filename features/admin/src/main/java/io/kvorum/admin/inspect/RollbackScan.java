@@ -107,14 +107,14 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     }
     context.store().undoWindow().hold(planner.targetRevision());
     if (planner.targetRevision() < view.resolver().oldest()) {
-      return report.send(State.COMPACTED, view.header());
+      return report.nextResponse(State.COMPACTED, view.header());
     }
     try {
       return keys.isDone() || queue.hasFullBatch()
           ? prepare(planner, view)
           : findKeys(planner, view);
     } catch (RevisionOutOfRangeException e) {
-      return report.send(State.COMPACTED, view.header());
+      return report.nextResponse(State.COMPACTED, view.header());
     }
   }
 
@@ -143,7 +143,7 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
           stepKeyBytes += key.key().size();
           return stepKeyBytes < TARGET_RESPONSE_BYTES && selection.continuesStep();
         });
-    return report.send(State.RUNNING, view.header());
+    return report.nextResponse(State.RUNNING, view.header());
   }
 
   /// A conflict is queued like a write, so that it cannot decide whether the rollback is atomic.
@@ -170,7 +170,7 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
         && actions.stream().anyMatch(action -> action.getResult() == Result.CONFLICT)) {
       actions.stream().filter(action -> action.getResult() != Result.APPLIED).forEach(report::add);
       report.markAtomic();
-      return report.send(State.ABORTED, view.header());
+      return report.nextResponse(State.ABORTED, view.header());
     }
     List<Plan> writes =
         plans.stream().filter(plan -> plan.action().getResult() == Result.APPLIED).toList();
@@ -243,7 +243,8 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     if (!queue.isSplit()) {
       report.markAtomic();
     }
-    return report.send(keys.isDone() && queue.isEmpty() ? State.COMPLETE : State.RUNNING, header);
+    return report.nextResponse(
+        keys.isDone() && queue.isEmpty() ? State.COMPLETE : State.RUNNING, header);
   }
 
   private static Status toStatus(ProposalFailure failure, Batch batch) {

@@ -32,7 +32,7 @@ final class ScanStream<T> {
   private static final int EXTRA_KEYS_PER_STEP = 3;
 
   private final ServiceContext context;
-  private final Function<ReadTxn, RevisionResolver> timelines;
+  private final Function<ReadTxn, RevisionResolver> resolvers;
   private final StoreScan<T> scan;
   private final ServerCallStreamObserver<T> call;
   private final long extraKeyBytes;
@@ -47,12 +47,12 @@ final class ScanStream<T> {
 
   ScanStream(
       ServiceContext context,
-      Function<ReadTxn, RevisionResolver> timelines,
+      Function<ReadTxn, RevisionResolver> resolvers,
       StoreScan<T> scan,
       ServerCallStreamObserver<T> call,
       int maxKeyBytes) {
     this.context = context;
-    this.timelines = timelines;
+    this.resolvers = resolvers;
     this.scan = scan;
     this.call = call;
     this.extraKeyBytes = (long) EXTRA_KEYS_PER_STEP * maxKeyBytes;
@@ -113,7 +113,7 @@ final class ScanStream<T> {
       return;
     }
     try (ReadTxn txn = context.access().pinUnchecked()) {
-      RevisionResolver resolver = timelines.apply(txn);
+      RevisionResolver resolver = resolvers.apply(txn);
       try {
         StoreScan.Step<T> step =
             scan.next(
