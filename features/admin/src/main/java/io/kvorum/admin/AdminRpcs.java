@@ -94,7 +94,8 @@ final class AdminRpcs {
     return details.with("dry_run", request.getDryRun());
   }
 
-  /// A glob or a namespace is listed as a prefix with wildcards.
+  /// Describes a selector for the audit log, which knows only keys, ranges, and prefixes. A glob or
+  /// a namespace is therefore listed as a prefix that contains wildcards.
   private static List<KeyOperation> selected(Kind kind, KeySelector selector) {
     List<KeyOperation> operations = new ArrayList<>();
     selector.getKeysList().forEach(key -> operations.addAll(key(kind, key)));

@@ -91,8 +91,8 @@ public final class AdminClient {
     return streams.readStream(AdminGrpc.getDiffMethod(), request, consumer);
   }
 
-  /// Returns a prefix to an earlier revision. If the call fails, it might have made more writes
-  /// than it has reported. It is not retried.
+  /// Restores the selected keys to their values at an earlier revision. A failed call is not
+  /// retried, and may have made more writes than it has reported.
   public CompletableFuture<RollbackResponse> rollback(
       RollbackRequest request, Consumer<RollbackResponse> consumer) {
     return request.getDryRun()
@@ -122,8 +122,8 @@ public final class AdminClient {
         DisconnectRequest.newBuilder().setId(connectionId).build());
   }
 
-  /// Checks the health of the cluster. Obtaining a token requires a quorum, so a client with a
-  /// password sends that instead.
+  /// Checks the health of the cluster, even if it has no quorum. Obtaining a token requires a
+  /// quorum, so if the client has a password, the request carries the password instead of a token.
   public CompletableFuture<DoctorResponse> doctor() {
     DoctorRequest.Builder request = DoctorRequest.newBuilder();
     password.ifPresent(user -> request.setName(user.getName()).setPassword(user.getPassword()));

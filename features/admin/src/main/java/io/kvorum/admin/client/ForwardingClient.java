@@ -9,11 +9,12 @@ import io.kvorum.proto.etcd.RangeRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Makes calls of any method on behalf of a proxy, with the client's credentials and failover.
+/// Forwards calls of any gRPC method to a cluster, with the credentials and failover of an
+/// [RpcClient]. The proxy of `kvorum console` uses it to relay the browser's calls.
 ///
-/// A method that is not known to be a read is treated as a write, which is never repeated if it
-/// might have taken effect. The client must [balance its load][RpcClient.Builder#balanceLoad], so
-/// that it knows which members work.
+/// The method's name determines how a call is retried. A method that is not known to be a read is
+/// treated as a write, which is never retried if it might have taken effect. The client must
+/// [balance its load][RpcClient.Builder#balanceLoad], so that it knows which members are available.
 public final class ForwardingClient {
   private final CallExecutor calls;
   private final AdminClient admin;
@@ -23,7 +24,8 @@ public final class ForwardingClient {
     this.admin = new AdminClient(client);
   }
 
-  /// Makes a unary call.
+  /// Makes a unary call. Reads that a member can serve without a leader also work while the cluster
+  /// has no quorum.
   public <ReqT, R> CompletableFuture<R> call(MethodDescriptor<ReqT, R> method, ReqT request) {
     return switch (method.getFullMethodName()) {
       case "kvorum.v1.Admin/Doctor" ->

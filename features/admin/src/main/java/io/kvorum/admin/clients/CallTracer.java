@@ -10,15 +10,19 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// Pairs one call's messages with their sizes, and passes them to the [LoadRecorder]. A response is
-/// attributed to the prefix of its request.
+/// Reports the messages of one call to the [LoadRecorder].
+///
+/// gRPC tells a tracer the size of each message but not its content, and an interceptor the content
+/// but not the size. This class receives both, and pairs them. A response is counted under the
+/// prefix of the call's latest request.
 ///
 /// Confined to the call's event loop, except that any thread can send a response.
 final class CallTracer extends ServerStreamTracer {
   static final Context.Key<CallTracer> KEY = Context.key("kvorum-load-tracer");
 
-  /// Responses from other threads are recorded in batches of this size, or when the call closes.
-  /// Most calls therefore need no extra task on the event loop.
+  /// The bytes that other threads send are recorded once they reach this size, or when the call
+  /// closes. With a much smaller value, most responses would cost an extra task on the event loop.
+  /// With a much larger one, a slow stream would show up in `Top` late, and in bursts.
   private static final long FLUSH_BYTES = 256 << 10;
 
   private final LoadRecorder recorder;

@@ -35,12 +35,18 @@ import org.slf4j.LoggerFactory;
 public final class ClientInspector {
   private static final Logger log = LoggerFactory.getLogger(ClientInspector.class);
 
+  /// The number of clients, and of prefixes, in a response to `Top`.
   private static final Limit SOURCES = new Limit(10, 100);
+
+  /// The number of connections that each member lists in a response to `Clients`.
   private static final Limit CONNECTIONS = new Limit(100, 1_000);
+
   private static final Status NEGATIVE_LIMIT =
       Status.INVALID_ARGUMENT.withDescription("kvorum: the limit must not be negative");
 
-  /// Makes a collision improbable, yet keeps IDs short enough to type, and exact in JavaScript.
+  /// Each member numbers its connections from a random offset below this bound. With a much smaller
+  /// bound, two members could use the same ID. With a much larger one, IDs would be tedious to
+  /// type, and from 2^53 on, JavaScript would round them.
   private static final long MAX_ID_OFFSET = 1L << 48;
 
   private final ServiceContext context;

@@ -24,10 +24,14 @@ import java.util.function.Supplier;
 /// The connections to list are selected on a pool thread. Each is then described in a task of its
 /// own on its event loop, so the loop can serve clients in between. Thread-safe.
 final class ConnectionReporter {
+  /// The number of watches that are listed for each connection.
   static final int MAX_WATCHES = 10;
+
+  /// The start and the end of a watch's range are truncated to this size.
   static final int MAX_KEY_BYTES = 128;
 
-  /// Leaves room for the other fields of the report.
+  /// The total size of the connections in a report. The report must fit in one peer message,
+  /// together with its other fields.
   private static final int MAX_CONNECTIONS_BYTES = PeerRpc.MAX_RESPONSE_BYTES - 64;
 
   private static final ByteString UNBOUNDED_END = ByteString.copyFrom(new byte[] {0});
@@ -116,6 +120,8 @@ final class ConnectionReporter {
         .build();
   }
 
+  /// Returns the watches that lag the most, slowest first. Ranking the streams first avoids sorting
+  /// all the watchers of a connection that has many streams.
   private static List<WatchInfo> slowestWatches(List<WatchStream> streams) {
     return streams.stream()
         .filter(stream -> stream.watcherCount() > 0)

@@ -18,10 +18,11 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Counts every message of the client API by connection, client and prefix.
+/// Counts every message of the client API by connection, client, and prefix.
 ///
-/// It must be installed twice: as a tracer, which sees the sizes of messages, after the one that
-/// provides the [CallAccount]; and as the innermost interceptor, which sees decoded requests.
+/// The server must install it in two places. As a stream tracer, it sees the sizes of messages, and
+/// must follow the tracer that puts the [CallAccount] into the context. As the innermost
+/// interceptor, it sees the decoded requests. A [CallTracer] pairs the two for each call.
 ///
 /// Thread-safe. Each event loop has its own [LoadWindow], so counting takes no lock.
 public final class LoadRecorder extends ServerStreamTracer.Factory implements ServerInterceptor {

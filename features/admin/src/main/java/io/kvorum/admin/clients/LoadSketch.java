@@ -6,13 +6,31 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/// Tracks the load of the most frequent keys in bounded memory (Misra and Gries, "Finding Repeated
-/// Elements", 1982).
+/// Tracks the load of the busiest clients or prefixes in bounded memory (Misra and Gries, "Finding
+/// Repeated Elements", 1982).
 ///
-/// A key's load covers the messages since it last entered the sketch, so it is never overstated. Of
-/// `n` messages in total, it misses at most `n / (capacity + 1)`, and none as long as all keys fit.
+/// Clients can produce any number of distinct keys, so the sketch cannot have a counter for each.
+/// It has a fixed number of slots instead, each with a frequency that the key's messages increment.
+/// If a message has a new key and no slot is free, the sketch drops the message, decrements every
+/// frequency, and frees the slots that reach zero. Rare keys thus cancel each other out, and
+/// frequent ones stay. For example, with two slots:
+///
+/// ```
+/// message   frequencies afterward
+/// A A A     A=3
+/// B         A=3 B=1
+/// C         A=2        no slot is free: C is dropped, and B is evicted
+/// A         A=3        the load of A has all four of its messages
+/// ```
+///
+/// The frequency only decides which keys stay. The load that is reported for a key covers its
+/// messages since it last entered the sketch, so it is never overstated. Each round of decrements
+/// cancels `capacity + 1` messages, so of `n` messages in total, a key's load misses at most `n /
+/// (capacity + 1)`. It misses none as long as all keys fit.
 ///
 /// Not thread-safe.
+///
+/// @param <K> what the load is grouped by
 final class LoadSketch<K> {
   private final int capacity;
 
@@ -28,7 +46,8 @@ final class LoadSketch<K> {
     this.capacity = capacity;
   }
 
-  /// Takes amortized constant time, because each decrement undoes an earlier increment.
+  /// Counts one message. This takes amortized constant time, because each decrement undoes an
+  /// earlier increment.
   void add(K key, MessageKind kind, long bytes) {
     Slot slot = slots.get(key);
     if (slot == null) {

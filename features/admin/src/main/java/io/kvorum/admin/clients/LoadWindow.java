@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// The load on one event loop during the last few seconds, by client and by prefix.
 ///
 /// Each second has a bucket. The oldest bucket counts only with the fraction that the window still
-/// covers, so a steady load reads the same at any instant.
+/// covers, so a steady load reads the same at any instant. For example, at 12.3 s the window starts
+/// at 7.3 s, and 70% of the bucket from 7 s to 8 s counts.
 ///
 /// ```
 ///       ├───────────── window ─────────────┤ now
@@ -21,9 +22,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to its event loop.
 final class LoadWindow {
+  /// With a much shorter window, the ranking in `Top` would change with every burst. With a much
+  /// longer one, it would be slow to show that a client has started or stopped.
   static final Duration LENGTH = Duration.ofSeconds(5);
 
-  /// The number of clients, and of prefixes, that a bucket tracks.
+  /// The number of clients, and of prefixes, that a bucket tracks. The error of a [LoadSketch] is
+  /// inversely proportional to it, and the memory of every bucket on every event loop is
+  /// proportional to it.
   static final int SKETCH_CAPACITY = 256;
 
   private static final long BUCKET_NANOS = Duration.ofSeconds(1).toNanos();

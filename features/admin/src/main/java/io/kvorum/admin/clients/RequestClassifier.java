@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class RequestClassifier {
   static final int MAX_PREFIX_BYTES = 128;
 
-  /// Selects the resource type in Kubernetes. Deeper levels tend to be too numerous to stand out.
+  /// The number of directories in a prefix. In Kubernetes, two select the resource type, as in
+  /// `/registry/pods/`. With one, all of its load would fall under `/registry/`. With more, the
+  /// load would be spread over so many prefixes that none would stand out.
   private static final int PREFIX_DEPTH = 2;
 
   private RequestClassifier() {}
@@ -52,7 +54,8 @@ final class RequestClassifier {
     };
   }
 
-  /// Prefers an operation to a comparison, which often checks a lock rather than the data.
+  /// Returns the key of a transaction's first operation, or else of its first comparison. The
+  /// operation is preferred, because a comparison often checks a lock rather than the data.
   private static ByteString key(TxnRequest txn) {
     List<RequestOp> branch =
         txn.getSuccessCount() > 0 ? txn.getSuccessList() : txn.getFailureList();
@@ -66,8 +69,9 @@ final class RequestClassifier {
     };
   }
 
-  /// Returns the length of the key's leading directories. A key that has none is cut before its
-  /// first digit, which usually starts an ID.
+  /// Returns the length of the key's leading directories, so `/registry/pods/default/web` counts
+  /// under `/registry/pods/`. A key that has no directory is cut before its first digit, which
+  /// usually starts an ID, so `session:4711` counts under `session:`.
   private static int prefixLength(ByteString key) {
     int limit = Math.min(key.size(), MAX_PREFIX_BYTES);
     int directoryEnd = 0;

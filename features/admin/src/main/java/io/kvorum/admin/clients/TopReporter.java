@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 
 /// Builds this member's report for `Top`, and merges the reports of all members. Thread-safe.
 final class TopReporter {
-  /// A member reports more sources than a caller can ask for, because a source that is spread over
-  /// all members can rank higher in the cluster than on any one of them.
+  /// The number of clients, and of prefixes, in one member's report. It is more than a caller can
+  /// ask for, because a client that spreads its load over all members can rank higher in the
+  /// cluster than on any one of them.
   private static final int MAX_SOURCES_PER_MEMBER = LoadWindow.SKETCH_CAPACITY;
 
   private final LoadRecorder recorder;

@@ -7,8 +7,10 @@ import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.Phrases;
 import java.time.Duration;
 
-/// Reports the members' recent automatic actions.
+/// Reports what the members have recently done without being asked, such as repairing a store or
+/// transferring leadership away from a full disk.
 final class ActionCheck {
+  /// An action is reported for this long, so that an operator can see what happened overnight.
   private static final Duration MAX_AGE = Duration.ofDays(1);
 
   private ActionCheck() {}

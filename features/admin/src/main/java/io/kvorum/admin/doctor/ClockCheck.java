@@ -12,11 +12,14 @@ import java.util.List;
 
 /// Compares the members' wall clocks, which determine the times of revisions (decision 25).
 final class ClockCheck {
-  /// Well above the time within which the members respond, so a slow response is not drift.
+  /// Clocks that differ by more than this are reported. The members read their clocks at different
+  /// moments, as the request reaches them, so a much smaller value would mistake a slow response
+  /// for drift. A much larger one would let a rollback by time miss its target unnoticed.
   private static final long MAX_DRIFT_MILLIS = 2_000;
 
   private ClockCheck() {}
 
+  /// Warns about each member whose clock differs from the median of all clocks.
   static Findings clocks(ClusterReport cluster) {
     Findings findings = new Findings("clock");
     List<HealthReport> reports = byClock(cluster);
@@ -42,7 +45,8 @@ final class ClockCheck {
     return findings;
   }
 
-  /// Returns whether a member has reported a clock that no majority of the reports agrees with.
+  /// Returns true if the member's clock agrees with at most half of the reported clocks, including
+  /// its own. Returns false if the member has not reported its clock.
   static boolean hasDrift(ClusterReport cluster, long memberId) {
     List<HealthReport> reports = byClock(cluster);
     return reports.stream()

@@ -22,11 +22,14 @@ import java.util.OptionalLong;
 final class Diagnosis {
   private Diagnosis() {}
 
-  /// Returns a response without its header, time and leader changes. Findings of equal severity are
-  /// ordered so that causes come before their effects.
+  /// Returns the response to `Doctor`, without the fields that only [Doctor] knows, such as the
+  /// header and the leader changes. The most severe findings come first. Among those of equal
+  /// severity, causes come before their effects.
   ///
-  /// @param historySource empty if the history is small, or if the caller may not see every key
+  /// @param historySource the prefix that causes most of the history; empty if the history is
+  ///   small, or if the caller may not see every key
   /// @param isRoot whether the caller may see who the other clients are
+  /// @param featureFindings the results of the checks that other features contribute
   static DoctorResponse of(
       ClusterReport cluster,
       Optional<HistoryBreakdown.Source> historySource,
@@ -106,7 +109,9 @@ final class Diagnosis {
     return health;
   }
 
-  /// Returns the leader's status, or else the most recent one, if the cluster is a standby.
+  /// Returns the standby status, or empty if the cluster is not a standby. Only a leader reports
+  /// its progress, so the latest leader's status is preferred. If no leader responds, the status
+  /// comes from the member that has applied the most.
   private static Optional<StandbyStatus> standby(ClusterReport cluster) {
     return cluster.reports().stream()
         .filter(report -> report.getStandby().hasProgress())
@@ -116,7 +121,9 @@ final class Diagnosis {
         .filter(status -> status.getPhase() != Phase.NONE && status.getPhase() != Phase.PROMOTED);
   }
 
-  /// Returns the revision that all writers have reached, if the changes are archived.
+  /// Returns the last revision in the archive, or empty if no member is configured to archive
+  /// changes. If several members report that they write the archive, the lowest of their revisions
+  /// counts. If none does, the result is 0.
   private static OptionalLong archivedRevision(ClusterReport cluster) {
     List<HealthReport.Backups> archiving =
         cluster.reports().stream()

@@ -25,8 +25,12 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Serves the Doctor call on the call's event loop. It never waits for the log, the disk or a read
-/// pool, so it works when the rest of the member does not.
+/// Serves the Doctor call on the call's event loop. The call never waits for the log, the disk, or
+/// a read pool, so it works when the rest of the member does not.
+///
+/// Whatever a response needs beyond the members' current health reports is therefore collected in
+/// the background: the [LoadHistory], and the prefix that causes most of the history
+/// ([HistorySourceMonitor]).
 public final class Doctor {
   private static final Logger log = LoggerFactory.getLogger(Doctor.class);
 
@@ -47,6 +51,7 @@ public final class Doctor {
     member.supervisor().start(this::observe);
   }
 
+  /// Starts the background work with fresh state. The supervisor calls this again after a failure.
   private void observe(TaskScope scope) {
     var monitor =
         new HistorySourceMonitor(context.store(), context.quota().quotaBytes(), scope.executor());
@@ -66,7 +71,9 @@ public final class Doctor {
     return hasClockDrift;
   }
 
-  /// Checks the caller's credentials against the local auth state, then examines the cluster.
+  /// Authenticates the caller against this member's own auth state, and then examines the cluster.
+  /// The request can carry a password instead of a token, because no token can be issued without a
+  /// quorum.
   public void examine(DoctorRequest request, StreamObserver<DoctorResponse> observer) {
     Reply<DoctorResponse> reply = Reply.to(observer);
     AuthState state = context.access().state();

@@ -10,11 +10,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// Finds out what causes the history once that is large, so that [Doctor] can say so without
-/// reading the disk. [#tick] runs on the `clock` thread and performs no I/O. [#source] is
-/// thread-safe.
+/// Determines, in the background, which prefix and writer are responsible for a large history, so
+/// that [Doctor] can name them without reading the disk.
+///
+/// [#tick] runs on the `clock` thread and performs no I/O. [#source] is thread-safe.
 final class HistorySourceMonitor {
-  /// The history is sampled again once it has changed by this part of the quota.
+  /// The history is sampled again once its size has changed by the quota divided by this number. A
+  /// much larger divisor would keep a busy store sampling, at thousands of lookups each time. A
+  /// much smaller one would go on blaming a prefix that another has long since overtaken.
   private static final int RESAMPLE_DIVISOR = 10;
 
   private final MvccStore store;
@@ -35,6 +38,7 @@ final class HistorySourceMonitor {
     if (!pending.isDone()) {
       return;
     }
+    // Rethrows a failure of the last sampling, so that the supervisor sees it.
     pending.join();
     long bytes = store.historyBytes();
     if (100.0 * bytes / quotaBytes < StorageChecks.HISTORY_WARNING_PERCENT) {

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 final class LoadHistory {
   static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  /// An hour. The oldest sample makes room for a new one.
+  /// The samples of one hour. At this limit, the oldest is dropped.
   static final int MAX_SAMPLES = 720;
 
   @GuardedBy("this")
@@ -54,6 +54,8 @@ final class LoadHistory {
     return samples.stream().filter(sample -> sample.getTimeMillis() > timeMillis).toList();
   }
 
+  /// Derives a sample from the increase of each member's counters between two polls. A member that
+  /// missed either poll, or restarted in between, adds no requests or latencies.
   private static LoadSample.Builder compare(
       List<HealthReport> earlier, List<HealthReport> later, long elapsedNanos) {
     LoadSample.Builder sample = LoadSample.newBuilder();
@@ -75,7 +77,8 @@ final class LoadHistory {
     return sample.setRequests(requests).setWindowMillis(Duration.ofNanos(elapsedNanos).toMillis());
   }
 
-  /// A member's counters start over when it restarts.
+  /// Returns whether two reports come from the same run of the same member. Only then can their
+  /// counters be subtracted, because a restart resets them.
   private static boolean isSameProcess(MemberHealth then, MemberHealth now) {
     return then.getMember().getId() == now.getMember().getId()
         && then.getUptimeMillis() <= now.getUptimeMillis()
@@ -99,7 +102,11 @@ final class LoadHistory {
                 .build());
   }
 
-  /// Interpolates within a bucket, like Prometheus' `histogram_quantile`.
+  /// Returns the latency of the request with the given rank, interpolating within its bucket as
+  /// Prometheus' `histogram_quantile` does. For example, if 60 requests took up to 1,000 µs and 40
+  /// more took up to 2,000 µs, rank 80 is halfway through the second bucket, at 1,500 µs.
+  ///
+  /// @param buckets the number of requests in each bucket, not cumulative, by its upper bound
   private static long microsAt(NavigableMap<Long, Long> buckets, double rank) {
     long lowerBound = 0;
     long countBelow = 0;

@@ -22,13 +22,16 @@ import java.util.Optional;
 /// Checks that each member has a working disk, follows a leader, and keeps up with it, and that the
 /// members agree on their settings.
 final class MemberChecks {
-  /// At this median, a client that waits for each write makes at most ten per second.
+  /// A disk is reported as slow once its median sync takes this long. At that point, a client that
+  /// waits for each write makes at most ten per second. A much lower threshold would warn about
+  /// disks that are only briefly busy.
   private static final long SLOW_SYNC_MICROS = 100_000;
 
-  /// Fewer syncs are not evidence of a slow disk.
+  /// A disk is not judged on fewer syncs than this, because a few outliers would decide the median.
   private static final int MIN_SYNCS = 5;
 
-  /// An election takes longer than this many timeouts only if something is wrong.
+  /// The number of election timeouts after which a missing leader is a problem. With much fewer, an
+  /// ordinary split vote would be reported as an outage.
   private static final int MAX_ELECTION_TIMEOUTS = 5;
 
   private MemberChecks() {}
@@ -97,7 +100,8 @@ final class MemberChecks {
     }
   }
 
-  /// Says nothing about a missing leader if [QuorumCheck] already explains it.
+  /// Checks that the cluster has a leader, and that every member knows it. If there is no leader
+  /// because no quorum responds, there is no finding, since [QuorumCheck] reports that.
   static Findings leader(ClusterReport cluster) {
     Findings findings = new Findings("leader");
     List<HealthReport> voters = cluster.voters().reports();
@@ -151,7 +155,8 @@ final class MemberChecks {
         && raft.getLeaderlessMillis() > MAX_ELECTION_TIMEOUTS * raft.getElectionTimeoutMillis();
   }
 
-  /// Says nothing if no leader responds, or if all voters that respond have the same priority.
+  /// Checks that no voter has a higher `--leader-priority` than the leader. There is no finding if
+  /// no leader responds, or if all voters that respond have the same priority.
   static Findings priority(ClusterReport cluster) {
     Findings findings = new Findings("priority");
     List<HealthReport> voters = cluster.voters().reports();
@@ -182,7 +187,8 @@ final class MemberChecks {
     return report.getHealth().getLeaderPriority();
   }
 
-  /// Says nothing unless at least two members have published their settings.
+  /// Checks that the members agree on the settings that can delete or expose data. There is no
+  /// finding unless at least two members have published their settings.
   static Findings settings(ClusterReport cluster) {
     Findings findings = new Findings("settings");
     SettingsComparison settings = cluster.settings();
@@ -201,7 +207,9 @@ final class MemberChecks {
     return findings;
   }
 
-  /// Measures lag in time, because a healthy member under load can be thousands of entries behind.
+  /// Checks that each member applies committed entries promptly. The threshold is a time rather
+  /// than a number of entries, because a healthy member under load can be thousands of entries
+  /// behind.
   static Findings lag(ClusterReport cluster) {
     Findings findings = new Findings("lag");
     String delay = duration(ProgressSampler.MAX_APPLY_DELAY.toMillis());

@@ -12,13 +12,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Checks that each member is connected and serves clients.
+/// Checks that each member is connected and serves clients. Each member is in one of four cases:
+///
+/// - *connected:* it has sent a health report.
+/// - *repairing:* it has told a peer that it is repairing its store.
+/// - *disconnected:* it has sent no report, but has responded with its status at a peer URL.
+/// - *unreachable:* it has not responded at all.
 ///
 /// A member that is absent can have the only copy of acknowledged writes, if the others were
 /// started on older volumes. No remedy therefore suggests removing a member that is running, or
 /// whose data is known to conflict with that of its peers (decision 20).
 final class PresenceCheck {
-  /// The states in which a server can be waiting because of what is in its data directory.
+  /// The states in which a server may be waiting because its data conflicts with that of its peers.
   private static final List<String> POSSIBLE_CONFLICT_STATES =
       List.of("checking", "rejected", "replacing");
 
@@ -146,7 +151,8 @@ final class PresenceCheck {
     }
   }
 
-  /// Returns the name of a member that `absent` has rejected, and the reason.
+  /// Returns `name: reason` for a member whose data directory `absent` has rejected, if there is
+  /// one.
   private Optional<String> findConflictWith(Member absent) {
     return cluster.reports().stream()
         .flatMap(

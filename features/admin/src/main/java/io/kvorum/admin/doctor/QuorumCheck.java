@@ -13,16 +13,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Describes the [QuorumStatus].
+/// Turns the [QuorumStatus] into a finding, and into a sentence for the overall verdict.
 final class QuorumCheck {
   private static final String LAST_RESORT =
       "and check /readyz on any that run but do not connect. Only " + Remedies.RECOVER_QUORUM + ".";
 
+  /// The name of the member that collected the reports.
   private final String observer;
+
   private final int voters;
   private final QuorumStatus quorum;
+
+  /// The voters that did not respond at all.
   private final List<String> unreachable;
+
+  /// The voters that are running, but are not connected to the observer.
   private final List<String> disconnected;
+
+  /// The voters that responded, but whose disks are stalled.
   private final List<String> stalled;
 
   QuorumCheck(ClusterReport cluster) {

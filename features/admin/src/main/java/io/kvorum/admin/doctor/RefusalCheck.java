@@ -20,10 +20,11 @@ final class RefusalCheck {
   /// Clients retry within seconds, so a shortage that has caused no refusal for this long is over.
   private static final Duration MAX_WARNING_AGE = Duration.ofMinutes(1);
 
-  /// Long enough for an operator to follow up on a client's errors.
+  /// A refusal is reported for this long, so that an operator can follow up on a client's errors.
   private static final Duration MAX_AGE = Duration.ofHours(1);
 
-  /// Any member delays a few writes after a start, until the JVM has compiled its code.
+  /// Delayed writes are reported only from this count on. Any member delays a few after it starts,
+  /// until the JVM has compiled its code.
   private static final long MIN_THROTTLED_COUNT = 100;
 
   /// @param action the rest of a sentence that begins with the member's name
@@ -67,7 +68,8 @@ final class RefusalCheck {
             isRoot ? ", to " + refusals.getTenant() : "");
   }
 
-  /// A member with a newer release can report a reason that this one does not know.
+  /// Explains a reason by its label, which can be unknown if the member that reports it runs a
+  /// newer release.
   private static Explanation explain(String label) {
     return Arrays.stream(Reason.values())
         .filter(reason -> reason.label().equals(label))

@@ -16,7 +16,8 @@ import java.util.function.Predicate;
 
 /// Checks the certificates, and that the network cannot reach the cluster without TLS and auth.
 final class SecurityChecks {
-  /// The same threshold as that of the bundled alert.
+  /// A certificate that expires within this time is reported. The bundled Prometheus alert has the
+  /// same threshold.
   private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
 
   private static final String ENABLE_AUTH =

@@ -27,10 +27,12 @@ final class StorageChecks {
   private static final int QUOTA_WARNING_PERCENT = 80;
   private static final int QUOTA_CRITICAL_PERCENT = 95;
 
-  /// History that nothing compacts becomes a warning at this share of the quota.
+  /// The history counts as large once it takes this share of the quota. Its main source is then
+  /// reported, and a lack of compaction becomes a warning.
   static final int HISTORY_WARNING_PERCENT = 25;
 
-  /// A client that compacts is expected to do so at least this often. It allows for a daily job.
+  /// A client that compacts the history is assumed to have stopped after this long. A much shorter
+  /// interval would raise false alarms about a daily job.
   private static final Duration MAX_COMPACTION_INTERVAL = Duration.ofDays(2);
 
   private StorageChecks() {}
@@ -72,7 +74,8 @@ final class StorageChecks {
     return findings;
   }
 
-  /// The member ID is 0 if a corruption check cannot tell which member differs.
+  /// Returns the names of the members that have an alarm. A corruption check that cannot tell which
+  /// member differs raises its alarm for the ID 0, which is named "the cluster".
   private static List<String> membersWithAlarm(ClusterReport cluster, AlarmType type) {
     return alarmIds(cluster, type).map(id -> id == 0 ? "the cluster" : cluster.name(id)).toList();
   }
@@ -127,7 +130,8 @@ final class StorageChecks {
     return 100.0 * report.getHealth().getSizeBytes() / report.getHealth().getQuotaBytes();
   }
 
-  /// Names what causes a large history, which is as urgent as the quota.
+  /// Names the prefix and the writer that cause most of a large history. The finding is a warning
+  /// only if the store is also close to its quota.
   static Findings history(ClusterReport cluster, Optional<HistoryBreakdown.Source> source) {
     Findings findings = new Findings("history");
     source.ifPresent(
@@ -209,8 +213,8 @@ final class StorageChecks {
     return report.getHistory().getUndoWindow().getSizeBytes();
   }
 
-  /// Goes by the compactions that have happened, since a client such as Kubernetes can request
-  /// them.
+  /// Checks that something compacts the history. Automatic compaction may be off as long as there
+  /// has been a recent compaction, because a client such as Kubernetes can request them.
   static Findings compaction(ClusterReport cluster) {
     Findings findings = new Findings("compaction");
     long revision = cluster.max(report -> report.getHistory().getCompactRevision());

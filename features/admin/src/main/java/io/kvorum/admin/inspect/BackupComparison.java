@@ -24,11 +24,30 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Finds the selected keys whose values differ between a backup and a cluster, in key order. It
-/// reads the cluster a page at a time, each at its then current revision, so compactions do not
-/// affect it.
+/// Finds the selected keys whose values differ between a backup and a live cluster, in key order.
+///
+/// Neither side may fit in memory, so both are read in pages. Pages of the two sides end at
+/// different keys, and a key counts as missing from one side only if that side has been read past
+/// it. Each call of [#next] therefore reads a page of the backup, reads the same range from the
+/// cluster, and compares only the part that both pages cover. For example, with three keys to a
+/// page:
+///
+/// ```
+/// backup    a     c     e  |  g
+/// cluster   a  b  c  |  d  e
+/// ```
+///
+/// The backup's page reaches `e`, but the cluster's only `c`. The comparison finds that `b` is new,
+/// and the next one starts after `c`.
+///
+/// Each page of the cluster is read at its current revision, so compactions do not affect the
+/// comparison, but the pages do not form a consistent snapshot.
 final class BackupComparison {
+  /// The number of keys that are read from each side at a time. A Range request cannot limit its
+  /// bytes, so a much larger page could be a huge response. A much smaller one would multiply the
+  /// round trips.
   private static final int PAGE_KEYS = 64;
+
   private static final int PAGE_BYTES = 4 << 20;
 
   private final MvccStore backup;
@@ -39,7 +58,8 @@ final class BackupComparison {
   private ResponseHeader header = ResponseHeader.getDefaultInstance();
   private long firstRevision;
 
-  /// A key, which exists on at least one side.
+  /// A key whose value in the backup, `saved`, is not its value in the cluster, `current`. At most
+  /// one of them is absent.
   record Difference(
       ByteString key, Optional<StoredKeyValue> saved, Optional<StoredKeyValue> current) {}
 
@@ -98,7 +118,8 @@ final class BackupComparison {
         .toList();
   }
 
-  /// Reads the first keys of `range`, and returns the part of it that they cover.
+  /// Reads the backup's first page of `range` into `keys`, and returns the part of the range that
+  /// the page covers.
   private KeyRange readBackup(KeyRange range, NavigableMap<ByteString, StoredKeyValue> keys) {
     try (ReadTxn txn = backup.read()) {
       RangeCursor cursor = txn.cursor(RangeQuery.all(range), revision);
@@ -109,7 +130,8 @@ final class BackupComparison {
     }
   }
 
-  /// Like [#readBackup].
+  /// Reads the cluster's first page of `range` into `keys`, and returns the part of the range that
+  /// the page covers.
   private KeyRange readCluster(KeyRange range, NavigableMap<ByteString, StoredKeyValue> keys) {
     ByteString unbounded = ByteString.copyFrom(new byte[] {0});
     RangeRequest request =

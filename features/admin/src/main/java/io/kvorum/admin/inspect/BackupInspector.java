@@ -24,13 +24,13 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Runs History, Diff, and Rollback on a backup file or an archive (spec/admin.md §4.5). It
-/// restores that into a scratch store, which the ordinary scans then read. Only the segments of an
-/// archive have times and authors.
+/// Runs History, Diff, and Rollback on a backup file or an archive, in the caller's own process
+/// (spec/admin.md §4.5). It restores the backup into a scratch store, which the ordinary scans then
+/// read. Changes have times and authors only if they come from the segments of an archive.
 ///
 /// The methods block, pass each response to a consumer, and return the last one. They throw
-/// [io.grpc.StatusRuntimeException] like the admin API, and the client's exceptions. Not
-/// thread-safe.
+/// [io.grpc.StatusRuntimeException] where the admin API would fail, and let the exceptions of the
+/// cluster's client propagate. Not thread-safe.
 public final class BackupInspector implements AutoCloseable {
   private static final long NATIVE_BUDGET_BYTES = 64L << 20;
 
@@ -62,7 +62,7 @@ public final class BackupInspector implements AutoCloseable {
     }
   }
 
-  /// Creates a store with some history.
+  /// Creates the scratch store at the given path, and loads the history to inspect into it.
   @FunctionalInterface
   public interface Restorer {
     MvccStore restore(Path database, StoreOptions options) throws IOException;
@@ -70,7 +70,7 @@ public final class BackupInspector implements AutoCloseable {
 
   /// Restores history from a source other than a file.
   ///
-  /// @param directory as for a file
+  /// @param directory an empty, private directory, which [#close] deletes
   /// @param hasAuthors whether that source records who made each change
   public static BackupInspector open(Restorer restorer, Path directory, boolean hasAuthors)
       throws IOException {
@@ -127,7 +127,7 @@ public final class BackupInspector implements AutoCloseable {
     }
   }
 
-  /// Returns the keys of a cluster to their state in the backup at `to`, or else at its end.
+  /// Restores the keys of a cluster to their values in the backup at `to`, or else at its end.
   public RollbackResponse rollback(
       RollbackRequest request, RpcClient cluster, Consumer<RollbackResponse> consumer) {
     StoreScan.checkLimit(request.getReportLimit());
@@ -168,7 +168,9 @@ public final class BackupInspector implements AutoCloseable {
     }
   }
 
-  /// No time can be resolved, because the store has existed for no time at all.
+  /// Returns a resolver that never selects a backup's revisions by time, since they have none. A
+  /// member selects its last restored revision for any time since it started, so this passes a
+  /// start that no time reaches.
   private static RevisionResolver resolver(ReadTxn txn) {
     return new RevisionResolver(txn, Long.MAX_VALUE, InstantSource.system().millis(), false);
   }

@@ -30,15 +30,17 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
-/// Writes a [BackupComparison]'s differences to the cluster, as an ordinary client, with one
-/// guarded transaction for each page. If one is too large or is rejected, its keys are written one
-/// by one.
+/// Restores a cluster's keys to their values in a backup, by writing the differences that a
+/// [BackupComparison] finds. It runs as an ordinary client, with one transaction for each page, in
+/// which every write is guarded by the key's mod revision. If a transaction is too large or fails,
+/// its keys are written one by one, to find out which of them is at fault.
 ///
 /// It shares its rules and guards ([RollbackPlanner]) and its [RollbackReport] with [RollbackScan].
 /// That class runs in a member, where it can predict each key's outcome from the history, leases,
 /// and permissions. A client learns the outcome only by trying the write.
 final class BackupRollback {
-  /// Leaves room for the guards within the default `--max-request-bytes`.
+  /// A larger transaction is split without being tried. This is safely below the default
+  /// `--max-request-bytes`.
   private static final int MAX_TXN_BYTES = 1 << 20;
 
   private final RollbackRequest request;
@@ -86,7 +88,9 @@ final class BackupRollback {
     }
   }
 
-  /// An absent key has no revision that would show that it was deleted after the preview.
+  /// Returns the keys of a page that were deleted from the cluster after revision `base`. Restoring
+  /// one would undo a delete that the caller has not seen in the dry run. An absent key has no mod
+  /// revision that would reveal this, so the cluster's history has to be asked.
   private Set<ByteString> deletedAfter(long base, List<Difference> page) {
     KeySelector.Builder absent = KeySelector.newBuilder();
     page.stream().filter(key -> key.current().isEmpty()).forEach(key -> absent.addKeys(key.key()));
@@ -124,6 +128,7 @@ final class BackupRollback {
     }
     TxnRequest built = txn.build();
     boolean isTooLarge = writes.size() > 1 && built.getSerializedSize() > MAX_TXN_BYTES;
+    // For a transaction with several keys, any result but APPLIED only means that it must be split.
     Result result = isTooLarge ? Result.CONFLICT : submit(built);
     if (result == Result.APPLIED || writes.size() == 1) {
       writes.forEach(key -> add(key, result));

@@ -7,7 +7,11 @@ import io.kvorum.mvcc.VersionChain;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// A scan's position among the readable keys that have changed since some revision.
+/// A cursor over keys, in key order, that a scan keeps from one step to the next. It visits either
+/// the keys that have changed since some revision, or all keys.
+///
+/// It stores only the key at which to resume. Each step supplies the ranges that the caller may
+/// currently read, and the cursor skips everything else.
 final class ChangedKeys {
   private KeyRange remaining;
   private boolean isDone;
@@ -16,7 +20,8 @@ final class ChangedKeys {
     this(KeyRange.all());
   }
 
-  /// Skips the keys before the start of `range`.
+  /// Starts at the beginning of `range`. The cursor does not reliably stop at the end of that
+  /// range, so the visitor must ignore any keys beyond it.
   ChangedKeys(KeyRange range) {
     this.remaining = range;
   }
@@ -38,6 +43,7 @@ final class ChangedKeys {
     isDone = resumeKey.isEmpty() || nextPart(view).isEmpty();
   }
 
+  /// Returns the first readable range that has not been visited yet.
   private Optional<KeyRange> nextPart(StoreScan.View view) {
     return view.readable().stream()
         .map(remaining::intersect)

@@ -11,12 +11,17 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Collects the children for one response of a listing. A page always ends between two children.
+/// Collects the children for one response of a listing, each with the number and size of its keys.
+///
+/// A page is full once it has enough children, takes too much heap, or has read too many keys. It
+/// always ends between two children, so no child's keys are split across responses.
 final class ChildPage {
   /// The approximate heap for a child, in addition to its name.
   static final int CHILD_OVERHEAD_BYTES = 112;
 
-  /// Ends a page whose children are expensive to measure.
+  /// A page ends once measuring its children has read this many keys. A much larger limit would let
+  /// one step occupy its thread for too long, and a much smaller one would leave only a few
+  /// children on each page.
   private static final int MAX_SCANNED_KEYS = 8192;
 
   private final Directory directory;
@@ -58,7 +63,8 @@ final class ChildPage {
     return end.map(child -> new KeyRange(child, range.end()));
   }
 
-  /// Fills the page with the current children, using the block counts.
+  /// Fills the page with the children at the current revision. The store keeps counts for blocks of
+  /// keys, so measuring a child reads only the keys at its boundaries ([UsageCursor]).
   void addCurrentKeys(StoreScan.View view) {
     Iterator<KeyRange> parts = view.readable().iterator();
     while (!isFull() && parts.hasNext()) {
@@ -69,6 +75,8 @@ final class ChildPage {
     }
   }
 
+  /// Adds children until the page is full or the cursor ends, and returns how many keys it has
+  /// read.
   private long addChildren(UsageCursor cursor) {
     for (Optional<ByteString> key = cursor.peek(); key.isPresent(); key = cursor.peek()) {
       ByteString child = directory.childOf(key.get());

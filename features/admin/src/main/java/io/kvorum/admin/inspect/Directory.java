@@ -4,19 +4,28 @@ import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import java.util.Optional;
 
-/// Groups the keys of a prefix into children (spec/admin.md §3.3). A child is named by its key, or
-/// by the common prefix of its keys. Children sort in the same order as their keys.
+/// Groups the keys of a prefix into children, as a file system does (spec/admin.md §3.3). A child
+/// is either a single key, or a subdirectory, which is named by the common prefix of its keys.
+/// Children sort in the same order as their keys. For example, in the directory `/app/`:
+///
+/// ```
+/// key               child
+/// /app/color        /app/color
+/// /app/users/ann    /app/users/
+/// /app/users/bob    /app/users/
+/// ```
 ///
 /// @param separators the bytes that end the name of a subdirectory
 record Directory(ByteString prefix, ByteString separators) {
   private static final ByteString SLASH = ByteString.copyFromUtf8("/");
   private static final ByteString SLASH_OR_COLON = ByteString.copyFromUtf8("/:");
 
-  /// By default, a colon also separates, as in `session:17`. It does not below a slash, where it is
-  /// usually part of a name or an address.
+  /// Returns the directory of a prefix. The default separator is a slash. If the prefix has no
+  /// slash, a colon is also a separator, as in `session:17`. After a slash, a colon is usually part
+  /// of a name or an address.
   ///
   /// @param separator empty for the default
-  /// @throws io.grpc.StatusRuntimeException if it is longer than one byte
+  /// @throws io.grpc.StatusRuntimeException if the separator is longer than one byte
   static Directory of(ByteString prefix, ByteString separator) {
     if (separator.size() > 1) {
       throw StoreScan.invalid("the separator is longer than one byte");

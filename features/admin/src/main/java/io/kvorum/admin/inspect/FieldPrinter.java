@@ -23,8 +23,8 @@ import java.util.TreeSet;
 /// ```
 ///
 /// The wire format does not distinguish strings, bytes and messages, so the type of an unknown
-/// field is a guess. When masking, nothing is guessed: a field is printed only if its schema says
-/// that it is harmless and its content agrees with that schema.
+/// field is a guess. When a Secret is masked, nothing is guessed: a field is printed only if its
+/// schema says that it is harmless and its content agrees with that schema.
 final class FieldPrinter {
   /// Deeper messages are printed as bytes. This bounds the recursion, and how often a byte is read.
   private static final int MAX_DEPTH = 20;
@@ -32,10 +32,12 @@ final class FieldPrinter {
   /// The start of the year 10000.
   private static final long MAX_TIME_SECONDS = 253_402_300_800L;
 
+  /// The number of managers that the summary of `managedFields` names.
   private static final int MAX_MANAGERS = 32;
 
   private static final ByteString LINE_FEED = ByteString.copyFromUtf8("\n");
   private static final String LIST_ITEM = "-";
+  // The field numbers in an entry of a protobuf map.
   private static final int KEY = 1;
   private static final int VALUE = 2;
 
@@ -49,7 +51,9 @@ final class FieldPrinter {
   /// Whether the current line already has the dash of a list item in place of its indentation.
   private boolean isIndented;
 
-  /// @param maxBytes longer text is cut off one byte after this, possibly within a character
+  /// @param masks whether to hide everything that could be a Secret's data
+  /// @param maxBytes longer text is cut off one byte after this, possibly within a character. The
+  ///   extra byte tells the caller that the text is incomplete
   FieldPrinter(boolean masks, int maxBytes) {
     this.masks = masks;
     this.maxBytes = maxBytes;
@@ -107,7 +111,9 @@ final class FieldPrinter {
         && ProtobufReader.isMessage(value.payload());
   }
 
-  /// Names the managers, sorted, because Kubernetes reorders the entries as they are updated.
+  /// Summarizes all entries of `managedFields` in one line that names their managers. The names are
+  /// sorted, because Kubernetes reorders the entries as they are updated, which would show up in a
+  /// diff.
   private static ByteString foldManagedFields(FieldSchema schema, ByteString metadata) {
     NavigableSet<String> managers = new TreeSet<>();
     boolean hasMore = false;
@@ -135,8 +141,9 @@ final class FieldPrinter {
     }
   }
 
-  /// Masking spares only labels. Annotations are where tools such as `kubectl apply` store copies
-  /// of a Secret's data, each with its own name and encoding.
+  /// Prints one entry of a map. When masking, this hides the values of every map except `labels`.
+  /// That includes the annotations, where tools such as `kubectl apply` store copies of a Secret's
+  /// data, each under its own name and in its own encoding.
   private void printMapEntry(int depth, FieldSchema field, ByteString entry) {
     String label = ProtobufReader.find(entry, KEY).toStringUtf8() + ":";
     ByteString value = ProtobufReader.find(entry, VALUE);
@@ -195,7 +202,8 @@ final class FieldPrinter {
     };
   }
 
-  /// Decodes `1: seconds, 2: nanoseconds`. The times in a Secret are whole seconds.
+  /// Decodes `1: seconds, 2: nanoseconds`. When masking, the nanoseconds are left out: the times in
+  /// a Secret are whole seconds, so anything in that field could be its data.
   private Optional<Instant> toTime(ByteString time) {
     ProtobufReader seconds = new ProtobufReader(time);
     boolean isTime =
@@ -244,8 +252,10 @@ final class FieldPrinter {
     }
   }
 
-  /// Many short strings are also valid messages, so text wins. The exception is a leading line
-  /// feed, which is the tag of field 1.
+  /// Guesses whether a field of unknown type is a message. Many short strings also parse as
+  /// messages, so printable text is taken to be a string. The exception is text that starts with a
+  /// line feed, because that byte is also the tag of a length-delimited field 1, with which most
+  /// messages begin.
   private static boolean looksLikeMessage(ByteString payload) {
     return (payload.startsWith(LINE_FEED) || !Utf8Text.isText(payload))
         && ProtobufReader.isMessage(payload);

@@ -29,8 +29,14 @@ record FieldSchema(String name, Type type, Shape shape, String message) {
     BOOLEAN,
     INTEGER,
     TIME,
+
+    /// An amount such as `500m` or `2Gi`, which is encoded as a message with one string.
     QUANTITY,
+
+    /// A number or a string, such as a port that is given by number or by name.
     INT_OR_STRING,
+
+    /// An entry of `metadata.managedFields`. [FieldPrinter] summarizes them all in one line.
     MANAGED_FIELDS,
     MESSAGE
   }
@@ -52,9 +58,12 @@ record FieldSchema(String name, Type type, Shape shape, String message) {
   private static final FieldSchema METADATA =
       new FieldSchema("metadata", Type.MESSAGE, Shape.PLAIN, "meta/ObjectMeta");
 
-  /// Stands for any kind that the table lacks. Only its metadata is known.
+  /// The name of a made-up message that stands for any kind that the table lacks. Only its metadata
+  /// is known.
   private static final String OTHER_KIND = "other";
 
+  /// Returns the schema of a whole object. The table also lists the messages that objects are made
+  /// of, so an entry counts as a kind only if its first field is the metadata.
   static FieldSchema ofKind(String apiVersion, String kind) {
     FieldSchema object = object(apiVersion + "/" + kind);
     return object.field(1).equals(METADATA) ? object : object(OTHER_KIND);

@@ -3,8 +3,10 @@ package io.kvorum.admin.inspect;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 
-/// A pattern for whole keys (spec/admin.md §4.1). Matching takes at most the product of the two
-/// lengths in time, and no memory.
+/// A wildcard pattern for whole keys (spec/admin.md §4.1). `*` matches any bytes, including
+/// slashes, `?` matches one byte, and a backslash escapes the next byte.
+///
+/// Matching takes time proportional to the product of the two lengths at worst, and no memory.
 record Glob(ByteString pattern) {
   /// @throws io.grpc.StatusRuntimeException if the pattern ends in the middle of an escape
   Glob {
@@ -24,11 +26,20 @@ record Glob(ByteString pattern) {
     return KeyRange.prefix(pattern.substring(0, length));
   }
 
-  /// After a mismatch, only the latest star has to take another byte.
+  /// Returns whether the whole key matches.
+  ///
+  /// Trying every length for every star would take exponential time. Instead, a star first matches
+  /// nothing. After a mismatch, the latest star takes one more byte, and matching resumes behind
+  /// it. Earlier stars never have to be revisited, because the latest one can absorb whatever they
+  /// could.
+  ///
+  /// For example, when `a*bc` is matched against `abxbc`, the star is empty at first, and `c` fails
+  /// on `x`. The star then takes `b`, and `b` fails on `x`. Finally it takes `bx`, and the rest
+  /// matches.
   boolean matches(ByteString key) {
-    int next = 0;
-    int afterStar = -1;
-    int starEnd = 0;
+    int next = 0; // the position in the pattern
+    int afterStar = -1; // the position in the pattern after the latest star, if there was one
+    int starEnd = 0; // the position in the key after the bytes that this star has taken
     for (int i = 0; i < key.size(); ) {
       if (next < pattern.size() && pattern.byteAt(next) == '*') {
         afterStar = ++next;

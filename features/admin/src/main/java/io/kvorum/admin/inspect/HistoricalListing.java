@@ -5,17 +5,32 @@ import io.kvorum.mvcc.rocks.KeyUsage;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Fills the pages of a listing at an earlier revision, for which there are no block counts.
+/// Fills the pages of a listing at an earlier revision.
 ///
-/// If the store has had fewer changes since then than the directory has keys, the listing takes the
-/// current counts and subtracts the [NetCreations]. Otherwise, it looks up every key at that
-/// revision. Either way, a page can take many steps.
+/// The store can count the keys of a range cheaply, but only at the current revision. There are two
+/// ways to get earlier counts:
+///
+/// - *Subtract.* Read the store's changes since that revision, and subtract the [NetCreations] from
+///   the current counts. The cost depends on the number of changes to all keys.
+/// - *Look up.* Visit every key of the directory, and check whether it existed at that revision.
+///   The cost depends on the number of keys in the directory.
+///
+/// For example, if the store has had 500 changes since the revision, subtracting is far cheaper for
+/// a directory with a million keys, and looking up is cheaper for one with ten.
+///
+/// The number of changes is not known in advance, because a revision can have many. The listing
+/// therefore starts by subtracting, and switches for good once it knows that there are more changes
+/// than keys, or once too many children have changed to keep a count for each. Either way, a page
+/// can take many steps.
 final class HistoricalListing {
   private final Directory directory;
   private final long revision;
+
+  /// The number of readable keys in the directory. Reading more changes than that would cost more
+  /// than looking up the keys.
   private final long maxChanges;
 
-  private @Nullable NetCreations creations; // null once the history is of no further use
+  private @Nullable NetCreations creations; // null once the listing has switched to lookups
   private @Nullable ChangedKeys keys; // null unless keys are being looked up for the current page
   private long liveKeys;
   private Optional<KeyUsage> total = Optional.empty();
@@ -38,6 +53,7 @@ final class HistoricalListing {
 
   /// Runs one step, and returns whether the page is complete.
   boolean fill(StoreScan.View view, ChildPage page) {
+    // If the caller's permissions have changed, the counts so far are for the wrong keys.
     if (creations != null && !creations.hasRanges(view.readable())) {
       creations = new NetCreations(directory, view.readable(), revision);
     }
@@ -45,7 +61,8 @@ final class HistoricalListing {
       creations = null;
     }
     boolean isComplete = creations != null ? subtract(view, page, creations) : lookUp(view, page);
-    // Checked last, because a scan of the history ends silently when it meets a compaction.
+    // This must come last. A scan of the history that meets a compaction ends early without an
+    // error, and its counts must not be used.
     var unused = view.resolver().checkAvailable(revision);
     return isComplete;
   }
@@ -66,7 +83,9 @@ final class HistoricalListing {
     return true;
   }
 
-  /// If the total is not known yet, this covers the whole directory, not just the page.
+  /// Runs one step of counting the keys that existed at the revision, and returns whether the page
+  /// is complete. The first response needs the total, so until that is known, this continues past
+  /// the end of the page to the end of the directory.
   private boolean lookUp(StoreScan.View view, ChildPage page) {
     if (keys == null) {
       keys = new ChangedKeys(total.isEmpty() ? directory.range() : page.covered());

@@ -15,17 +15,26 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/// What the history under a prefix consists of, estimated from a sample (spec/admin.md §3.7).
+/// Estimates how the size of the history under a prefix is divided among its children and among the
+/// writers (spec/admin.md §3.7).
+///
+/// Reading the whole history would take too long, so the store draws a fixed number of samples,
+/// weighted by size. Each stands for a share of the history's bytes, and the estimate for a child
+/// or a writer is the sum of its samples.
 public final class HistoryBreakdown {
+  /// The number of children, and of writers, that are reported. The largest come first.
   private static final int MAX_ITEMS = 100;
+
+  /// A sample keeps this much of its key after the prefix, which bounds the memory for long keys.
   private static final int MAX_NAME_BYTES = 512;
 
   private final ByteString prefix;
   private final List<HistorySample> samples = new ArrayList<>(); // their keys lack the prefix
 
-  /// Samples the history of a pinned state, which takes some thousand lookups.
+  /// Samples the history that `txn` sees, which takes a few thousand lookups.
   ///
-  /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if a compaction overtakes it
+  /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if a concurrent compaction invalidates the
+  ///   sampling
   public HistoryBreakdown(ReadTxn txn, ByteString prefix) {
     this.prefix = prefix;
     txn.sampleHistory(
@@ -44,13 +53,19 @@ public final class HistoryBreakdown {
         });
   }
 
-  /// The prefix or key that explains the history best.
+  /// The prefix or key that is mainly responsible for the size of the history.
   ///
-  /// @param share its part of the history, from 0 to 1
-  /// @param writer the principal that has caused most of that part; empty if it has no name
+  /// @param share its fraction of the history, from 0 to 1
+  /// @param writer the principal that has caused the most history there; empty if it has no name
   public record Source(ByteString prefix, double share, String writer) {}
 
-  /// Descends to the largest child for as long as that has at least half of the history.
+  /// Returns the most specific prefix that still explains the history, or empty if there is no
+  /// history.
+  ///
+  /// It starts at the largest child, and descends into that child's largest child for as long as
+  /// the latter has at least half of the total. For example, if `/registry/` has 95%,
+  /// `/registry/events/` 70%, and `/registry/events/default/` 30%, the result is
+  /// `/registry/events/`.
   public Optional<Source> mainSource() {
     long total = bytes(samples);
     if (total == 0) {

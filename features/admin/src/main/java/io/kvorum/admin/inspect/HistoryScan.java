@@ -19,8 +19,8 @@ final class HistoryScan implements StoreScan<HistoryResponse> {
   private final Selection selection;
   private final ValueFormatter formatter;
 
-  private @Nullable Revision end; // null until the first step
-  private long since; // 0 for all retained changes
+  private @Nullable Revision end; // where the backward scan resumes; null until the first step
+  private long since; // only later changes are listed; 0 for all retained changes
   private long changeCount;
   private long responseBytes;
   private RevisionInfo lastRevision = RevisionInfo.getDefaultInstance();
@@ -66,6 +66,8 @@ final class HistoryScan implements StoreScan<HistoryResponse> {
             : versions.scanChanges(since + 1, end, visitor);
     end = next.orElse(end);
 
+    // The backward scan ends without an error at the oldest retained revision. That would hide
+    // missing changes from a caller who has asked for all of them since an earlier revision.
     long retainedRevision = Math.max(0, view.txn().retainedRevision());
     if (since > 0 && since < retainedRevision) {
       throw view.resolver().unavailable(since);

@@ -6,9 +6,10 @@ import io.kvorum.proto.admin.HistoryUsageRequest;
 import io.kvorum.proto.admin.HistoryUsageResponse;
 import java.util.Optional;
 
-/// Reports a [HistoryBreakdown], in a single step unless a compaction overtakes it.
+/// Reports a [HistoryBreakdown] in a single step, which is repeated if a concurrent compaction
+/// invalidates the sampling.
 final class HistoryUsageScan implements StoreScan<HistoryUsageResponse> {
-  /// Every sample's name is built on the prefix.
+  /// Bounds the memory and the response, because the name of every child repeats the prefix.
   private static final int MAX_PREFIX_BYTES = 1024;
 
   private final Directory directory;

@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
 /// A Kubernetes object stored as JSON, as all custom resources are. It is shown as it is, except
 /// that masking replaces the values that hold a Secret's data.
 final class KubernetesJson {
-  /// Retains neither field names nor buffers, because their sizes are up to the writer.
+  /// The parsers' factory. It caches neither field names nor buffers, because any client can store
+  /// a value that would make them huge.
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
@@ -35,8 +36,9 @@ final class KubernetesJson {
   private final String text;
   private final KubernetesObject.Builder identity = KubernetesObject.newBuilder();
 
-  /// The characters of the values to mask if the object turns out to be a Secret, since the kind
-  /// can come last. Values are never adjacent, so each run of bits is one value.
+  /// The positions in `text` of the values to mask if the object turns out to be a Secret. They are
+  /// recorded for every object, because `kind` can be its last field. Values are never adjacent, so
+  /// each run of set bits is one value.
   private final BitSet sensitive = new BitSet();
 
   private KubernetesJson(ByteString stored, String text) {
@@ -134,7 +136,8 @@ final class KubernetesJson {
     return KubernetesProtobuf.name(ByteString.copyFromUtf8(name));
   }
 
-  /// Returns the object. The content is incomplete only if it exceeds `wantedBytes`.
+  /// Returns the object for display. The content can be cut short, but only after it has exceeded
+  /// `wantedBytes`, so the caller can tell from its size.
   Value.Builder toValue(boolean revealsSecrets, int wantedBytes) {
     boolean masks = isSecret() && !revealsSecrets;
     ByteString content = masks ? maskedText(wantedBytes) : stored;
@@ -145,7 +148,8 @@ final class KubernetesJson {
         .setKubernetes(identity);
   }
 
-  /// A mask can be longer than the value that it replaces.
+  /// Returns the text with each sensitive value replaced by a mask. It stops once the result
+  /// exceeds `wantedBytes`, because masking many short values makes the text much longer.
   private ByteString maskedText(int wantedBytes) {
     ByteArrayOutputStream masked = new ByteArrayOutputStream();
     int position = 0;

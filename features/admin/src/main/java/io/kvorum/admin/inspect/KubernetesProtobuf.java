@@ -40,7 +40,7 @@ record KubernetesProtobuf(KubernetesObject identity, ByteString object) {
     return Optional.of(new KubernetesProtobuf(identity, object));
   }
 
-  /// Returns whether a value is in this encoding, and not known to be of another kind.
+  /// Returns true if a value has the magic number, and its kind is either `Secret` or unreadable.
   static boolean mightBeSecret(ByteString value) {
     if (!value.startsWith(MAGIC)) {
       return false;
@@ -53,12 +53,14 @@ record KubernetesProtobuf(KubernetesObject identity, ByteString object) {
     return name(ProtobufReader.find(ProtobufReader.find(envelope, 1), 2));
   }
 
-  /// Returns part of an object's identity, shortened if necessary, or nothing if it is not text.
+  /// Converts a name, namespace, kind, or API version to a string of bounded length. Returns an
+  /// empty string if the bytes are not printable text.
   static String name(ByteString bytes) {
     return Utf8Text.isText(bytes) ? Utf8Text.truncate(bytes, MAX_NAME_BYTES).toStringUtf8() : "";
   }
 
-  /// Returns the decoded object. The content is incomplete only if it exceeds `wantedBytes`.
+  /// Returns the decoded object for display. The content can be cut short, but only after it has
+  /// exceeded `wantedBytes`, so the caller can tell from its size.
   Value.Builder toValue(boolean revealsSecrets, int wantedBytes) {
     boolean isSecret = identity.getKind().equals(SECRET_KIND);
     boolean masks = isSecret && !revealsSecrets;

@@ -59,6 +59,8 @@ final class LeaseScan implements StoreScan<LeasesResponse> {
         isDone);
   }
 
+  /// Handles a lease itself, for which `key` is empty, or one of its keys. Returns whether the step
+  /// may continue.
   private boolean visit(
       LeaseRecord lease, ByteString key, View view, LeasesResponse.Builder response) {
     if (current == null || current.getId() != lease.id()) {
@@ -104,7 +106,9 @@ final class LeaseScan implements StoreScan<LeasesResponse> {
     responseBytes += lease.getSerializedSize();
   }
 
-  /// `LeaseTimeToLive` already tells any user about a lease whose ID it knows.
+  /// Returns whether the caller may see a lease: it has a readable key in the range, the request
+  /// names it, or the scan covers all keys. Naming a lease is enough, because `LeaseTimeToLive`
+  /// already tells any user about a lease whose ID it knows.
   private boolean isVisible(LeaseInfo.Builder lease, View view) {
     return lease.getKeyCount() > 0
         || request.getId() != 0

@@ -36,7 +36,8 @@ final class ListScan implements StoreScan<ListResponse> {
     this.page = newPage(directory.keysAfter(request.getStartAfter()));
   }
 
-  /// A page has room for one child beyond the limit, which shows whether there are more.
+  /// Returns an empty page. It has room for one child beyond the request's limit, which reveals
+  /// whether the response must set `more`.
   private ChildPage newPage(KeyRange range) {
     return new ChildPage(directory, range, Math.min(remaining(), Integer.MAX_VALUE) + 1);
   }

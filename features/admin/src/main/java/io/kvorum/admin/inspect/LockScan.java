@@ -17,17 +17,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the names of locks, elections, and semaphores (spec/admin.md §3.6). It reads the keys that
-/// have a lease, and then any others if it looks for orphans. The former are not in key order, so
-/// it keeps the smallest names that it has seen.
+/// Finds the locks, elections, and semaphores under a prefix (spec/admin.md §3.6).
+///
+/// The store does not record them as such. Each client that holds or waits for one, a *contender*,
+/// has a key `name/ID` that is attached to the lease with that ID. The scan reads the keys of all
+/// leases, and counts those of this form by their *queue*, which is `name/`.
+///
+/// On request, a second pass reads all keys to find *orphans*: keys that look like contenders, but
+/// have no lease. They never expire, so they block the lock until someone deletes them.
+///
+/// The keys of leases arrive in order of lease ID, not of name, so the scan cannot stop when the
+/// response is full. It keeps the names that sort first, and evicts the last one when there are too
+/// many. The smallest evicted name tells the caller where the next page starts.
 final class LockScan implements StoreScan<LocksResponse> {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
   private static final int HEX_RADIX = 16;
   private static final int NAME_OVERHEAD_BYTES = 128;
+
+  /// The length of a lease ID in a key: up to 16 hexadecimal digits, and a minus sign.
   private static final int MAX_ID_BYTES = 17;
 
-  /// Generated lease IDs are at least this long, and most other names are not.
+  /// Matches a key that ends in 12 to 16 hexadecimal digits, as a generated lease ID does.
+  /// Accepting fewer digits would mistake ordinary keys such as `jobs/42` for orphans.
   private static final Pattern GENERATED_ID = Pattern.compile("(?s).*/(-?[1-9a-f][0-9a-f]{11,15})");
 
   private final LocksRequest request;

@@ -14,12 +14,29 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Counts, from the history, how many more keys a directory and its children have than they had at
-/// an earlier revision.
+/// Counts how many more keys a directory and each of its children have than they had at an earlier
+/// revision. It reads the history since then, in which a put that creates a key counts as +1, a
+/// delete as -1, and an update not at all. For example:
+///
+/// ```
+/// child   changes since revision 100       net   keys now   keys at 100
+/// a/      2 created, 1 deleted             +1    5          4
+/// b       created, and then updated        +1    1          0
+/// c/      1 deleted                        -1    0          1
+/// ```
+///
+/// The history can only be read backward, and the store keeps changing between steps, so it is read
+/// in rounds. If the first round reads from revision 150 back to 101, and the store has reached 153
+/// by then, the second reads from 153 back to 151. The counts are usable once a round ends at the
+/// current revision.
 final class NetCreations {
-  /// Beyond this, only the total is counted.
+  /// The heap for the counts of the children, which is enough for a few thousand. Beyond it, only
+  /// the total is counted, and [HistoricalListing] has to look up the keys of each page.
   private static final int MAX_HEAP_BYTES = 512 << 10;
 
+  /// The number of bounded reads of the history in one step. With too few, a busy store could add
+  /// changes faster than the steps read them. With too many, a step would occupy its thread for too
+  /// long.
   private static final int SCANS_PER_STEP = 4;
 
   private final Directory directory;
@@ -29,7 +46,8 @@ final class NetCreations {
   private long total;
   private long changesRead;
 
-  // The history is read in rounds, each from the then current revision back to the previous round.
+  // The current round reads from lastRevision back to firstRevision, and resumes at position, which
+  // is empty between rounds.
   private long firstRevision;
   private long lastRevision;
   private Optional<Revision> position = Optional.empty();
@@ -40,7 +58,7 @@ final class NetCreations {
     readable.forEach(part -> readableByStart.put(part.start(), part));
   }
 
-  /// Returns whether these are the counts for exactly these parts of the directory.
+  /// Returns whether the counts are for exactly these readable ranges.
   boolean hasRanges(List<KeyRange> readable) {
     return List.copyOf(readableByStart.values()).equals(readable);
   }

@@ -7,10 +7,23 @@ import java.util.regex.Pattern;
 
 /// Upper bounds on the heap and the stack that RE2/J needs for a regular expression.
 ///
-/// RE2/J expands counted repetitions, and `x{0,3}` becomes `(x(x(x)?)?)?`. Its compiler recurses
+/// RE2/J expands counted repetitions, so `x{0,3}` becomes `(x(x(x)?)?)?`. Its compiler recurses
 /// into that tree, and its matcher recurses along instructions that consume no input. It limits
-/// neither and does not expose its parser, so the cost is computed here from the pattern's tokens.
-/// The result for a malformed pattern is arbitrary, because RE2/J never expands one.
+/// neither the size nor the depth, so a short pattern can exhaust the heap or the stack. It does
+/// not expose its parser either, so the cost has to be computed here, before the pattern is
+/// compiled.
+///
+/// [#of] reads the pattern's tokens from left to right, with a stack of the open groups:
+///
+/// - A character or a character class costs one instruction.
+/// - An anchor, a branch, or a capture also costs a level of depth, because it consumes no input.
+/// - The cost of a sequence or of alternatives is the sum of the parts. That overstates the depth,
+///   which is safe.
+/// - A counted repetition multiplies the cost of the item before it.
+///
+/// For example, `x{100}` costs a little over 100 instructions, and `(x{100}){100}` over 10,000,
+/// although it has only 13 characters. The result for a malformed pattern is arbitrary, because
+/// RE2/J rejects it before it expands anything.
 ///
 /// @param instructions the size of the program, a `double` so that it cannot overflow
 /// @param depth the levels of recursion, each of which takes about two stack frames
@@ -31,6 +44,8 @@ record PatternCost(double instructions, double depth) {
   private static final String CLASS_ITEM =
       "(?>%s|%s|%s(?:-(?!\\])%3$s)?)".formatted(NAMED_CLASS, CLASS_ESCAPE, LITERAL);
 
+  /// Matches one token of RE2's syntax. A whole character class is one token, so the brackets and
+  /// operators inside it are not mistaken for those of the pattern.
   private static final Pattern TOKEN =
       Pattern.compile(
           String.join(
@@ -68,7 +83,7 @@ record PatternCost(double instructions, double depth) {
         group.last = group.last.plus(EPSILON.times(token.group("operator").equals("*") ? 2 : 1));
       } else if (token.group("min") != null) {
         group.last = group.last.repeat(token);
-      } else if (token.group("flags") == null) { // a repetition after flags skips over them
+      } else if (token.group("flags") == null) { // in `x(?i){3}`, the count applies to x
         group.add(token.group("anchor") != null ? EPSILON : CHARACTER);
       }
     }
@@ -79,6 +94,8 @@ record PatternCost(double instructions, double depth) {
     return total;
   }
 
+  /// Returns the cost of this item when it is followed by `{n}`, `{n,}`, or `{n,m}`. Each copy
+  /// beyond the minimum is optional, and needs a branch.
   private PatternCost repeat(Matcher counts) {
     double min = count(counts.group("min"));
     String maxDigits = counts.group("max");
@@ -86,7 +103,7 @@ record PatternCost(double instructions, double depth) {
       return times(Math.max(1, min)).plus(EPSILON.times(2));
     }
     double max = maxDigits == null ? min : Math.max(min, count(maxDigits));
-    // A count with leading zeros makes the token literal text.
+    // RE2/J reads a count with leading zeros as literal text, so allow for its characters too.
     return times(Math.max(1, max))
         .plus(EPSILON.times(Math.max(1, max - min)))
         .plus(CHARACTER.times(counts.group().length()));
@@ -111,7 +128,8 @@ record PatternCost(double instructions, double depth) {
     private int alternativeStart;
     private int previousAlternativeLength;
 
-    /// The parser factors out the common prefix of adjacent alternatives, one level per character.
+    /// An upper bound on the prefix that two adjacent alternatives share. RE2/J's parser factors
+    /// out such a prefix, which can add a level of recursion for each character.
     private int maxCommonPrefix;
 
     Group(int start) {

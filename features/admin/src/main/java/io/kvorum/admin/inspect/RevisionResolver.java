@@ -13,9 +13,36 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
-/// Converts between the revisions of a pinned state and their times (spec/admin.md §1).
+/// Converts between revisions and times, for the state that one transaction sees (spec/admin.md
+/// §1).
+///
+/// A time selects the last revision that is not later. That would be a binary search, but each
+/// revision gets its time from the member that proposed it, so one wrong clock puts the times out
+/// of order. A rollback to the wrong revision would undo too much or too little. The resolver
+/// therefore refuses a time for which the recorded times contradict each other.
+///
+/// The store records the latest revision at which the time decreased (mvcc-T1). From there on, the
+/// times are in order, and are searched by bisection. The revisions before it are read one by one.
+/// For example, with times in seconds:
+///
+/// ```
+/// revision    2     3     4     5     6
+/// time        10    40    20    21    50
+///             unordered | ordered
+/// ```
+///
+/// - 45 selects revision 5. Every revision up to it is earlier, and every one after it is later.
+/// - 30 is refused. Bisection finds revision 5, but that includes revision 3, which is dated 40.
+/// - 15 is refused. The search finds revision 2, but revision 3 precedes one that is dated 20, so
+///   it may really have been written before 15.
+///
+/// A recorded time that is still in the future is known to be wrong, so it contradicts nothing. It
+/// affects only a search that ends right before its revision, which could have been written on
+/// either side of the wanted time.
 final class RevisionResolver {
-  /// Bounds the revisions that are read one by one, before the latest decrease in time.
+  /// The number of revisions before the latest decrease in time that are read one by one. A time
+  /// that would select an older one is refused. A much larger limit would make a single step read
+  /// for seconds, and a much smaller one would let one wrong clock put recent history out of reach.
   private static final long MAX_UNORDERED_REVISIONS = 100_000;
 
   private final ReadTxn txn;
@@ -23,8 +50,8 @@ final class RevisionResolver {
   private final long nowMillis;
   private final boolean hasClockDrift;
 
-  /// The times before the latest decrease, newest first. Read once, however many times a call
-  /// resolves.
+  /// Caches the times of the revisions before the latest decrease, newest first, because one call
+  /// can resolve many selectors.
   private long[] unorderedTimes = {};
 
   /// @param startMillis when this member started
@@ -75,10 +102,15 @@ final class RevisionResolver {
     return revisionAt(nowMillis - ageMillis);
   }
 
-  /// Searches for the last revision that is not later than a time. The revisions without a time
-  /// come first (mvcc-T1). They were created or restored at an unknown time before this member
-  /// started. From then on, the last of them was current until its successor. Revision 1, the empty
-  /// store, also stands for all times before the cluster existed.
+  /// Returns the last revision that is not later than a time.
+  ///
+  /// Revision 1 and the revisions that were restored from a backup have no time. They precede all
+  /// others, and count as time 0 in the search. All that is known of restored revisions is that
+  /// they existed when this member started, so the last of them is selected only by a time since
+  /// then. Revision 1, the empty store, is selected by any time before the first write.
+  ///
+  /// @throws StatusRuntimeException if the time precedes the history, or cannot be resolved
+  ///   reliably
   private long revisionAt(long wantedMillis) {
     long timeMillis = Math.max(0, wantedMillis);
     long firstOrdered = Math.max(oldest(), txn.timeDecreaseRevision());
@@ -103,8 +135,8 @@ final class RevisionResolver {
     return revision;
   }
 
-  /// Searches the revisions from `first` on, whose times do not decrease. Returns `first - 1` if
-  /// they are all later.
+  /// Bisects the revisions from `first` on, whose times do not decrease, for the last one that is
+  /// not later than the time. Returns `first - 1` if they are all later.
   private long searchOrdered(long first, long timeMillis) {
     long low = first - 1;
     long high = txn.currentRevision();
@@ -119,10 +151,13 @@ final class RevisionResolver {
     return low;
   }
 
-  /// Searches backward from `firstOrdered`, which is later than the time. Returns the revision
-  /// before the oldest if they are all later.
+  /// Searches backward from `firstOrdered`, which is later than the time, for the last revision
+  /// that is not. Returns the revision before the oldest if they are all later.
+  ///
+  /// @throws StatusRuntimeException if the revision after the result is dated later than one of its
+  ///   successors, or if the search reaches [#MAX_UNORDERED_REVISIONS]
   private long searchUnordered(long firstOrdered, long timeMillis) {
-    long earliest = firstOrdered; // the successor with the earliest time
+    long earliest = firstOrdered; // of the revisions passed so far, the one dated earliest
     long earliestMillis = timeOf(earliest);
     long firstChecked = firstChecked(firstOrdered);
     for (long revision = firstOrdered - 1; revision >= firstChecked; revision--) {
@@ -144,6 +179,7 @@ final class RevisionResolver {
     return firstChecked - 1;
   }
 
+  /// Returns the oldest of the unordered revisions whose times are read.
   private long firstChecked(long firstOrdered) {
     return Math.max(oldest(), firstOrdered - MAX_UNORDERED_REVISIONS);
   }
@@ -191,7 +227,8 @@ final class RevisionResolver {
     return info(revision, metadata(revision));
   }
 
-  /// Describes the revision of a change. A put knows its own, even once that has been compacted.
+  /// Describes the revision of a change. A put stores its own time, principal, and cause, so they
+  /// are known even after its revision has been compacted.
   static RevisionInfo info(StoredVersion change) {
     return info(change.modRevision(), change.origin());
   }

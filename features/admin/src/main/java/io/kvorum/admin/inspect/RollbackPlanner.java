@@ -24,8 +24,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Decides what a rollback does to each key (spec/admin.md §4.4). It predicts the checks that the
-/// applier makes, so a transaction fails only if the store changes in the meantime.
+/// Decides what a rollback does to each key (spec/admin.md §4.4).
+///
+/// A rollback undoes the changes between two revisions: the *target*, to which it returns, and the
+/// *base*, at which the caller looked at the store. It must not overwrite a change after the base,
+/// because the caller has not seen it. For example, with target 10 and base 20:
+///
+/// ```
+/// key   at 10    at 20    after 20   result
+/// a     1        2        -          APPLIED: put 1
+/// b     absent   2        -          APPLIED: delete
+/// c     1        2        put 3      CONFLICT, or SKIPPED_CHANGED with skip_changed
+/// d     1        2        put 1      nothing to undo
+/// e     1        1        put 3      nothing to undo
+/// ```
+///
+/// If the selector has an author or revisions, each key has its own target and base, just before
+/// and at the end of its [selected changes][Selection#changesOf].
+///
+/// One denied write or missing lease would fail a whole transaction. The planner therefore predicts
+/// the checks that the applier makes, so that a transaction fails only if the store changes in the
+/// meantime.
 final class RollbackPlanner {
   private static final int MAX_CACHED_LEASES = 256;
 
@@ -34,7 +53,8 @@ final class RollbackPlanner {
   private final Selection selection;
   private final Interval interval;
 
-  /// Whether the caller may attach keys to a lease. Finding out reads all of the lease's keys.
+  /// Caches, by lease ID, whether the caller may attach keys to a lease. Finding out reads all of
+  /// the lease's keys.
   private final Map<Long, Boolean> leasePermissions = new HashMap<>();
 
   /// What to do to one key. Valid only during the step that planned it.
@@ -42,6 +62,7 @@ final class RollbackPlanner {
   /// @param changes the revisions that it undoes
   /// @param target the version to put, or empty to delete the key
   /// @param guardRevision the mod revision that the key must still have; 0 if it must be absent
+  /// @param lease the lease to attach the key to; 0 if it had none, or if that lease has ended
   record Plan(
       RollbackAction action,
       Interval changes,
@@ -94,7 +115,8 @@ final class RollbackPlanner {
     return selection.changesOf(key, interval).flatMap(changes -> plan(key, changes, txn));
   }
 
-  /// Plans again, for the same revisions as before.
+  /// Returns the plan for undoing the given revisions of a key, or empty if there is nothing to
+  /// undo. [RollbackScan] calls this to plan a queued key again, against a later state.
   Optional<Plan> plan(VersionChain key, Interval changes, ReadTxn txn) {
     Optional<StoredVersion> target = key.at(changes.after());
     Optional<StoredVersion> base = key.at(changes.last());
@@ -113,6 +135,8 @@ final class RollbackPlanner {
     } else if (!hasChanged) {
       result = Result.APPLIED;
     } else {
+      // A change that is not selected, but precedes the rollback's base, is no surprise to the
+      // caller, and so is not a conflict.
       boolean isOverwrittenInInterval =
           modRevision(key.lastChangeAt(interval.last())) > changes.last();
       result =
@@ -126,7 +150,10 @@ final class RollbackPlanner {
     return Optional.of(new Plan(action.build(), changes, target, modRevision(base), lease));
   }
 
-  /// A lock's key is always skipped. Its owner does not know of it, so nobody would release it.
+  /// Returns whether to skip a key because of a lease. By default, that is any key that has a lease
+  /// at the target or the base. With `include_leased`, it is only a key that was a lock's contender
+  /// at the target: its former owner would not know that it is back, and so would never release the
+  /// lock.
   static boolean skipsLeased(
       RollbackRequest request, ByteString key, long targetLease, boolean isLeasedNow) {
     return request.getIncludeLeased()
@@ -151,7 +178,7 @@ final class RollbackPlanner {
     return version.map(StoredVersion::lease).orElse(0L);
   }
 
-  /// The guard is a read, so a write needs both permissions.
+  /// Returns whether the caller may both write and read a key, since the write's guard reads it.
   private boolean mayWrite(ByteString key, ReadTxn txn) {
     KeyRange range = KeyRange.single(key);
     List<KeyAccess> accesses =

@@ -7,7 +7,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/// The keys that a rollback has yet to write, divided into transactions. It holds no values.
+/// The keys that a rollback has yet to write, divided into transactions that stay within the
+/// member's limits on operations and bytes. It holds no values, only keys.
 final class RollbackQueue {
   /// An upper bound for the encoding of a guard and a write, apart from their key and value.
   private static final int OVERHEAD_BYTES = 64;
@@ -25,10 +26,13 @@ final class RollbackQueue {
     this.maxBytes = maxBytes;
   }
 
-  /// Adds a key. If the key and value fit in a request by themselves, but not with their guard,
-  /// they get a transaction of their own, which exceeds the limit by that guard.
+  /// Adds a key to the last transaction, or starts a new one if it does not fit.
   ///
-  /// @throws io.grpc.StatusRuntimeException if no client could put this value either
+  /// A key and value can be so close to the size limit that their guard does not fit. They then get
+  /// a transaction of their own, which may exceed the limit, so that any value that a client could
+  /// put can be restored.
+  ///
+  /// @throws io.grpc.StatusRuntimeException if the key and value alone exceed the limit
   void add(ByteString key, int valueSize) {
     if ((long) key.size() + valueSize > maxBytes) {
       throw Status.FAILED_PRECONDITION
@@ -37,7 +41,7 @@ final class RollbackQueue {
                   .formatted((long) key.size() + valueSize))
           .asRuntimeException();
     }
-    long bytes = OVERHEAD_BYTES + 2L * key.size() + valueSize;
+    long bytes = OVERHEAD_BYTES + 2L * key.size() + valueSize; // the guard repeats the key
     if (batches.isEmpty()
         || batches.getLast().size() >= maxOperations
         || lastBatchBytes + bytes > maxBytes) {
@@ -66,7 +70,8 @@ final class RollbackQueue {
     return batches.size() > 1;
   }
 
-  /// Returns whether the keys added so far need more than one transaction.
+  /// Returns whether the rollback has needed more than one transaction so far, including those that
+  /// have been removed. If so, it is not atomic.
   boolean isSplit() {
     return isSplit;
   }

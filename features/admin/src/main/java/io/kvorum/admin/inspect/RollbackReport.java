@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The totals of a rollback, and the actions that have yet to be sent.
+/// Accumulates the results of a rollback for its responses. Each response has the running totals,
+/// and the actions on individual keys since the previous response.
 final class RollbackReport {
   private final long limit;
 
@@ -68,8 +69,8 @@ final class RollbackReport {
     summary.setAtomic(true);
   }
 
-  /// Returns a step that sends the totals and the new actions. Any state but `RUNNING` ends the
-  /// call.
+  /// Builds a response from the totals and the actions that no earlier response has had. Any state
+  /// but `RUNNING` makes it the last step of the call.
   StoreScan.Step<RollbackResponse> nextResponse(
       RollbackSummary.State state, ResponseHeader header) {
     RollbackResponse built = response.setHeader(header).setSummary(summary.setState(state)).build();

@@ -37,8 +37,11 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Returns keys to an earlier revision with guarded transactions (spec/admin.md §4.4). Every step
-/// holds that revision in the undo window.
+/// Restores keys to their values at an earlier revision (spec/admin.md §4.4).
+///
+/// A rollback can cover more keys than fit in one log entry, and must not overwrite what clients
+/// write while it runs. It is therefore a series of ordinary transactions, in which each write has
+/// a *guard*: a comparison that the key's mod revision is still the expected one.
 ///
 /// ```
 /// find keys ──a transaction is full, or no keys remain──▶ prepare ──▶ commit ──▶ report
@@ -47,10 +50,18 @@ import org.jspecify.annotations.Nullable;
 ///     └────────────────────────────────────────────────────────────────────────────┘
 /// ```
 ///
-/// Each transaction is prepared from the latest state. If it then loses a race with a write, a
-/// lease expiry or a change of permissions, it has no effect, and preparing it again reveals the
-/// cause. The outcome of a transaction is sent before anything else can fail, so the totals are
-/// always accurate.
+/// Finding keys only queues their names. Each transaction is then prepared from the latest state,
+/// by having the [RollbackPlanner] plan its keys again. If it loses a race with a write, a lease
+/// expiry, or a change of permissions, it has no effect, and preparing it again reveals the cause.
+/// For example, if a client puts `b` just before the transaction for `a`, `b`, and `c` is applied,
+/// the guard on `b` fails, and the next plan reports `b` as a conflict.
+///
+/// What a conflict does depends on the size of the rollback. If all keys fit in one transaction,
+/// the rollback is *atomic*, and a conflict aborts it without any write. Otherwise, only the
+/// conflicting key is left out.
+///
+/// The outcome of a transaction is sent before anything else can fail, so the totals are always
+/// accurate. Every step renews a hold on the target revision, which keeps it in the undo window.
 final class RollbackScan implements StoreScan<RollbackResponse> {
   private static final Step<RollbackResponse> NO_RESPONSE = new Step<>(Optional.empty(), false);
 
@@ -59,7 +70,10 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
   private final ServiceContext context;
   private final ChangedKeys keys = new ChangedKeys();
   private final RollbackQueue queue;
+
+  /// The revisions to undo for each queued key, so that planning it again undoes the same ones.
   private final Map<ByteString, Selection.Interval> queuedChanges = new TreeMap<>(KEY_ORDER);
+
   private final RollbackReport report;
 
   private @Nullable RollbackPlanner planner; // null until the first step
@@ -87,7 +101,7 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     return selection.span();
   }
 
-  /// Also covers the transaction, which is in memory until the response is sent.
+  /// Includes the next transaction, which stays in memory until the response is sent.
   @Override
   public long maxResponseBytes() {
     return StoreScan.super.maxResponseBytes() + queue.nextBatchBytes();
@@ -146,7 +160,8 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     return report.nextResponse(State.RUNNING, view.header());
   }
 
-  /// A conflict is queued like a write, so that it cannot decide whether the rollback is atomic.
+  /// Queues a key for a transaction, or reports it as skipped. A key with a conflict is queued too.
+  /// Otherwise, conflicts could shrink a rollback to one transaction, and thereby make it atomic.
   private void enqueueOrSkip(Plan plan) {
     Result result = plan.action().getResult();
     if (result == Result.APPLIED || result == Result.CONFLICT) {
@@ -157,6 +172,8 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     }
   }
 
+  /// Plans the keys of the first queued transaction against the latest state, and leaves the
+  /// transaction for [#commit] to submit. If there is nothing to write, it reports them at once.
   private Step<RollbackResponse> prepare(RollbackPlanner planner, View view) {
     VersionReader versions = view.txn().versions();
     List<Plan> plans = new ArrayList<>();
@@ -223,6 +240,8 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     return finishBatch(batch.actions(), context.headers().at(applied.revision()));
   }
 
+  /// Returns whether a transaction was rejected because a lease or the permissions have changed
+  /// since it was planned, so that it should be planned again.
   private static boolean isRace(Rejection rejection) {
     return rejection instanceof Rejection.LeaseNotFound
         || rejection.equals(new Rejection.Auth(AuthError.PERMISSION_DENIED))

@@ -27,8 +27,10 @@ import java.util.function.Function;
 /// The caller is authenticated once, so the scan survives the expiry of its token, but each step
 /// checks its permissions again. Confined to the call's event loop, except for [#runStep].
 final class ScanStream<T> {
-  /// The stored keys by which a step can overshoot: the last item, the position at which to resume,
-  /// and the end of a page. They are not charged to the client until the step reaches the loop.
+  /// The number of keys of the maximum size for which a step reserves memory, in addition to its
+  /// response. They are the last item of the response, the position at which to resume, and the end
+  /// of a page. The reservation covers them until the step has returned to the event loop, where
+  /// they can be charged to the client.
   private static final int EXTRA_KEYS_PER_STEP = 3;
 
   private final ServiceContext context;
@@ -91,6 +93,8 @@ final class ScanStream<T> {
     advance();
   }
 
+  /// Starts the next step, provided that the client is ready for a response and that there is
+  /// memory for one. This is called again whenever either may have changed.
   private void advance() {
     if (isWaiting || isDone || !call.isReady()) {
       return;

@@ -19,17 +19,27 @@ import java.util.function.LongSupplier;
 final class SearchPattern {
   private static final int MAX_PATTERN_BYTES = 1024;
 
+  /// The largest program that is compiled. The heap that each search is charged, and the worst-case
+  /// time for each character, grow with it. A much smaller limit would reject ordinary patterns
+  /// that have counted repetitions.
   private static final int MAX_INSTRUCTIONS = 2000;
 
-  /// Less than half of the depth at which RE2/J can overflow a stack of 512 KiB.
+  /// The deepest recursion that is allowed. It is less than half of the depth at which RE2/J can
+  /// overflow a stack of 512 KiB.
   private static final int MAX_DEPTH = 400;
 
+  /// The estimated heap for each instruction, including the matcher's state for it.
   private static final long INSTRUCTION_BYTES = 128;
 
-  /// Per byte of the pattern: a Unicode class such as `\pL` is copied for each use.
+  /// The estimated heap for each byte of a regular expression. It is large because RE2/J copies the
+  /// table of a Unicode class, such as `\pL`, for each use.
   private static final long CLASS_BYTES = 2 << 10;
 
+  /// The time for matching one key or value, after which the call fails. A step cannot end in the
+  /// middle of a value, so this bounds how long it occupies a thread of the bulk pool. A much
+  /// shorter time would fail ordinary searches of large values on a busy machine.
   private static final Duration MAX_MATCH_TIME = Duration.ofSeconds(1);
+
   private static final int CHARS_PER_CLOCK_READ = 1024;
 
   private static final int CONTEXT_CHARS = 40;

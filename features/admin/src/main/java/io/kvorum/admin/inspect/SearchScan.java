@@ -19,11 +19,14 @@ final class SearchScan implements StoreScan<SearchResponse> {
   /// The cost of matching depends on the pattern, so a step is limited by time as well as by size.
   private static final Duration STEP_TIME = Duration.ofMillis(10);
 
-  /// A smaller value takes at most a few MiB to search, however much decoding expands it.
+  /// Searching a value of this size or more requires a permit. A smaller one takes at most a few
+  /// MiB to search, however much decoding expands it.
   private static final int LARGE_VALUE_BYTES = 16 << 10;
 
-  /// Searching a large value takes several copies of its text, and the number of threads depends on
-  /// the processors rather than on the heap. Static, because the members in a JVM share its heap.
+  /// Limits how many large values are searched at once, to one for every 128 MiB of heap. Each
+  /// takes several copies of its text, and the size of the thread pool does not bound that, because
+  /// it depends on the number of processors. The semaphore is static, because the members in a JVM
+  /// share its heap.
   private static final Semaphore LARGE_VALUE_PERMITS =
       new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (128 << 20), 1, 1024), true);
 
@@ -82,7 +85,8 @@ final class SearchScan implements StoreScan<SearchResponse> {
               && responseBytes < TARGET_RESPONSE_BYTES
               && nanoClock.getAsLong() - startNanos < STEP_TIME.toNanos();
         });
-    // A compaction removes deleted keys, so the step may not have visited any key that reveals it.
+    // A compaction past the revision removes the keys that have since been deleted. The step would
+    // miss those without an error, so check that the revision is still available.
     var unused = view.resolver().checkAvailable(revision);
     boolean isLast = keys.isDone() || response.getMore();
     return new Step<>(

@@ -16,16 +16,25 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// The keys and changes that History, Diff, and Rollback work on (spec/admin.md §4.1). Not
-/// thread-safe.
+/// The keys and changes that History, Diff, and Rollback work on (spec/admin.md §4.1).
+///
+/// A selector has two parts. Its keys, prefixes, globs, and namespaces select *keys*: a scan reads
+/// the [#ranges], which may include other keys too, and tests each key with
+/// [#contains(ByteString)]. Its author, revisions, and `only_deleted` then narrow down the
+/// *changes* to those keys.
+///
+/// Not thread-safe, because it keeps count of the current step's work.
 final class Selection {
   private static final int MAX_PATTERNS = 256;
   private static final int MAX_GLOB_BYTES = 1024;
 
-  /// Bounds the comparisons of bytes in one step, apart from its last key.
+  /// The byte comparisons that one step may spend on matching globs, estimated for each key as its
+  /// length times that of the globs. The store's limits on a step count only what is read, so long
+  /// keys and globs could otherwise make a step take seconds.
   private static final long MAX_STEP_COST = 8 << 20;
 
-  /// Bounds the search for an author among the versions of one key, which cannot be interrupted.
+  /// The number of one key's versions that [#lastRun] reads before it fails the call. A step cannot
+  /// end in the middle of a key, so this bounds how long it occupies its thread.
   private static final int MAX_SEARCHED_VERSIONS = 100_000;
 
   private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
@@ -75,7 +84,9 @@ final class Selection {
     this.ranges = outermost(all);
   }
 
-  /// Two of these ranges are either disjoint or nested, because each is a key or a prefix.
+  /// Returns the ranges that no other range contains, in key order. Each range is a single key or a
+  /// prefix, so any two are either disjoint or nested. For example, `/a/`, `/a/b`, and `/c` become
+  /// `/a/` and `/c`.
   private static List<KeyRange> outermost(List<KeyRange> all) {
     all.sort(Comparator.comparing(KeyRange::start, KEY_ORDER).thenComparing(KeyRange::isSingleKey));
     List<KeyRange> outermost = new ArrayList<>();
@@ -101,7 +112,8 @@ final class Selection {
     return selector.getOnlyDeleted();
   }
 
-  /// Returns whether a step may match another key. If not, the next call is part of the next step.
+  /// Returns true if the current step has enough budget left to match another key. Otherwise, it
+  /// resets the budget for the next step and returns false, and the caller must end the step.
   boolean continuesStep() {
     boolean continues = stepCost < MAX_STEP_COST;
     stepCost = continues ? stepCost : 0;
@@ -117,8 +129,15 @@ final class Selection {
             && namespaceOf(key).filter(selector.getNamespacesList()::contains).isPresent());
   }
 
-  /// Returns the Kubernetes namespace that a key is, or is in. The resource takes two segments for
-  /// services, and for an API group, which has a dot in its name.
+  /// Returns the Kubernetes namespace that a key defines or belongs to, if any. The resource takes
+  /// two segments for services, and for an API group, which has a dot in its name:
+  ///
+  /// ```
+  /// /registry/namespaces/NS
+  /// /registry/pods/NS/web
+  /// /registry/services/specs/NS/web
+  /// /registry/example.com/widgets/NS/web
+  /// ```
   private static Optional<String> namespaceOf(ByteString key) {
     if (!key.startsWith(REGISTRY)) {
       return Optional.empty();
@@ -137,8 +156,16 @@ final class Selection {
     return contains(change.key()) && !(onlyDeleted() && change.isLive()) && isSelected(change);
   }
 
-  /// Returns the part of `interval` in which a key's selected changes were made, if the key is
-  /// selected. With an author or revisions, that is the last run of consecutive selected changes.
+  /// Returns the revisions to compare or undo for a key, or empty if the key is not selected.
+  ///
+  /// Normally, that is all of `interval`. If the selector has an author or revisions, it is only
+  /// the last run of consecutive selected changes, because undoing an earlier run would also undo
+  /// someone else's change. For example, with the author `ann` and the interval (10, 20]:
+  ///
+  /// ```
+  /// revision   11    12    14    15    17
+  /// author     ann   bob   ann   ann   bob     result: (13, 15]
+  /// ```
   Optional<Interval> changesOf(VersionChain key, Interval interval) {
     if (!contains(key.key())) {
       return Optional.empty();
@@ -150,6 +177,8 @@ final class Selection {
     return changes.filter(run -> !onlyDeleted() || key.at(run.last()).isEmpty());
   }
 
+  /// Walks a key's changes backward from the end of `interval`, skips those that are not selected,
+  /// and then extends the run until it meets another one that is not.
   private Optional<Interval> lastRun(VersionChain key, Interval interval) {
     Optional<Interval> run = Optional.empty();
     int versions = 0;

@@ -69,7 +69,7 @@ public final class StoreInspector {
     this.maxTxnOperations = maxTxnOperations;
   }
 
-  /// Reads no keys, and so is not a scan.
+  /// Resolves revision selectors. It reads no keys, so it runs as a single task instead of a scan.
   public void revisions(RevisionsRequest request, StreamObserver<RevisionsResponse> observer) {
     Reply<RevisionsResponse> reply = Reply.to(observer);
     if (request.getSelectorsCount() > MAX_SELECTORS) {
@@ -169,14 +169,14 @@ public final class StoreInspector {
     start(() -> new HistoryUsageScan(request), observer);
   }
 
-  /// Goes through the log, and so is not a scan.
+  /// Shortens the undo window of every member, by proposing a command to the Raft log.
   public void purge(PurgeRequest request, StreamObserver<PurgeResponse> observer) {
     Reply<PurgeResponse> reply = Reply.to(observer);
     if (request.getRevision() < 1) {
       reply.fail(StoreScan.invalid("the revision is not positive").getStatus());
       return;
     }
-    // A copy has no unknown fields, which would enter the log.
+    // Copy the revision, so that any unknown fields of the request stay out of the log.
     var known = PurgeRequest.newBuilder().setRevision(request.getRevision());
     context
         .writes()
@@ -193,7 +193,11 @@ public final class StoreInspector {
             });
   }
 
-  /// Defragment would not do: it responds at once, and joins a rewrite that may be too far along.
+  /// Rewrites the store's files without the purged versions, and then responds.
+  ///
+  /// The Defragment RPC cannot be used for this. It responds before the rewrite has finished, and
+  /// it joins a rewrite that is already running, which may have copied those versions before the
+  /// purge.
   private void erase(PurgeResponse response, Reply<PurgeResponse> reply) {
     Runnable rewrite =
         () -> {

@@ -11,12 +11,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// A long read, divided into steps that each take a few milliseconds. It keeps only its position
-/// between steps, which run one at a time, but not on the same thread.
+/// A long read, divided into steps that each take a few milliseconds (decision 26).
+///
+/// A scan can cover the whole store, and its client can be slow to read the results. To hold a
+/// thread and a RocksDB snapshot for that long would let a few such calls starve the member.
+/// Instead, each step gets a new [View] of the latest state, does a bounded amount of work, and
+/// records where the next step resumes. A scan that needs a consistent result picks a revision in
+/// its first step, and reads at that revision from then on.
+///
+/// Steps run one at a time, but not always on the same thread. [ScanStream] schedules them.
 ///
 /// @param <T> the response type
 interface StoreScan<T> {
-  /// A step ends once its response reaches this size.
+  /// A step ends once its response reaches this size. A much smaller size would multiply the
+  /// handoffs between the pool and the event loop. A much larger one would increase the memory that
+  /// every running scan reserves.
   int TARGET_RESPONSE_BYTES = 256 << 10;
 
   /// The keys that the scan covers. Never empty.
@@ -27,8 +36,9 @@ interface StoreScan<T> {
     return 2L * TARGET_RESPONSE_BYTES;
   }
 
-  /// The heap that the scan currently keeps between steps. Its peak is charged to the client. It
-  /// must include every stored key that the scan holds, because one can be as large as a request.
+  /// Returns the heap that the scan currently keeps between steps, whose peak is charged to the
+  /// client. The figure must include every stored key that the scan holds, because a single key can
+  /// be as large as a request.
   default long retainedBytes() {
     return 0;
   }
@@ -39,9 +49,9 @@ interface StoreScan<T> {
   /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if the revision is not available
   Step<T> next(View view);
 
-  /// Finishes a step on the call's event loop, after its state has been released. A scan that
-  /// writes overrides this to wait for the outcome. Must invoke exactly one of the callbacks, on
-  /// that loop.
+  /// Finishes a step on the call's event loop, after its [View] has been closed and before its
+  /// response is sent. A scan that writes overrides this to submit the write and wait for its
+  /// outcome. It must invoke exactly one of the callbacks, on that loop.
   default void commit(Step<T> step, Consumer<Step<T>> onSuccess, Consumer<Status> onFailure) {
     onSuccess.accept(step);
   }

@@ -8,16 +8,18 @@ import io.kvorum.proto.admin.Value;
 import io.kvorum.proto.admin.ValueOptions;
 import java.util.Optional;
 
-/// Prepares stored values for display (spec/admin.md §2), in time linear in their size.
-/// Thread-safe.
+/// Prepares stored values for display (spec/admin.md §2). It decodes Kubernetes objects, masks the
+/// data of Secrets, and truncates the result, in time linear in the value's size. Thread-safe.
 final class ValueFormatter {
   /// Replaces the data of a Secret.
   static final String MASK = "<masked>";
 
+  /// The most content that is returned for one value, whatever the request asks for.
   private static final int MAX_CONTENT_BYTES = 2 << 20;
 
-  /// Limits the decoded form of a large Kubernetes object, relative to its stored size. Indentation
-  /// alone could otherwise make it 40 times larger.
+  /// A search covers the decoded text of a Kubernetes object up to this multiple of its stored
+  /// size, or up to [#MAX_CONTENT_BYTES] if that is more. Without a limit, indentation alone could
+  /// make the text 40 times larger than the value.
   private static final int MAX_EXPANSION = 2;
 
   private static final ByteString SECRETS = ByteString.copyFromUtf8("/registry/secrets/");
@@ -79,7 +81,8 @@ final class ValueFormatter {
     return Utf8Text.truncate(decode(kv, maxBytes).getContent(), maxBytes).toStringUtf8();
   }
 
-  /// The content can exceed `wantedBytes`, and is complete unless it does.
+  /// Returns the value with its content decoded and masked. Decoding can stop early, but only once
+  /// the content exceeds `wantedBytes`. The caller truncates it to the exact size.
   private Value.Builder decode(StoredKeyValue kv, int wantedBytes) {
     ByteString stored = kv.value();
     Optional<Value.Builder> object =

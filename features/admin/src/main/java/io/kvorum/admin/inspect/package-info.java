@@ -1,12 +1,18 @@
-/// Implements the admin calls that work on keys: listing, search, leases, history, diff, and
+/// Implements the admin calls that work on keys: listing, search, leases, locks, history, diff, and
 /// rollback (spec/admin.md §3 and §4).
 ///
-/// Each call is a [StoreScan], which [ScanStream] runs in short steps on the bulk pool. Start
-/// reading at [StoreInspector].
+/// Start reading at [StoreInspector]. It turns a call into a [StoreScan], which [ScanStream] runs
+/// in short steps on the bulk pool.
 ///
-/// [HistoryScan] and [DiffScan] read the past versions of a [Selection]. [RollbackScan] gets each
-/// write from [RollbackPlanner], and submits guarded transactions. [BackupInspector] runs them on a
-/// backup.
+/// - Listing: [ListScan] fills one [ChildPage] at a time with the children of a [Directory].
+///   [HistoricalListing] does so for an earlier revision.
+/// - History and diff: [HistoryScan] and [DiffScan] read the past versions of a [Selection].
+///   [RevisionResolver] finds the revision for a time.
+/// - Rollback: [RollbackScan] has [RollbackPlanner] decide what to do with each key, and submits
+///   the writes in transactions.
+/// - Values: [ValueFormatter] decodes Kubernetes objects, and masks Secrets.
+/// - Backups: [BackupInspector] offers history, diff, and rollback in the command line's own
+///   process.
 @NullMarked
 package io.kvorum.admin.inspect;
 
