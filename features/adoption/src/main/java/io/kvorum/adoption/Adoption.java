@@ -33,15 +33,21 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Takes over a data directory that etcd has left, together with the other members (decision 29).
-/// Until then, the peer port serves only this member's report, so etcd sees a member that is down.
+/// Takes over the data directory of a stopped etcd member, in agreement with the other members
+/// (decision 29).
+///
+/// Each member describes its directory in a *report*, which it serves on its peer port. This class
+/// polls the peers for theirs, asks [AdoptionPolicy] for the next step, and has [EtcdImporter]
+/// carry it out, until the members have decided whose data to keep. Meanwhile, the peer port serves
+/// nothing else, so any etcd that is still running sees a member that is down.
 final class Adoption {
   private static final Logger log = LoggerFactory.getLogger(Adoption.class);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
-  /// Far more than any cluster has. Further URLs count as not responding.
+  /// The number of peer URLs that are polled at once, which is far more than any cluster has.
+  /// Further URLs count as not responding.
   private static final int MAX_URLS = 64;
 
   private final MemberConfig config;
@@ -139,8 +145,8 @@ final class Adoption {
     }
   }
 
-  /// Asks the members in this member's database, and then any others that those list, because the
-  /// database can be out of date.
+  /// Returns the peers' responses by URL. It asks the members that this member's database lists,
+  /// and then any others that their reports list, because the database can be out of date.
   private SortedMap<String, Peer> poll() throws InterruptedException {
     SortedMap<String, Peer> peers = new ConcurrentSkipListMap<>();
     Set<String> known = peerUrls(report);
@@ -179,7 +185,8 @@ final class Adoption {
         .map(Adoption::classify);
   }
 
-  /// Kvorum responds in JSON even to a path that it does not serve, and etcd does not.
+  /// Determines what is running at a peer URL. Kvorum responds in JSON even to a path that it does
+  /// not serve, and etcd does not.
   private static Peer classify(PeerHttpResponse response) {
     if (!response.headers().getOrDefault("content-type", "").equals("application/json")) {
       return new Peer.Etcd();

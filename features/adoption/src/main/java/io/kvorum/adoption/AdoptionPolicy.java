@@ -21,14 +21,24 @@ import java.util.TreeSet;
 
 /// Decides the next step of a member that has started on etcd's files. A pure function.
 ///
+/// After etcd has stopped, its members' logs can differ, and none of them knows for certain which
+/// entries were committed. The cluster continues with the most up-to-date log among the voters,
+/// which by Raft's election rule has every committed entry. The member with that log is the
+/// *source*. It applies the whole log, and the others receive the result as a snapshot.
+///
+/// For example, if the logs of A, B, and C end at index 100 in term 5, index 102 in term 5, and
+/// index 105 in term 4, then B is the source. Its last two entries may never have been committed,
+/// but applying them is safe, because no client was told that they had no effect.
+///
 /// ```
 /// source    report --> convert --> compare --> (others have disabled etcd) --> disable, install
 /// others    report --> convert --> compare --> disable etcd --> (source has decided) --> install
 /// ```
 ///
-/// The source is the voter with the most up-to-date log. A report can become outdated, because etcd
-/// can be started again, but not once its member has disabled it. The source decides only on such
-/// reports, so there is at most one decision, and its log has every committed entry.
+/// A report can become outdated, because an operator can start etcd again, and its log then grows.
+/// That is impossible once the member has disabled etcd. The source therefore decides only after
+/// all other voters have reported that they have done so. This ensures that there is at most one
+/// decision, and that the source's log still has every committed entry.
 final class AdoptionPolicy {
   private static final Comparator<AdoptionReport> BY_APPLIED_INDEX =
       Comparator.comparingLong(AdoptionReport::getAppliedIndex)
@@ -40,10 +50,13 @@ final class AdoptionPolicy {
 
   /// What responds at a peer URL.
   sealed interface Peer {
+    /// A Kvorum member that has started on etcd's files, and has not switched yet.
     record Waiting(AdoptionReport report) implements Peer {}
 
+    /// A Kvorum member that has switched, and serves the decision to those that have not.
     record Decided(AdoptionDecision decision) implements Peer {}
 
+    /// A member that still runs etcd.
     record Etcd() implements Peer {}
 
     /// A Kvorum member that did not start on etcd's files.
@@ -51,10 +64,11 @@ final class AdoptionPolicy {
   }
 
   sealed interface Step {
-    /// The reason says what is missing, and what an operator can do about it.
+    /// Poll again. The reason says what is missing, and what an operator can do about it.
     record Wait(String reason) implements Step {}
 
-    /// The revisions are those of all voters, at which their keys are compared.
+    /// Convert this member's data, and hash its keys at each of `revisions`, which are those of the
+    /// voters' databases.
     record Convert(Membership membership, Set<Long> revisions) implements Step {}
 
     record DisableEtcd() implements Step {}
@@ -79,6 +93,7 @@ final class AdoptionPolicy {
     }
     reports.put(self.getMemberId(), self);
 
+    // The member that has applied the most entries has the latest membership.
     AdoptionReport latest = Collections.max(reports.values(), BY_APPLIED_INDEX);
     Membership membership = latest.getMembership();
     if (find(membership, self.getMemberId()).isEmpty()) {
@@ -125,7 +140,9 @@ final class AdoptionPolicy {
     return decision(self, self.getMembership(), List.of(self));
   }
 
-  /// A learner is waited for only while it runs etcd, which would go on serving stale reads.
+  /// Explains why the switch must wait for a member that has sent no report, or returns empty if it
+  /// need not. Every voter is waited for. A learner is waited for only while it runs etcd, which
+  /// would go on serving stale reads.
   private static Optional<String> describeAbsence(Member member, Map<String, Peer> peers) {
     Optional<Peer> peer =
         member.getPeerUrlsList().stream().map(peers::get).filter(Objects::nonNull).findFirst();
@@ -140,7 +157,12 @@ final class AdoptionPolicy {
             + (peer.isEmpty() ? " does not respond" : " runs Kvorum on another data directory"));
   }
 
-  /// The revision is a function of the applied index, and never decreases.
+  /// Returns whether the voters' reports cannot all come from the same log.
+  ///
+  /// Members that apply the same log reach the same revision at the same index, and the revision
+  /// never decreases. So if one voter has revision 50 at index 100, another cannot have revision 49
+  /// at index 100 or later. Nor can any voter have applied more than the source's log has. Once the
+  /// source has converted its data, the result is checked too, as one more state.
   private static boolean haveDiverged(Collection<AdoptionReport> voters, AdoptionReport source) {
     List<AdoptionReport> states = new ArrayList<>(voters);
     if (source.getConvertedRevision() > 0) {
@@ -161,7 +183,11 @@ final class AdoptionPolicy {
     return states.stream().anyMatch(state -> state.getAppliedIndex() > source.getLastIndex());
   }
 
-  /// Returns the next step, or empty if the voters agree at every revision that two of them have.
+  /// Compares the voters' keys, so that the source's data does not silently replace different data.
+  /// Their databases can be at different revisions, so each voter hashes its keys at all of those
+  /// that it has.
+  ///
+  /// @return the next step, or empty if the voters agree at every revision that two of them have
   private static Optional<Step> compareKeys(
       AdoptionReport self, Membership membership, List<AdoptionReport> voters) {
     Set<Long> revisions = new TreeSet<>(voters.stream().map(AdoptionReport::getRevision).toList());
@@ -183,7 +209,7 @@ final class AdoptionPolicy {
             .computeIfAbsent(voter.getKeyHashesOrThrow(revision), hash -> new ArrayList<>())
             .add(describe(membership, voter));
       }
-      byHash.remove(0L);
+      byHash.remove(0L); // the voters that do not have this revision
       if (byHash.size() > 1) {
         return Optional.of(
             new Step.Wait(
@@ -194,6 +220,7 @@ final class AdoptionPolicy {
     return Optional.empty();
   }
 
+  /// Makes the decision, once every other member that responds has disabled etcd.
   private static Step decideAsSource(
       AdoptionReport self,
       Membership membership,
@@ -225,6 +252,13 @@ final class AdoptionPolicy {
         : new Step.DisableEtcd();
   }
 
+  /// Installs a decision that a peer serves, provided that it took this directory's current
+  /// contents into account.
+  ///
+  /// A voter's log must still end where the decision says, and a learner must not have applied more
+  /// than the source has. Otherwise, etcd has run here since, or the directory was rolled back. The
+  /// source itself records the decision before any peer sees it, so if it gets here, its directory
+  /// was rolled back too.
   private static Step acceptDecision(AdoptionReport self, AdoptionDecision decision) {
     Optional<Member> member = find(decision.getMembership(), self.getMemberId());
     if (member.isEmpty()) {

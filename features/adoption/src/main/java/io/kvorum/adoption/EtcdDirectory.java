@@ -25,14 +25,23 @@ import java.util.List;
 
 /// The locations of etcd's files in a data directory, and the renames between them.
 ///
+/// The files move through three stages, from left to right during an adoption, and back if it is
+/// canceled. `WAL` is the log directory.
+///
 /// ```
 /// in place      etcd disabled            originals retained
 /// member/snap   member/importing/snap    member/etcd-original/snap
 /// WAL/*         WAL/etcd-original/*      member/etcd-original/wal/*, if on the same file system
 /// ```
 ///
+/// Moving the files is not enough to disable etcd, which would start as a new member without them.
+/// The log directory therefore gets a *guard*: an empty `*.wal` file whose name etcd cannot parse.
+/// etcd refuses to start if that is the only such file.
+///
 /// `member` and the log directory are never renamed, because they can be mount points. Nothing is
 /// created outside them, because recovery scripts delete only those before they restore.
+///
+/// @param wal the log directory
 record EtcdDirectory(Path dataDirectory, Path wal) {
   private static final String SNAP = "snap";
   private static final String REPLACED = "snap.replaced-";
@@ -75,7 +84,8 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
         || !walFilesInPlace().isEmpty();
   }
 
-  /// Throws if a WAL of etcd has been put beside Kvorum's files, so that either may be newer.
+  /// Throws if the directory has both Kvorum's files and an etcd WAL in place. Either server may
+  /// then have run last, and have writes that the other lacks.
   void checkNotShared() throws IOException, DataDirectoryException {
     for (Path logDirectory : List.of(wal, member().resolve("wal"))) {
       if (!walFilesIn(logDirectory).isEmpty() && hasKvorumFiles()) {
@@ -98,9 +108,9 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
         : List.of();
   }
 
-  /// Returns the files of the WAL, whether they have been moved or not.
+  /// Returns the files of etcd's WAL, whether [#disableEtcd] has moved none, some, or all of them.
   ///
-  /// @throws IOException if there is none, or more than one
+  /// @throws IOException if there is no WAL, or if there are files of more than one
   List<Path> walFiles() throws IOException {
     Path defaultWal = member().resolve("wal");
     List<Path> moved = walFilesIn(wal.resolve(ETCD_ORIGINALS));
@@ -118,8 +128,11 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     return files;
   }
 
-  /// Durably keeps etcd from starting. The oldest WAL file is moved first, so after a crash, etcd
-  /// finds either the end of its log, as if it had deleted the rest itself, or cannot start.
+  /// Durably keeps etcd from starting. After a crash, it can be called again.
+  ///
+  /// The WAL files are moved oldest first. If etcd is started after a crash partway through, it
+  /// finds the newest part of its log, as if it had purged the older files itself, or else it
+  /// cannot start. It never runs on a log whose latest entries are missing.
   void disableEtcd() throws IOException {
     if (isEtcdDisabled()) {
       return;
@@ -170,8 +183,9 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     }
   }
 
-  /// Makes room for `member/snap`. A database there is kept in `snap.replaced-N`, because etcd may
-  /// have used it with another log volume.
+  /// Removes `member/snap`, so that another can take its place. If it has a database, it is renamed
+  /// to `snap.replaced-N` rather than deleted, because etcd may have written to that database while
+  /// it ran with another log volume.
   void clearSnap() throws IOException {
     Path snap = member().resolve(SNAP);
     if (!FileOperations.exists(snap.resolve("db")) || Files.size(snap.resolve("db")) == 0) {
@@ -201,7 +215,8 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     return originals;
   }
 
-  /// Undoes [#retainOriginals], and checks that etcd's files are complete.
+  /// Moves the latest retained originals back to where [#disableEtcd] left them, undoing
+  /// [#retainOriginals], and checks that they are complete.
   void stageOriginals() throws IOException, DataDirectoryException {
     if (!isImporting()) {
       move(originalsPath(originalsCount()), staging());
@@ -215,11 +230,12 @@ record EtcdDirectory(Path dataDirectory, Path wal) {
     EtcdWal.open(walFiles()).close();
   }
 
-  /// Returns whether [#stageOriginals] has anything to work with.
+  /// Returns whether etcd's files from an adoption are still there, either staged or retained.
   boolean hasOriginals() throws IOException {
     return isImporting() || originalsCount() > 0;
   }
 
+  /// Returns the number of retained originals. Each adoption of this directory leaves its own.
   private int originalsCount() throws IOException {
     int count = 0;
     while (FileOperations.exists(originalsPath(count + 1))) {

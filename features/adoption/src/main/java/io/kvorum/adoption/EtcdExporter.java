@@ -15,14 +15,18 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Writes the files of an etcd member that has just installed a backup as a snapshot.
+/// Writes an etcd member's files from a backup: the database, a [V2Snapshot], and a WAL without
+/// entries. To etcd, they look as if the member had just installed a snapshot at the backup's last
+/// entry, so it keeps its member ID and its peers.
 final class EtcdExporter {
-  /// The number of records in the WAL, until etcd appends to it.
+  /// The number of records in an exported WAL: the checksum, the identity, the initial empty
+  /// snapshot, the backup's snapshot, and the Raft state. Any more show that etcd has run on it.
   static final int WAL_RECORDS = 5;
 
   private EtcdExporter() {}
 
-  /// Durably writes the files, of which the WAL is the last. There must be no WAL yet.
+  /// Durably writes the files. The WAL comes last, because etcd can start as soon as it exists.
+  /// There must be no WAL yet.
   static void export(EtcdDatabase backup, RevertRecord member, EtcdDirectory files)
       throws IOException {
     EntryId last = backup.appliedEntry();
@@ -49,7 +53,8 @@ final class EtcdExporter {
     EtcdDirectory.write(files.wal().resolve(EtcdWal.FIRST_FILE), wal.bytes());
   }
 
-  /// Derives the ID from the backup, so that members with different backups reject each other.
+  /// Returns etcd's new cluster ID. It is derived from the backup's last entry, so members that
+  /// were reverted with different backups reject each other.
   private static long clusterId(RevertRecord member, EntryId last) {
     ByteBuffer input = ByteBuffer.allocate(3 * Long.BYTES);
     input.putLong(member.getClusterId()).putLong(last.term()).putLong(last.index());

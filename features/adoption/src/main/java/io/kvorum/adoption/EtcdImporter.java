@@ -35,10 +35,12 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Turns one of etcd's data directories into a member's (decision 29). It never writes to etcd's
-/// files, and after a crash, the next start resumes at the same step:
+/// Turns etcd's data directory into that of a Kvorum member (decision 29). It moves etcd's files,
+/// but never writes to them. [Adoption] takes it through these steps, and after a crash, the next
+/// start resumes at the same one:
 ///
-/// 1. [#convert] builds a store in a scratch directory, which the voters compare.
+/// 1. [#convert] builds a store in a scratch directory, and hashes its keys for the voters to
+///    compare.
 /// 2. [#disableEtcd] moves etcd's files, so that etcd cannot start.
 /// 3. [#install] records the decision, and creates Kvorum's files. They become valid only when the
 ///    identity file marks them complete.
@@ -79,6 +81,7 @@ final class EtcdImporter implements AutoCloseable {
     }
     Optional<LockedDirectory> lock = LockedDirectory.lock(dataDirectory, wal);
     try {
+      // An earlier run created Kvorum's files, and stopped just before its last rename.
       if (lock.isPresent() && lock.get().identity().isPresent()) {
         retainOriginals(files);
         lock.get().close();
@@ -94,8 +97,10 @@ final class EtcdImporter implements AutoCloseable {
     }
   }
 
-  /// etcd's database is ignored if Kvorum's files are present, because accidentally starting etcd
-  /// on a Kvorum directory leaves an empty `snap/db` behind (decision 7).
+  /// Returns whether the directory is to be adopted: it has etcd's files and none of Kvorum's, or
+  /// an adoption is in progress. etcd's database does not count beside Kvorum's files, because
+  /// accidentally starting etcd on a Kvorum directory leaves an empty `snap/db` behind (decision
+  /// 7).
   private static boolean belongsToEtcd(EtcdDirectory files)
       throws IOException, DataDirectoryException {
     if (!Files.isDirectory(files.member()) && !Files.isDirectory(files.wal())) {
@@ -138,10 +143,10 @@ final class EtcdImporter implements AutoCloseable {
             .formatted(files.dataDirectory(), reason, remedy));
   }
 
-  /// Completes the import if that needs no peers: the decision has already been recorded, or the
-  /// directory has just been restored.
+  /// Completes the import if that needs no peers: either this member has already recorded the
+  /// decision, or `etcdutl snapshot restore` has just created the directory.
   ///
-  /// @return whether it is complete
+  /// @return whether the import is complete
   boolean tryInstallAlone() throws IOException, DataDirectoryException {
     Optional<AdoptionDecision> decision = AdoptionRecord.readDecision(files.dataDirectory());
     if (decision.isPresent() && files.isEtcdDisabled()) {
@@ -191,10 +196,10 @@ final class EtcdImporter implements AutoCloseable {
     lock.pin().check();
   }
 
-  /// Builds a store from the database and the whole WAL, which closing the importer deletes unless
-  /// it has been installed.
+  /// Builds a store in the scratch directory from etcd's database and the whole WAL. Closing the
+  /// importer deletes that store unless it has been installed.
   ///
-  /// @param revisions those at which to hash the keys
+  /// @param revisions the revisions at which to hash the keys
   /// @return the fields that the conversion adds to the [#report]
   AdoptionReport convert(Membership membership, Set<Long> revisions)
       throws IOException, DataDirectoryException {
@@ -227,8 +232,10 @@ final class EtcdImporter implements AutoCloseable {
     return result.setConvertedRevision(revision).build();
   }
 
-  /// Returns the origin of the incarnation that continues a log. It only has to differ from the
-  /// origins of new clusters, of restores, and of other adoptions.
+  /// Returns the origin of the adopted cluster's incarnation, by which its members recognize each
+  /// other until they have agreed on an ID (decision 20). Every member derives it from the source's
+  /// last entry. It only has to differ from the origins of new clusters, of restores, and of other
+  /// adoptions.
   private static long origin(EntryId last) {
     return 1L << 62 | last.term() << 40 | last.index();
   }
@@ -245,7 +252,8 @@ final class EtcdImporter implements AutoCloseable {
     files.disableEtcd();
   }
 
-  /// Durably creates the member. Unless it is the source, it is empty, and waits for a snapshot.
+  /// Durably creates Kvorum's files. The source gets the converted store. Any other member starts
+  /// empty, and receives the data as a snapshot.
   void install(AdoptionDecision decision) throws IOException, DataDirectoryException {
     AdoptionReport source = decision.getSource();
     EntryId last = new EntryId(source.getLastTerm(), source.getLastIndex());
@@ -256,7 +264,8 @@ final class EtcdImporter implements AutoCloseable {
     }
     disableEtcd();
     EtcdDirectory.write(AdoptionRecord.file(files.dataDirectory()), decision.toByteString());
-    // Without client URLs, an empty member knows that it has never caught up.
+    // A member takes its own client URLs as a sign that it has caught up before. An empty one has
+    // not, so the URLs that etcd published for it are left out.
     List<Member> members =
         decision.getMembership().getMembersList().stream()
             .map(
@@ -283,8 +292,9 @@ final class EtcdImporter implements AutoCloseable {
     }
   }
 
-  /// The result must be the same as that of `kvorum snapshot restore`, so that the members of one
-  /// cluster can be restored with either tool (decision 18).
+  /// Imports a directory that `etcdutl snapshot restore` has created. The result must be the same
+  /// as that of `kvorum snapshot restore`, so that the members of one cluster can be restored with
+  /// either tool (decision 18).
   private void installRestored() throws IOException, DataDirectoryException {
     WalSummary summary = wal.summary();
     List<Member> members = new ArrayList<>();

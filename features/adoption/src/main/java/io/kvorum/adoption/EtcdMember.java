@@ -25,12 +25,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/// The state of a stopped etcd member: its database, and the entries in its WAL that follow.
+/// The state of a stopped etcd member: its database, and the entries in its WAL that the database
+/// has not applied.
+///
+/// @param snap the directory with etcd's database and snapshots
 record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements AutoCloseable {
+  /// The newest release of etcd whose files can be adopted.
   private static final ApiVersion LATEST_VERSION = new ApiVersion(3, 7);
 
-  /// Opens the database in `snap`. If etcd was stopped while it installed a leader's snapshot, that
-  /// is the snapshot's file. The caller closes `wal`.
+  /// Opens the member's database, which is normally `snap/db`. If etcd was stopped while it
+  /// installed a snapshot from its leader, that file is older than the snapshot in the WAL, and the
+  /// database that the leader sent, `snap/INDEX.snap.db`, is opened instead. The caller closes
+  /// `wal`.
   static EtcdMember open(Path snap, EtcdWal wal) throws IOException {
     EtcdMember member = openFile(snap, snap.resolve("db"), wal);
     long snapshotIndex = wal.summary().snapshot().id().index();
@@ -81,7 +87,10 @@ record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements Auto
         .build();
   }
 
-  /// etcd applies committed entries while it writes them, so the database can be ahead of the WAL.
+  /// Returns the member's last entry. That is usually the last one in the WAL, but etcd applies
+  /// committed entries while it is still writing them, so the database can be ahead.
+  ///
+  /// @throws IOException if the WAL does not continue from the entry that the database has applied
   EntryId lastEntry() throws IOException {
     WalSummary log = wal.summary();
     EntryId applied = database.appliedEntry();
@@ -129,7 +138,8 @@ record EtcdMember(Path snap, EtcdDatabase database, EtcdWal wal) implements Auto
       batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), membership.toByteString());
       batch.putMeta(ClusterMetaKey.ALARMS.key(), database.alarms().encode());
       for (LeaseRecord lease : store.leases()) {
-        if (lease.remainingMillis() > 0) { // its owner cannot renew it during the switch
+        // Reset each lease to its full TTL, because its owner cannot renew it during the switch.
+        if (lease.remainingMillis() > 0) {
           batch.putLease(new LeaseRecord(lease.id(), lease.ttlSeconds(), 0, lease.generation()));
         }
       }

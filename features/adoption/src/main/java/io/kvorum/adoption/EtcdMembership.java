@@ -16,11 +16,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Reconstructs the members as a stopped etcd member knew them.
+/// Reconstructs the membership as a stopped etcd member knew it.
 ///
 /// The database is not enough. etcd 3.5 relies on its v2 store, and most of its releases fail to
-/// write promotions and new peer URLs to the database, or leave removed members there. The latest
-/// snapshot and the WAL therefore overrule it.
+/// write promotions and new peer URLs to the database, or leave removed members there. This class
+/// therefore starts from the database's list, and corrects it with the latest snapshot and with the
+/// changes in the WAL that have been applied since.
+///
+/// For example, the database lists the voters A, B, and D, and the learner C. The snapshot at index
+/// 100 no longer has D, and the WAL promotes C at index 120. If the database has applied index 150,
+/// the result is the voters A, B, and C.
 final class EtcdMembership {
   private EtcdMembership() {}
 
@@ -55,7 +60,8 @@ final class EtcdMembership {
         }
       }
     }
-    // Only a complete history shows that a member does not belong.
+    // Drop the members that neither the snapshot nor a later change mentions. That is safe only if
+    // the snapshot lists the members, and the WAL has every entry from there to the applied index.
     if (!log.snapshot().voters().isEmpty() && appliedIndex <= log.last().index()) {
       members.keySet().retainAll(configured);
     }
@@ -65,7 +71,8 @@ final class EtcdMembership {
     return ClusterState.withMembers(stored, List.copyOf(members.values()));
   }
 
-  /// etcd logs an update before it finds that one of the URLs is taken.
+  /// Returns whether etcd rejected an update because another member has one of its peer URLs. etcd
+  /// checks that only when it applies the entry, so the WAL has rejected updates too.
   private static boolean isRejected(Member update, Collection<Member> members) {
     return members.stream()
         .anyMatch(

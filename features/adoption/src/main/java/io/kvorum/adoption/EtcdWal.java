@@ -16,12 +16,16 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// etcd's write-ahead log, opened for reading. Its files are locked, which keeps etcd from
-/// starting. All reads use the same channels, because closing any other would release the lock.
+/// etcd's write-ahead log (WAL), opened for reading.
+///
+/// Its files are locked, which keeps etcd from starting. Each file is opened only once, and all
+/// reads share that channel, because POSIX releases a process's lock on a file when the process
+/// closes any descriptor for it.
 final class EtcdWal implements AutoCloseable {
   static final String FIRST_FILE = "0000000000000000-0000000000000000.wal";
 
-  /// A sequence number, and the index that follows the entries in the previous file.
+  /// A file's name has its sequence number, and the index that follows the last entry of the
+  /// previous file.
   private static final Pattern FILE_NAME = Pattern.compile("[0-9a-f]{16}-[0-9a-f]{16}\\.wal");
 
   private final List<WalFile> files = new ArrayList<>();
@@ -81,7 +85,10 @@ final class EtcdWal implements AutoCloseable {
     return summary;
   }
 
-  /// Passes on the entries after `index`, without those that were later replaced.
+  /// Passes the log's entries after `index` to `consumer`, in order. The files also hold entries
+  /// that a later leader overwrote, and those are skipped.
+  ///
+  /// @throws IOException if an entry is missing
   void forEachEntryAfter(long index, EntryConsumer consumer) throws IOException {
     int first = files.size() - 1;
     while (first > 0 && firstIndex(files.get(first).path()) > index + 1) {

@@ -8,15 +8,16 @@ import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.replica.kv.RangeConverter;
 import java.util.zip.CRC32C;
 
-/// Hashes the keys that exist at a revision. Unlike HashKV, the result does not depend on how far a
-/// member has compacted.
+/// Hashes the keys and values that exist at a revision, so that voters can compare their data
+/// before an adoption. Unlike that of HashKV, the result does not depend on how far a member has
+/// compacted.
 final class KeyHash {
   private static final int PAGE_KEYS = 1_000;
   private static final int PAGE_BYTES = 1 << 20;
 
   private KeyHash() {}
 
-  /// Returns 0 if, and only if, the store does not have that revision.
+  /// Returns the hash, which is never 0, or 0 if the store does not have that revision.
   static long at(MvccStore store, long revision) {
     if (revision < store.compactedRevision() || revision > store.currentRevision()) {
       return 0;

@@ -31,11 +31,23 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// Hands a stopped member's data directory back to etcd (decision 29).
+/// Hands a stopped member's data directory back to etcd, for `kvorum snapshot revert` (decision
+/// 29). There are three ways:
 ///
-/// Kvorum's files are quarantined, after a [RevertRecord] has been written that describes them.
-/// From then on, neither server starts until etcd's files are complete. The command can be
-/// repeated, even with another backup, until etcd has used them.
+/// - [#tryCancelSwitch] puts etcd's original files back, if the member has stored nothing since the
+///   adoption.
+/// - [#toBackup] writes new files for etcd from a backup, which must be the same for all members.
+/// - [#toOwnState] does the same for a cluster with one member, and takes the backup itself.
+///
+/// Each member is reverted on its own, yet the cluster must not lose an acknowledged write. Every
+/// such write is in the logs of a quorum, so it is enough that each member refuses any state that
+/// is behind its own log. For example, if A and B have acknowledged entry 90, a backup from C that
+/// ends at 89 is accepted only by C, which cannot form a quorum in etcd.
+///
+/// With a backup, Kvorum's files are quarantined, after their identity and last entry have been
+/// saved in a [RevertRecord]. From then on, neither server starts until etcd's files are complete.
+/// The record allows the command to be repeated, even with another backup, until etcd has used
+/// them.
 public final class Revert {
   private final EtcdDirectory files;
 
@@ -45,8 +57,7 @@ public final class Revert {
     this.files = new EtcdDirectory(dataDirectory, logDirectory.orElse(defaultWal));
   }
 
-  /// Gives etcd the state in `backup`, which must cover this member's whole log. Every acknowledged
-  /// write is in the logs of a quorum, so a backup that a quorum accepts lacks none.
+  /// Gives etcd the state in `backup`, which must be at least as up to date as this member's log.
   ///
   /// @return the revision of the backup
   public long toBackup(Path backup) throws IOException, DataDirectoryException {
@@ -69,11 +80,10 @@ public final class Revert {
     }
   }
 
-  /// Puts etcd's own files back, provided that the member has stored nothing that they lack. Every
-  /// write that Kvorum has acknowledged is in the logs of a quorum, so if a quorum can do this,
-  /// there was none.
+  /// Puts etcd's original files back, provided that the member has stored no entry beyond the
+  /// adopted log. If a quorum of members can do this, Kvorum has not acknowledged any write.
   ///
-  /// @return false if the member has taken part in Kvorum's cluster
+  /// @return false if the member has stored such an entry, or if there is no adoption to cancel
   public boolean tryCancelSwitch() throws IOException, DataDirectoryException {
     try (LockedDirectory directory = lock()) {
       Optional<StoreIdentity> identity = directory.identity();
@@ -97,7 +107,9 @@ public final class Revert {
     }
   }
 
-  /// A member that has forgotten entries must not count toward the quorum that accepts a backup.
+  /// Throws if a peer has reported that this member's volume was rolled back. Such a member has
+  /// forgotten entries that it acknowledged, so it must not count toward the quorum that accepts a
+  /// backup.
   private void checkNotRejected(StoreIdentity identity) throws IOException, DataDirectoryException {
     KnownPeers peers =
         KnownPeers.open(DirectoryFiles.openDirectory(files.member()), identity.storeUuid());
@@ -108,7 +120,8 @@ public final class Revert {
     }
   }
 
-  /// The store is ahead of the log if the log's volume has been rolled back.
+  /// Returns the last entry that the member has logged or applied. The store can be ahead of the
+  /// log if the log's volume has been rolled back.
   private EntryId lastEntry(StoreIdentity identity) throws IOException, DataDirectoryException {
     checkNotRejected(identity);
     EntryId logged =
@@ -169,9 +182,12 @@ public final class Revert {
             .formatted(files.dataDirectory(), files.wal()));
   }
 
+  /// Describes Kvorum's files, so that a backup can still be checked against them once they have
+  /// been quarantined.
   private RevertRecord createRecord(StoreIdentity identity)
       throws IOException, DataDirectoryException {
-    // Until its first snapshot arrives, the member's share of the adopted log is in etcd's files.
+    // A member other than the source is empty until its first snapshot arrives, but it may have
+    // acknowledged entries under etcd. The backup must therefore cover the adopted log too.
     EntryId last =
         Collections.max(
             List.of(
@@ -234,7 +250,10 @@ public final class Revert {
     }
   }
 
-  /// Deletes the WAL of an earlier run, which etcd cannot start without.
+  /// Deletes the WAL that an earlier run of this command wrote, if there is one, so that etcd
+  /// cannot start while its other files are replaced.
+  ///
+  /// @throws DataDirectoryException if etcd has run on the directory since then
   private void removeUnusedWal() throws IOException, DataDirectoryException {
     List<Path> paths = files.walFilesInPlace();
     if (paths.isEmpty()) {

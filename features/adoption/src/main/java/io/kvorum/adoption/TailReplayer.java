@@ -22,13 +22,21 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Applies the entries that etcd's database lacks, by translating them into Kvorum's commands.
+/// Applies the tail of etcd's WAL, the entries that its database lacks, by translating them into
+/// Kvorum's commands.
 ///
-/// An entry that etcd rejected must be rejected here too, or all later revisions would be off by
-/// one. etcd's files do not name its patch release, so this fails on any entry whose outcome
-/// differs between releases (spec/api-3.4-differences.md), or between etcd and Kvorum.
+/// The log records requests, not their results. An entry that etcd rejected must be rejected here
+/// too, or all later revisions would be off by one. For some entries, the result differs between
+/// etcd's patch releases (spec/api-3.4-differences.md), and etcd's files do not say which release
+/// wrote them. For example, only later releases check the permissions for a nested transaction, so
+/// one that Kvorum denies may or may not have taken effect.
+///
+/// The replayer does not guess. It fails on any entry whose outcome differs between releases, or
+/// between etcd and Kvorum. The operator can then start etcd and stop it cleanly, which leaves no
+/// tail to replay.
 final class TailReplayer implements EtcdWal.EntryConsumer {
-  /// Where etcd 3.5 publishes attributes and versions through its v2 store.
+  /// The paths in the v2 store at which etcd 3.5 publishes the cluster's version and the members'
+  /// attributes. Writes to them are skipped, and any other v2 request fails the adoption.
   private static final Pattern V2_METADATA =
       Pattern.compile("/0/(version|members/\\p{XDigit}+/attributes)");
 
@@ -42,7 +50,8 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
     this.minLeaseTtlSeconds = minLeaseTtlSeconds;
   }
 
-  /// Skips membership changes, because the members are taken from a database that has applied them.
+  /// Applies one entry. Membership changes are skipped, because [AdoptionPolicy] takes the
+  /// membership from a database that has applied all of them.
   @Override
   public void accept(WalEntry entry) throws IOException {
     if (entry.isMembershipChange() || entry.payload().isEmpty()) {
@@ -61,7 +70,8 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
     }
   }
 
-  /// Returns no command if the request changes nothing that is adopted.
+  /// Translates a request of etcd. The result has no command if the request changes nothing that is
+  /// adopted.
   private LogCommand translate(ByteString payload) throws IOException {
     EtcdRequestEnvelope envelope = EtcdRequestEnvelope.parseFrom(payload);
     if (!envelope.hasHeader()) {
@@ -89,8 +99,13 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
     return command.build();
   }
 
-  /// etcd authorizes compactions, grants and alarms before it proposes them, so they run as the
-  /// member's own.
+  /// Sets the command that corresponds to `request`.
+  ///
+  /// etcd authorizes compactions, lease grants, and alarms before it proposes them, and not when it
+  /// applies them. They are therefore marked as issued by the member itself, which exempts them
+  /// from Kvorum's permission checks.
+  ///
+  /// @param field the request's field number, for the error message
   private void setCommand(LogCommand.Builder command, EtcdRequest request, int field)
       throws IOException {
     switch (request.getOperationCase()) {
@@ -129,6 +144,9 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
     return grant.toBuilder().setTTL(Math.max(grant.getTTL(), minLeaseTtlSeconds)).build();
   }
 
+  /// Throws if etcd may have applied a command differently, whether or not Kvorum would accept it:
+  /// a transaction that fails Kvorum's validation, a password that is not hashed, or a lease
+  /// revocation with outdated credentials.
   private void checkRequest(LogCommand command) throws IOException {
     if (command.hasTxn()
         && new RequestValidator(Integer.MAX_VALUE).check(command.getTxn()).isPresent()) {
@@ -154,6 +172,15 @@ final class TailReplayer implements EtcdWal.EntryConsumer {
         || (!update.getPassword().isEmpty() && update.getHashedPassword().isEmpty());
   }
 
+  /// Throws if etcd may have accepted a command that Kvorum has rejected. Depending on its release,
+  /// etcd does not:
+  ///
+  /// - authorize a nested transaction, or reject its puts during a NOSPACE alarm;
+  /// - check the extra permissions that a put in a transaction needs for `prev_kv` or a lease;
+  /// - validate the key range in RoleGrantPermission.
+  ///
+  /// Nor does etcd have Kvorum's limits on the values that `ignore_value` copies, or on the number
+  /// of alarms.
   private static void checkRejection(LogCommand command, Rejection rejection) throws IOException {
     boolean isNested = TxnPath.containsOperation(command.getTxn(), RequestOp::hasRequestTxn);
     boolean isUncertain =

@@ -32,7 +32,8 @@ import java.util.zip.CRC32C;
 /// @param snap the directory with etcd's snapshots
 /// @param last the last entry that the snapshot includes
 record V2Snapshot(Path snap, EntryId last) {
-  /// A larger snapshot holds data of the v2 API, and is not worth the memory.
+  /// A larger snapshot is not read. It must hold data of the v2 API, since the members alone are
+  /// far smaller, and parsing it could exhaust the heap.
   private static final long MAX_SNAPSHOT_BYTES = 16L << 20;
 
   /// The node whose value has a member's peer URLs, as JSON inside a JSON string.
@@ -106,7 +107,8 @@ record V2Snapshot(Path snap, EntryId last) {
         .formatted(directory("/0", Stream.of(members, removed)), directory("/1", Stream.of()));
   }
 
-  /// etcd reads different fields from each of the two values.
+  /// Returns the directory of one member. Both of its values get the member's whole JSON, because
+  /// etcd reads only the fields that it expects from each.
   private static String member(Member member) {
     String path = "/0/members/" + Long.toHexString(member.getId());
     Function<String, String> child = name -> value(path + name, MemberListJson.write(member));

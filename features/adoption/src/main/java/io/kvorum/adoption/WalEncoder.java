@@ -12,7 +12,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
-/// Encodes etcd's write-ahead log, in which each [WalRecord] is framed as follows:
+/// Encodes etcd's write-ahead log. Each [WalRecord] has the CRC32C of the data of all records up to
+/// and including its own, and is framed as follows:
 ///
 /// ```
 /// length 7 B, little-endian | 0x80 + padding length, or 0 | record | padding to a multiple of 8

@@ -17,14 +17,24 @@ import java.util.zip.CRC32C;
 
 /// Reads and verifies the [records][WalEncoder] in one file of etcd's write-ahead log.
 ///
-/// A process that is killed can leave an incomplete record, which ends at a sector boundary and is
-/// followed only by zeros. Any other damage is an error, even where etcd would truncate the log.
+/// An invalid record can mean two things. If etcd was killed while it wrote the record, the record
+/// was never acknowledged, and the log simply ends before it. If the disk has damaged it, ending
+/// the log there could drop acknowledged writes.
+///
+/// The reader tells them apart by what is on disk. etcd preallocates its files with zeros, and
+/// writes reach the disk in whole sectors, so a *torn* record stops at a sector boundary and is
+/// followed only by zeros. For example, an invalid record from offset 1,000 to 1,600 is torn if the
+/// file has only zeros from 1,536 on. If it has data at 1,590, its last sector was written, and it
+/// is damaged. Any damage is an error, even where etcd would truncate the log.
 final class WalFileReader {
   private static final int SECTOR_BYTES = 512;
   private static final int BUFFER_BYTES = 64 << 10;
+
+  /// The polynomial of CRC32C, in the bit order in which the checksum is computed.
   private static final int REVERSED_POLYNOMIAL = 0x82f63b78;
 
-  /// The most that precedes the data in a record's message.
+  /// An upper bound on the bytes that precede the data in a record's message: its type, its
+  /// checksum, and the tag and length of the data.
   private static final int PREFIX_BYTES = 16;
 
   private final Path path;
@@ -33,7 +43,11 @@ final class WalFileReader {
   private final long size;
   private final CRC32C crc = new CRC32C();
   private long position;
+
+  /// The checksum in the file's first record, which must be the one that the previous file ends
+  /// with.
   private long initialChecksum;
+
   private boolean isTorn;
 
   /// Reads from the start of `channel`, and leaves it open.
@@ -71,6 +85,8 @@ final class WalFileReader {
     return Optional.empty();
   }
 
+  /// Parses a record, and adds it to the running checksum. Returns empty if it is invalid, and then
+  /// leaves the checksum as it was.
   private Optional<WalRecord> decode(byte[] bytes) {
     WalRecord record;
     try {
@@ -92,7 +108,11 @@ final class WalFileReader {
     return Optional.of(record);
   }
 
-  /// [CRC32C] cannot resume from a checksum, so this feeds it the four bytes that produce it.
+  /// Sets the running checksum to a given value.
+  ///
+  /// etcd's checksum continues from one file to the next, but [CRC32C] can only start from scratch.
+  /// Any state can be reached with four bytes of input, though. This runs the CRC's shift register
+  /// backward for 32 bits to find those bytes, and feeds them to a fresh checksum.
   private void seed(int checksum) {
     int state = ~checksum;
     for (int bit = 0; bit < Integer.SIZE; bit++) {
@@ -102,8 +122,12 @@ final class WalFileReader {
     crc.update(ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN).putInt(~state).flip());
   }
 
-  /// Returns whether only the beginning of the current record was written. The length in its header
-  /// has no checksum, so it is compared with the one in the message.
+  /// Returns whether the current record is torn, meaning that at least its last sector was never
+  /// written.
+  ///
+  /// The length in the frame has no checksum, and a flipped bit in it would make a complete record
+  /// look longer than what was written. If enough of the message is there, that length must
+  /// therefore agree with the one that the message gives for its data.
   private boolean isIncomplete(long length) throws IOException {
     long start = position + Long.BYTES;
     long written = Math.min(size, Math.ceilDiv(endOfData(), SECTOR_BYTES) * SECTOR_BYTES);
@@ -153,7 +177,9 @@ final class WalFileReader {
     return bytes;
   }
 
-  /// Returns whether this file, whose first record has been read, continues a complete `previous`.
+  /// Returns whether this file directly follows `previous`, which must have been read to its end:
+  /// that file is not torn, and its last checksum is this file's first. This file's first record
+  /// must have been read.
   boolean continues(WalFileReader previous) {
     return !previous.isTorn && initialChecksum == previous.crc.getValue();
   }

@@ -19,11 +19,25 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// What etcd's write-ahead log amounts to once all of its records are replayed. etcd only appends:
-/// an entry replaces those with the same or a higher index, and a leader's snapshot replaces all.
-/// Only the terms and the membership changes are kept in memory.
+/// The state of a member's Raft log that results from replaying all records of etcd's write-ahead
+/// log.
+///
+/// etcd only ever appends to its files, so they also hold entries that are no longer part of the
+/// log. An entry replaces all earlier ones with the same or a higher index, and a snapshot from the
+/// leader replaces the whole log. For example, with entries written as `index/term`:
+///
+/// ```
+/// records   1/1  2/1  3/1  4/1  3/2
+/// log       1/1  2/1  3/2
+/// ```
+///
+/// The files can be large, so the summary keeps only the term of each index, and the membership
+/// changes. [EtcdWal] reads the entries again when it needs them, and uses [#contains] to skip
+/// those that were replaced.
 final class WalSummary {
+  /// Each term of the log, by the first index that is known to have it.
   private final NavigableMap<Long, Long> termByFirstIndex = new TreeMap<>();
+
   private final NavigableMap<Long, MembershipChange> changes = new TreeMap<>();
   private WalIdentity identity = WalIdentity.getDefaultInstance();
   private EntryId last = EntryId.NONE;
@@ -31,9 +45,12 @@ final class WalSummary {
   private long currentTerm;
   private long recordCount;
 
-  /// A leader's snapshot, which etcd ignores unless it has also recorded what follows it.
+  /// A snapshot from the leader that does not count yet. etcd records a snapshot before the state
+  /// that commits it, and ignores it after a crash in between. It takes effect once the commit
+  /// index reaches it, or the entry after it is appended.
   private Optional<Snapshot> pendingSnapshot = Optional.empty();
 
+  /// The last entry of a snapshot, and the IDs of the members at that entry.
   record Snapshot(EntryId id, List<Long> voters, List<Long> learners) {}
 
   /// @param json the member's attributes
@@ -120,12 +137,13 @@ final class WalSummary {
     Snapshot next =
         new Snapshot(id, record.getRoles().getVotersList(), record.getRoles().getLearnersList());
     if (contains(next.id()) || (!termByFirstIndex.isEmpty() && next.id().index() < firstIndex())) {
-      snapshot = next; // of the member's own state
+      snapshot = next; // the member took it of its own state, so the log stays as it is
     } else {
       pendingSnapshot = Optional.of(next);
     }
   }
 
+  /// Replaces the whole log with a snapshot from the leader.
   private void install(Snapshot next) {
     termByFirstIndex.clear();
     termByFirstIndex.put(next.id().index(), next.id().term());

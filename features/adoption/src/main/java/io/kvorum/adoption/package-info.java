@@ -1,11 +1,13 @@
 /// Takes over etcd's data directory, and hands it back (decision 29). Start at [AdoptionFeature].
-/// Everything runs on the thread that starts the member.
+/// An adoption runs on the thread that starts the member, and a revert in the command line's
+/// process.
 ///
 /// - Agreeing with the peers on whose log continues: [Adoption] polls them, and [AdoptionPolicy]
 ///   decides.
 /// - Converting the data: [EtcdImporter] → [EtcdMember] → `StoreRestorer` and [TailReplayer].
 ///   [EtcdDirectory] moves etcd's files.
-/// - The way back: [Revert] → [EtcdExporter].
+/// - Reading etcd's write-ahead log (WAL): [EtcdWal] → [WalFileReader] and [WalSummary].
+/// - Handing the directory back: [Revert] → [EtcdExporter].
 @NullMarked
 package io.kvorum.adoption;
 
