@@ -35,12 +35,18 @@ import org.slf4j.LoggerFactory;
 public final class ClientInspector {
   private static final Logger log = LoggerFactory.getLogger(ClientInspector.class);
 
+  /// The number of clients, and of prefixes, in a response to `Top`.
   private static final Limit SOURCES = new Limit(10, 100);
+
+  /// The number of connections that each member lists in a response to `Clients`.
   private static final Limit CONNECTIONS = new Limit(100, 1_000);
+
   private static final Status NEGATIVE_LIMIT =
       Status.INVALID_ARGUMENT.withDescription("kvorum: the limit must not be negative");
 
-  /// Makes a collision improbable, yet keeps IDs short enough to type, and exact in JavaScript.
+  /// Each member numbers its connections from a random offset below this bound. With a much smaller
+  /// bound, two members could use the same ID. With a much larger one, IDs would be tedious to
+  /// type, and from 2^53 on, JavaScript would round them.
   private static final long MAX_ID_OFFSET = 1L << 48;
 
   private final ServiceContext context;
@@ -147,12 +153,12 @@ public final class ClientInspector {
   }
 
   private static Status notFound(List<MemberResponse<BoolValue>> results) {
-    long silent = results.stream().filter(member -> member.response().isEmpty()).count();
+    long unreachable = results.stream().filter(member -> member.response().isEmpty()).count();
     return Status.NOT_FOUND.withDescription(
-        silent == 0
+        unreachable == 0
             ? "kvorum: connection not found"
             : "kvorum: connection not found, but %d of %d members did not respond"
-                .formatted(silent, results.size()));
+                .formatted(unreachable, results.size()));
   }
 
   private static BoolValue close(Optional<ConnectionAccount> found) {

@@ -12,14 +12,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Checks that each member is connected and serves clients.
+/// Checks that each member is connected and serves clients. Each member is in one of four cases:
+///
+/// - *connected:* it has sent a health report.
+/// - *repairing:* it has told a peer that it is repairing its store.
+/// - *disconnected:* it has sent no report, but has responded with its status at a peer URL.
+/// - *unreachable:* it has not responded at all.
 ///
 /// A member that is absent can have the only copy of acknowledged writes, if the others were
 /// started on older volumes. No remedy therefore suggests removing a member that is running, or
 /// whose data is known to conflict with that of its peers (decision 20).
 final class PresenceCheck {
-  /// The states in which a server can be waiting because of what is in its data directory.
-  private static final List<String> DOUBTFUL_STATES = List.of("checking", "rejected", "replacing");
+  /// The states in which a server may be waiting because its data conflicts with that of its peers.
+  private static final List<String> POSSIBLE_CONFLICT_STATES =
+      List.of("checking", "rejected", "replacing");
 
   private static final String KEEP_DATA =
       "Do not remove it or delete its files: it may have writes that the others lack.";
@@ -49,7 +55,7 @@ final class PresenceCheck {
       } else if (status.isPresent()) {
         check.disconnected(member, status.get());
       } else {
-        check.silent(member);
+        check.unreachable(member);
       }
     }
     check.findings.addOkIfEmpty("Every member responds.");
@@ -104,12 +110,12 @@ final class PresenceCheck {
                 cluster.observer(),
                 status.getDescription(),
                 describe(unmentioned)),
-        status.getRejectionsCount() > 0 || DOUBTFUL_STATES.contains(status.getState())
+        status.getRejectionsCount() > 0 || POSSIBLE_CONFLICT_STATES.contains(status.getState())
             ? RESOLVE_CONFLICT
             : KEEP_DATA + " If this lasts, check its log, and the network between the two.");
   }
 
-  private void silent(Member member) {
+  private void unreachable(Member member) {
     String urls = String.join(", ", member.getPeerUrlsList());
     String absence = "does not respond to %s at %s.".formatted(cluster.observer(), urls);
     String removal = "`kvorum ctl member remove " + new MemberId(member.getId()) + "`";
@@ -145,7 +151,8 @@ final class PresenceCheck {
     }
   }
 
-  /// Returns the name of a member that `absent` has rejected, and the reason.
+  /// Returns `name: reason` for a member whose data directory `absent` has rejected, if there is
+  /// one.
   private Optional<String> findConflictWith(Member absent) {
     return cluster.reports().stream()
         .flatMap(

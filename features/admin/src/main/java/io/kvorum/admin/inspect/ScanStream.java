@@ -27,12 +27,14 @@ import java.util.function.Function;
 /// The caller is authenticated once, so the scan survives the expiry of its token, but each step
 /// checks its permissions again. Confined to the call's event loop, except for [#runStep].
 final class ScanStream<T> {
-  /// The stored keys by which a step can overshoot: the last item, the position at which to resume,
-  /// and the end of a page. They are not charged to the client until the step reaches the loop.
+  /// The number of keys of the maximum size for which a step reserves memory, in addition to its
+  /// response. They are the last item of the response, the position at which to resume, and the end
+  /// of a page. The reservation covers them until the step has returned to the event loop, where
+  /// they can be charged to the client.
   private static final int EXTRA_KEYS_PER_STEP = 3;
 
   private final ServiceContext context;
-  private final Function<ReadTxn, RevisionResolver> timelines;
+  private final Function<ReadTxn, RevisionResolver> resolvers;
   private final StoreScan<T> scan;
   private final ServerCallStreamObserver<T> call;
   private final long extraKeyBytes;
@@ -47,12 +49,12 @@ final class ScanStream<T> {
 
   ScanStream(
       ServiceContext context,
-      Function<ReadTxn, RevisionResolver> timelines,
+      Function<ReadTxn, RevisionResolver> resolvers,
       StoreScan<T> scan,
       ServerCallStreamObserver<T> call,
       int maxKeyBytes) {
     this.context = context;
-    this.timelines = timelines;
+    this.resolvers = resolvers;
     this.scan = scan;
     this.call = call;
     this.extraKeyBytes = (long) EXTRA_KEYS_PER_STEP * maxKeyBytes;
@@ -91,6 +93,8 @@ final class ScanStream<T> {
     advance();
   }
 
+  /// Starts the next step, provided that the client is ready for a response and that there is
+  /// memory for one. This is called again whenever either may have changed.
   private void advance() {
     if (isWaiting || isDone || !call.isReady()) {
       return;
@@ -113,7 +117,7 @@ final class ScanStream<T> {
       return;
     }
     try (ReadTxn txn = context.access().pinUnchecked()) {
-      RevisionResolver resolver = timelines.apply(txn);
+      RevisionResolver resolver = resolvers.apply(txn);
       try {
         StoreScan.Step<T> step =
             scan.next(
