@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// *throttled*, which limits the cost that it admits between two calls of [#tick].
 ///
 /// An operation is rejected only if it has waited until it is about to miss its deadline, so a
-/// burst or a stall costs nothing but time. The limiter checks for such operations whenever it has
-/// room to admit one.
+/// burst or a stall costs nothing but time. The limiter checks for such operations at every tick and
+/// every release.
 ///
 /// A rejection shows that the connection sends more than the member can process. In FIFO order,
 /// each of its operations would then wait for almost its whole timeout. So its newest ones go first
@@ -176,7 +176,7 @@ public final class FairLimiter {
   private @Nullable Decision dequeue(long releasedCost) {
     synchronized (lock) {
       inFlight -= releasedCost;
-      if (queue.isEmpty() || !hasRoom()) {
+      if (queue.isEmpty()) {
         return null;
       }
       if (nanoClock.getAsLong() - byExpiry.getFirst().item().expiryNanos() >= 0) {
@@ -184,6 +184,9 @@ public final class FairLimiter {
         queue.reverse(late);
         queue.remove(late);
         return new Decision(late.item(), false);
+      }
+      if (!hasRoom()) {
+        return null;
       }
       FairQueue<Waiter>.Entry next = queue.take();
       byExpiry.remove(next);

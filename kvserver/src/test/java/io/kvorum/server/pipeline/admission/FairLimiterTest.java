@@ -55,6 +55,18 @@ class FairLimiterTest {
   }
 
   @Test
+  void stallThatOutlastsTheTimeout_rejectsWhileTheClientStillWaits() {
+    submit(heavy, "running", 100);
+    submit(heavy, "late", 100);
+    clock.advance(Duration.ofSeconds(7));
+    submit(heavy, "fresh", 100);
+
+    limiter.tick(100);
+
+    assertThat(events).containsExactly("running started", "late rejected");
+  }
+
+  @Test
   void stallThatLeavesATenthOfTheTimeout_rejectsNothing() {
     submit(heavy, "running", 100);
     submitWithTimeout(Duration.ofSeconds(100), () -> submit(heavy, "patient", 100));
