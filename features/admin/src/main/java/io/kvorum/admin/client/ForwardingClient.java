@@ -43,6 +43,7 @@ public final class ForwardingClient {
       case "kvorum.v1.Admin/Revisions",
           "kvorum.v1.Admin/Show",
           "kvorum.v1.Admin/Locks",
+          "kvorum.v1.Admin/HistoryUsage",
           "etcdserverpb.Lease/LeaseTimeToLive",
           "etcdserverpb.Lease/LeaseLeases",
           "etcdserverpb.Auth/AuthStatus",
