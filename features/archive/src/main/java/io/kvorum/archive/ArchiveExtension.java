@@ -54,7 +54,7 @@ final class ArchiveExtension implements MemberExtension {
             () ->
                 (replica.isLeader() || !archive.isShared())
                     && !replica.clusterState().isCopying()
-                    && settings().isKnown(),
+                    && settings().isPublishedByMajority(),
             replica::hasLeader,
             replica.reads()::whenReady,
             member.storage().tempDirectory(),
@@ -67,8 +67,8 @@ final class ArchiveExtension implements MemberExtension {
     archiver = Optional.of(started);
   }
 
-  private ArchiveSettings settings() {
-    return new ArchiveSettings(
+  private PublishedSettings settings() {
+    return new PublishedSettings(
         new SettingsComparison(member.log().clusterState().membership().getMembersList()));
   }
 

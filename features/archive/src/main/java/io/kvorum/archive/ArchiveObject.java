@@ -133,7 +133,7 @@ public sealed interface ArchiveObject {
           "%s-%d-%d.%s.%d.%d-%s-%s",
           namePrefix(revision),
           timeMillis,
-          after(),
+          afterRevision(),
           start.parent(),
           start.index(),
           start.timeMillis(),
@@ -151,7 +151,7 @@ public sealed interface ArchiveObject {
       return String.format(Locale.ROOT, "%s%019d", DIRECTORY, revision);
     }
 
-    long after() {
+    long afterRevision() {
       return start.revision();
     }
 
@@ -161,7 +161,7 @@ public sealed interface ArchiveObject {
 
     /// Returns whether it only adds changes of leases or users to its parent's revision.
     boolean isMetadataOnly() {
-      return after() == revision && !startsChain();
+      return afterRevision() == revision && !startsChain();
     }
 
     String id() {
@@ -177,7 +177,7 @@ public sealed interface ArchiveObject {
   }
 
   private static boolean isPossible(ArchiveObject object) {
-    long after = object instanceof Segment segment ? segment.after() : object.revision();
+    long after = object instanceof Segment segment ? segment.afterRevision() : object.revision();
     return 1 <= after
         && after <= object.revision()
         && object.revision() < MAX_REVISION

@@ -99,17 +99,17 @@ public final class ArchiveReader {
   private long revisionAt(Timeline timeline, Instant time) throws IOException {
     long millis = time.toEpochMilli();
     long revision = 0;
-    Optional<Segment> straddling = Optional.empty();
+    Optional<Segment> firstLater = Optional.empty();
     for (Segment segment :
         timeline.segments().stream().filter(it -> !it.isMetadataOnly()).toList()) {
       if (segment.timeMillis() > millis || isBackdated(segment, segment.timeMillis(), millis)) {
-        straddling = straddling.or(() -> Optional.of(segment));
-      } else if (straddling.isEmpty()) {
+        firstLater = firstLater.or(() -> Optional.of(segment));
+      } else if (firstLater.isEmpty()) {
         revision = segment.revision();
       } else if (segment.timeMillis() != 0) {
         throw ambiguous(
             time,
-            straddling.get().after(),
+            firstLater.get().afterRevision(),
             timeline.segments().stream()
                 .filter(it -> it.timeMillis() <= millis)
                 .toList()
@@ -117,15 +117,17 @@ public final class ArchiveReader {
                 .revision());
       }
     }
-    long limit =
-        straddling.map(it -> it.startsChain() ? it.after() - 1 : it.after()).orElse(Long.MAX_VALUE);
+    long maxBaseRevision =
+        firstLater
+            .map(it -> it.startsChain() ? it.afterRevision() - 1 : it.afterRevision())
+            .orElse(Long.MAX_VALUE);
     for (Base base : timeline.bases()) {
-      if (base.timeMillis() <= millis && base.revision() <= limit) {
+      if (base.timeMillis() <= millis && base.revision() <= maxBaseRevision) {
         revision = Math.max(revision, base.revision());
       }
     }
-    if (straddling.isPresent()) {
-      revision = revisionIn(timeline, straddling.get(), time, revision);
+    if (firstLater.isPresent()) {
+      revision = revisionIn(timeline, firstLater.get(), time, revision);
     }
     long found = revision;
     if (timeline.bases().stream()
@@ -133,7 +135,7 @@ public final class ArchiveReader {
             it -> it.revision() < found || (it.revision() == found && it.timeMillis() <= millis))) {
       throw new ArchiveException("%s starts after %s".formatted(timeline.fullName(), time));
     }
-    if (straddling.isPresent() && straddling.get().after() > revision) {
+    if (firstLater.isPresent() && firstLater.get().afterRevision() > revision) {
       throw timeline.unreachable(revision + 1);
     }
     return revision;
@@ -143,11 +145,11 @@ public final class ArchiveReader {
   private long revisionIn(Timeline timeline, Segment segment, Instant time, long before)
       throws IOException {
     long revision = before;
-    boolean hasPassed = false;
+    boolean hasSeenLater = false;
     for (var entry : readTimes(timeline, segment).entrySet()) {
       if (entry.getValue() > time.toEpochMilli()) {
-        hasPassed = true;
-      } else if (hasPassed || isBackdated(segment, entry.getValue(), time.toEpochMilli())) {
+        hasSeenLater = true;
+      } else if (hasSeenLater || isBackdated(segment, entry.getValue(), time.toEpochMilli())) {
         throw ambiguous(time, revision, entry.getKey());
       } else {
         revision = Math.max(revision, entry.getKey());
@@ -160,10 +162,10 @@ public final class ArchiveReader {
   public static void checkNotBackdated(Timeline copy, long revision, Instant time)
       throws ArchiveException {
     for (Segment segment : copy.segments()) {
-      if (segment.after() < revision
+      if (segment.afterRevision() < revision
           && !segment.isMetadataOnly()
           && isBackdated(segment, segment.timeMillis(), time.toEpochMilli())) {
-        throw ambiguous(time, segment.after(), revision);
+        throw ambiguous(time, segment.afterRevision(), revision);
       }
     }
   }
@@ -343,9 +345,10 @@ public final class ArchiveReader {
           }
           Files.delete(file);
         } catch (DamageException e) {
-          boolean isStart = segment.after() == segment.revision() && !segment.isMetadataOnly();
-          long lastGood = isStart ? segment.after() - 1 : segment.after();
-          throw isStart && lastGood < plan.base().revision()
+          boolean isEmptyChainStart =
+              segment.afterRevision() == segment.revision() && !segment.isMetadataOnly();
+          long lastGood = isEmptyChainStart ? segment.afterRevision() - 1 : segment.afterRevision();
+          throw isEmptyChainStart && lastGood < plan.base().revision()
               ? new ArchiveException(String.valueOf(e.getMessage()))
               : new ArchiveException(
                   String.valueOf(e.getMessage()), Math.max(plan.base().revision(), lastGood));
@@ -403,10 +406,10 @@ public final class ArchiveReader {
   }
 
   /// Fails on an early end, which not every transport does, and after any earlier failure.
-  private static final class WholeInput extends FilterInputStream {
+  private static final class LengthCheckedInput extends FilterInputStream {
     private long remaining;
 
-    WholeInput(InputStream in, long bytes) {
+    LengthCheckedInput(InputStream in, long bytes) {
       super(in);
       this.remaining = bytes;
     }
@@ -436,7 +439,7 @@ public final class ArchiveReader {
     try (InputStream source = store.open(timeline.pathOf(object));
         InputStream stored =
             new DigestInputStream(
-                new BufferedInputStream(new WholeInput(source, object.content().bytes())),
+                new BufferedInputStream(new LengthCheckedInput(source, object.content().bytes())),
                 sha256)) {
       if (object.content().isEncrypted()) {
         failure = decrypt(stored, out);

@@ -66,13 +66,13 @@ final class ArchiveWriter {
     OptionalLong verifiedNanos = OptionalLong.empty();
 
     /// When the segments last had all of the cluster's writes.
-    OptionalLong currentNanos = OptionalLong.empty();
+    OptionalLong caughtUpNanos = OptionalLong.empty();
 
     boolean needsRepair;
 
     Session(TimelineWriter timeline, Timeline recent) {
       this.timeline = timeline;
-      this.segments = after(timeline, recent);
+      this.segments = resumeSegments(timeline, recent);
     }
   }
 
@@ -93,7 +93,7 @@ final class ArchiveWriter {
     this.ages = new BaseAges(config, sources.agesFile(), sources.nanoClock().getAsLong());
   }
 
-  private static SegmentWriter after(TimelineWriter timeline, Timeline recent) {
+  private static SegmentWriter resumeSegments(TimelineWriter timeline, Timeline recent) {
     return new SegmentWriter(timeline, recent.segments().reversed().stream().findFirst());
   }
 
@@ -216,8 +216,8 @@ final class ArchiveWriter {
     if (!current.segments.last().map(recent.segments()::contains).orElse(true)
         && config.interval().isPositive()) {
       current.segments.close();
-      current.segments = after(current.timeline, recent);
-      current.currentNanos = OptionalLong.empty();
+      current.segments = resumeSegments(current.timeline, recent);
+      current.caughtUpNanos = OptionalLong.empty();
       uploads.expedite();
     }
     onListing(current, recent);
@@ -308,7 +308,7 @@ final class ArchiveWriter {
           Math.max(
               before.map(Segment::revision).orElse(0L),
               current.base.map(Base::revision).orElse(0L));
-      if (archived != 0 && archived < written.get().after()) {
+      if (archived != 0 && archived < written.get().afterRevision()) {
         onGap(
             "the history after revision %d was dropped before it was archived".formatted(archived));
         current.verifiedNanos = OptionalLong.empty();
@@ -316,7 +316,7 @@ final class ArchiveWriter {
       }
     }
     if (isComplete && sources.hasLeader().getAsBoolean()) {
-      current.currentNanos = OptionalLong.of(startNanos);
+      current.caughtUpNanos = OptionalLong.of(startNanos);
     }
     return isComplete;
   }
@@ -413,9 +413,9 @@ final class ArchiveWriter {
   }
 
   /// Returns an immutable copy of the state, for other threads.
-  Archiver.Snapshot snapshot() {
+  Archiver.WriterState state() {
     List<RetrySchedule> schedules = List.of(listings, uploads, bases, prunes);
-    return new Archiver.Snapshot(
+    return new Archiver.WriterState(
         session.map(
             it ->
                 new Archiver.Progress(
@@ -423,7 +423,7 @@ final class ArchiveWriter {
                     it.segments.last().map(Segment::revision),
                     it.base,
                     listings.error().isEmpty() ? it.verifiedNanos : OptionalLong.empty(),
-                    it.currentNanos)),
+                    it.caughtUpNanos)),
         (session.isPresent() ? schedules.stream() : Stream.of(listings))
             .map(RetrySchedule::error)
             .filter(it -> !it.isEmpty())

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 /// fall behind.
 ///
 /// [#tick] runs on the `clock` thread and performs no I/O. It starts one step of the writer at a
-/// time, and each step publishes a [Snapshot]. The other methods are thread-safe.
+/// time, and each step publishes a [WriterState]. The other methods are thread-safe.
 final class Archiver {
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
   private static final int MIN_CHECKS_PER_BASE = 4;
@@ -42,10 +42,10 @@ final class Archiver {
   private final ArchiveWriter writer;
   private final CompletableFuture<Void> flushed = new CompletableFuture<>();
   private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
-  private boolean wasDeposed;
+  private boolean hasLostWriterRole;
   private volatile boolean isStopping;
   private volatile OptionalLong writerSinceNanos = OptionalLong.empty();
-  private volatile Snapshot snapshot;
+  private volatile WriterState writerState;
 
   /// Where and how often to archive.
   ///
@@ -109,7 +109,7 @@ final class Archiver {
       MemberId self,
       Incarnation incarnation,
       Supplier<TermHistory> history,
-      Supplier<ArchiveSettings> settings,
+      Supplier<PublishedSettings> settings,
       BooleanSupplier isWriter,
       BooleanSupplier hasLeader,
       LinearizableReads.Barrier readBarrier,
@@ -134,14 +134,14 @@ final class Archiver {
       Optional<Base> latestBase) {}
 
   /// The writer's state after its last step.
-  record Snapshot(Optional<Progress> progress, String error, long failures, Optional<Gap> gap) {}
+  record WriterState(Optional<Progress> progress, String error, long failures, Optional<Gap> gap) {}
 
   record Progress(
       String timeline,
       Optional<Long> revision,
       Optional<Base> base,
       OptionalLong verifiedNanos,
-      OptionalLong currentNanos) {}
+      OptionalLong caughtUpNanos) {}
 
   /// A break in the archived history, such as a lost object, which requires a new base.
   record Gap(long number, String cause, long nanos) {}
@@ -151,7 +151,7 @@ final class Archiver {
     this.config = config;
     this.sources = sources;
     this.writer = new ArchiveWriter(config, sources);
-    this.snapshot = writer.snapshot();
+    this.writerState = writer.state();
   }
 
   /// Called a few times per second.
@@ -159,20 +159,24 @@ final class Archiver {
     boolean isWriter = sources.isWriter().getAsBoolean();
     writerSinceNanos =
         isWriter ? OptionalLong.of(writerSinceNanos.orElse(nowNanos)) : OptionalLong.empty();
-    wasDeposed |= !isWriter;
+    hasLostWriterRole |= !isWriter;
     if (config.interval().isPositive()) {
-      snapshot.progress().flatMap(Progress::revision).ifPresent(sources.store().undoWindow()::hold);
+      writerState
+          .progress()
+          .flatMap(Progress::revision)
+          .ifPresent(sources.store().undoWindow()::hold);
     }
     if (running.isDone() && !flushed.isDone()) {
       running.join(); // an unexpected exception resurfaces here, and ends this archiver
-      boolean startsOver = wasDeposed;
-      wasDeposed = false;
-      running = CompletableFuture.runAsync(() -> step(isWriter, startsOver), sources.executor());
+      boolean mustEndSession = hasLostWriterRole;
+      hasLostWriterRole = false;
+      running =
+          CompletableFuture.runAsync(() -> step(isWriter, mustEndSession), sources.executor());
     }
   }
 
-  private void step(boolean isWriter, boolean startsOver) {
-    if (startsOver) {
+  private void step(boolean isWriter, boolean mustEndSession) {
+    if (mustEndSession) {
       writer.endSession();
     }
     if (isStopping) {
@@ -183,7 +187,7 @@ final class Archiver {
     } else {
       writer.idle();
     }
-    snapshot = writer.snapshot();
+    writerState = writer.state();
   }
 
   /// Archives the remaining changes, and then nothing more. Every member does so once its clients
@@ -211,7 +215,7 @@ final class Archiver {
     }
     long writerMillis = since(sinceNanos.getAsLong()).toMillis();
     return Optional.of(
-        snapshot
+        writerState
             .progress()
             .map(it -> toStatus(it, writerMillis))
             .orElse(new Status("", false, writerMillis, 0, Optional.empty())));
@@ -221,12 +225,12 @@ final class Archiver {
     Duration maxAge = config.checkInterval().plus(MAX_CHECK_DELAY);
     boolean isRestorable =
         progress.verifiedNanos().stream().anyMatch(nanos -> since(nanos).compareTo(maxAge) < 0)
-            && (progress.currentNanos().isPresent() || !config.interval().isPositive());
+            && (progress.caughtUpNanos().isPresent() || !config.interval().isPositive());
     long ageMillis = writerMillis;
     if (isRestorable) {
       ageMillis =
-          progress.currentNanos().isPresent()
-              ? since(progress.currentNanos().getAsLong()).toMillis()
+          progress.caughtUpNanos().isPresent()
+              ? since(progress.caughtUpNanos().getAsLong()).toMillis()
               : Math.max(0, sources.clock().millis() - progress.base().orElseThrow().timeMillis());
     }
     return new Status(
@@ -239,7 +243,7 @@ final class Archiver {
 
   /// Returns what this member cannot do, as in "cannot list the archive: …", or an empty string.
   String error() {
-    return snapshot.error();
+    return writerState.error();
   }
 
   boolean isPruningSuspended() {
@@ -248,17 +252,17 @@ final class Archiver {
 
   /// Returns the number of attempts that have failed.
   long failures() {
-    return snapshot.failures();
+    return writerState.failures();
   }
 
   /// Returns how often the archive has lost objects, missed history, or had another writer.
   long gaps() {
-    return snapshot.gap().map(Gap::number).orElse(0L);
+    return writerState.gap().map(Gap::number).orElse(0L);
   }
 
   /// Returns the cause of the last of the [#gaps], for one interval between bases.
   Optional<String> recentGap() {
-    return snapshot
+    return writerState
         .gap()
         .filter(it -> since(it.nanos()).compareTo(config.baseInterval()) < 0)
         .map(Gap::cause);

@@ -38,7 +38,7 @@ final class BackupCheck {
         cluster.reports().stream()
             .filter(report -> report.getBackups().getBaseIntervalMillis() > 0)
             .toList();
-    var settings = new ArchiveSettings(cluster.settings());
+    var settings = new PublishedSettings(cluster.settings());
     if (settings.hasArchive() && !settings.allowsPruning()) {
       explainSuspension(cluster, findings);
     } else if (archiving.isEmpty()) {
@@ -56,7 +56,7 @@ final class BackupCheck {
                         .formatted(
                             name(writer),
                             writer.getBackups().getTimeline(),
-                            reach(writer.getBackups()))),
+                            describeCoverage(writer.getBackups()))),
             () ->
                 findings.add(
                     Severity.WARNING,
@@ -91,7 +91,9 @@ final class BackupCheck {
     if (!backups.getError().isEmpty()) {
       findings.add(
           Severity.WARNING,
-          "%s %s. %s".formatted(name(report), backups.getError(), reach(backups)).strip(),
+          "%s %s. %s"
+              .formatted(name(report), backups.getError(), describeCoverage(backups))
+              .strip(),
           "Check the member's --archive-* flags, and that --archive is reachable, has room, and lets the member list, write, and delete. The member keeps trying.");
     } else if (backups.hasArchiveAgeMillis() && !backups.getRestorable()) {
       findings.add(
@@ -101,7 +103,7 @@ final class BackupCheck {
     } else if (isBehind(backups)) {
       findings.add(
           Severity.WARNING,
-          "The archive of %s is behind. %s".formatted(name(report), reach(backups)),
+          "The archive of %s is behind. %s".formatted(name(report), describeCoverage(backups)),
           "Check the speed of the disk or network behind --archive, and take a backup now with `kvorum snapshot save FILE`.");
     }
     if (!backups.getGap().isEmpty()) {
@@ -119,7 +121,7 @@ final class BackupCheck {
                 > backups.getIntervalMillis());
   }
 
-  private static String reach(HealthReport.Backups backups) {
+  private static String describeCoverage(HealthReport.Backups backups) {
     return backups.getRestorable()
         ? "A restore would lose %s of writes, and the latest base backup was taken %s ago."
             .formatted(

@@ -133,11 +133,11 @@ public record DirectoryStore(Path root) implements ObjectStore {
   }
 
   /// Deletes the unfinished objects that have not been written to since a time.
-  void deletePartFiles(Instant abandoned) throws IOException {
+  void deletePartFiles(Instant cutoff) throws IOException {
     try (DirectoryStream<Path> parts = Files.newDirectoryStream(root, "*.part")) {
       for (Path part : parts) {
         if (Files.isRegularFile(part)
-            && Files.getLastModifiedTime(part).toInstant().isBefore(abandoned)) {
+            && Files.getLastModifiedTime(part).toInstant().isBefore(cutoff)) {
           Files.delete(part);
         }
       }

@@ -28,17 +28,17 @@ public record LogPosition(long term, long termStart, int termChecksum, long inde
 
   /// Returns whether `history` proves to include this entry.
   boolean isIn(TermHistory history) {
-    return !isBefore(history) && index <= history.lastIndex() && equals(of(history, index));
+    return !termPredates(history) && index <= history.lastIndex() && equals(of(history, index));
   }
 
   /// Returns whether this entry's term began before `history` does, so the two cannot be compared.
-  boolean isBefore(TermHistory history) {
+  boolean termPredates(TermHistory history) {
     return termStart < history.starts().getFirst().entry().index();
   }
 
   /// Returns whether this entry can be from the part of `history` that is no longer recorded.
   boolean canPrecede(TermHistory history) {
-    return isBefore(history)
+    return termPredates(history)
         && term <= history.starts().getFirst().entry().term()
         && index <= history.lastIndex()
         && !history.conflictsWith(new TermHistory.Position(new EntryId(term, index), termChecksum));

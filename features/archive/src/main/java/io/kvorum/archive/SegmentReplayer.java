@@ -67,7 +67,7 @@ final class SegmentReplayer {
               .formatted(header.getVersion(), SegmentEncoder.VERSION));
     }
     if (!header.getIncarnation().equals(plan.timeline().incarnation())
-        || header.getAfterRevision() != segment.after()) {
+        || header.getAfterRevision() != segment.afterRevision()) {
       throw damage(
           segment,
           "is misplaced: it follows revision %d of incarnation %s"

@@ -17,7 +17,7 @@ final class SegmentWriter implements AutoCloseable {
   private final MvccStore store;
   private final InstantSource clock;
   private boolean needsFullState;
-  private long currentMillis; // when the store last had nothing that the chain lacked
+  private long caughtUpMillis; // when the store last had nothing that the chain lacked
   private Optional<Segment> last;
   private Optional<SegmentEncoder.Metadata> metadata = Optional.empty();
 
@@ -53,7 +53,7 @@ final class SegmentWriter implements AutoCloseable {
   boolean write() throws IOException {
     long startMillis = clock.millis();
     boolean isComplete = upload();
-    currentMillis =
+    caughtUpMillis =
         isComplete && timeline.sources().hasLeader().getAsBoolean() ? Math.max(0, startMillis) : 0;
     return isComplete;
   }
@@ -121,7 +121,7 @@ final class SegmentWriter implements AutoCloseable {
               : Math.max(encoder.latestMillis(), timeOf(txn, revision));
       Start start =
           parent
-              .map(it -> new Start(after, it.id(), it.position().index(), currentMillis))
+              .map(it -> new Start(after, it.id(), it.position().index(), caughtUpMillis))
               .orElse(new Start(after, Segment.NO_PARENT, 0, 0));
       Segment segment =
           new Segment(

@@ -51,8 +51,8 @@ public final class Timeline {
 
   /// An object in a listing.
   ///
-  /// @param isWhole whether it has the size in its name
-  record Listed(ArchiveObject object, boolean isWhole) {
+  /// @param isUsable whether it has the size in its name
+  record Listed(ArchiveObject object, boolean isUsable) {
     static Optional<Listed> parse(String name, long bytes) {
       return ArchiveObject.parse(name).map(it -> new Listed(it, it.content().bytes() == bytes));
     }
@@ -98,13 +98,13 @@ public final class Timeline {
     this.listing = listing.stream().sorted(Comparator.comparing(Listed::object, ORDER)).toList();
     Map<String, Segment> earlier = new HashMap<>();
     for (ArchiveObject object :
-        this.listing.stream().filter(Listed::isWhole).map(Listed::object).toList()) {
+        this.listing.stream().filter(Listed::isUsable).map(Listed::object).toList()) {
       switch (object) {
         case Base base -> bases.add(base);
         case Segment segment -> {
           segments.add(segment);
           Segment parent = earlier.get(segment.start().parent());
-          if (parent != null && parent.revision() == segment.after()) {
+          if (parent != null && parent.revision() == segment.afterRevision()) {
             parents.put(segment, parent);
           }
           earlier.put(segment.id(), segment);
@@ -286,7 +286,7 @@ public final class Timeline {
   /// Returns the highest log index of any object that is whole.
   public long lastIndex() {
     return listing.stream()
-        .filter(Listed::isWhole)
+        .filter(Listed::isUsable)
         .mapToLong(it -> it.object().position().index())
         .max()
         .orElse(0);
@@ -299,7 +299,7 @@ public final class Timeline {
 
   /// Returns the objects that have another size than their names say, and count as missing.
   public List<ArchiveObject> truncated() {
-    return listing.stream().filter(it -> !it.isWhole()).map(Listed::object).toList();
+    return listing.stream().filter(it -> !it.isUsable()).map(Listed::object).toList();
   }
 
   /// Returns this timeline without an object that has turned out to be unusable.
@@ -314,7 +314,9 @@ public final class Timeline {
     NavigableMap<Long, Segment> lastByStart = new TreeMap<>();
     for (Segment segment : segments) { // a parent sorts before its children
       long start =
-          parentOf(segment).map(parent -> chainStarts.get(parent.id())).orElse(segment.after());
+          parentOf(segment)
+              .map(parent -> chainStarts.get(parent.id()))
+              .orElse(segment.afterRevision());
       chainStarts.put(segment.id(), start);
       lastByStart.put(start, segment);
     }
@@ -433,7 +435,8 @@ public final class Timeline {
             : Stream.concat(
                 segments.reversed().stream()
                     .filter(it -> it.revision() == revision && !it.isMetadataOnly()),
-                segments.stream().filter(it -> it.after() < revision && revision < it.revision()));
+                segments.stream()
+                    .filter(it -> it.afterRevision() < revision && revision < it.revision()));
     Set<Segment> tried = new HashSet<>();
     return ends.flatMap(end -> chainTo(end, base, tried).stream()).findFirst();
   }
@@ -455,8 +458,8 @@ public final class Timeline {
         return Optional.empty();
       }
       chain.addFirst(next);
-      if (next.after() < base.revision()
-          || (next.after() == base.revision() && next.start().index() <= baseIndex)) {
+      if (next.afterRevision() < base.revision()
+          || (next.afterRevision() == base.revision() && next.start().index() <= baseIndex)) {
         break;
       }
       Optional<Segment> parent = parentOf(next);
@@ -493,6 +496,8 @@ public final class Timeline {
         ? "the changes after revision %d were never archived".formatted(lastGood)
         : "%s/%s-*-%s* is missing or truncated"
             .formatted(
-                directory, Segment.namePrefix(next.get().after()), next.get().start().parent());
+                directory,
+                Segment.namePrefix(next.get().afterRevision()),
+                next.get().start().parent());
   }
 }

@@ -63,21 +63,21 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
   /// Looks at the bases of all timelines, in the copies of all members.
   private void checkNotEncrypted() throws IOException {
     Optional<Path> root = config.store().directory().map(Path::getParent);
-    boolean isPlain =
+    boolean isUnencrypted =
         root.isEmpty()
-            ? isPlain(config.store())
+            ? isUnencrypted(config.store())
             : new DirectoryStore(root.get())
                 .scanDirectories(
                     member -> {
                       Path copy = root.get().resolve(member);
-                      return !Files.isReadable(copy) || isPlain(new DirectoryStore(copy));
+                      return !Files.isReadable(copy) || isUnencrypted(new DirectoryStore(copy));
                     });
-    if (!isPlain) {
+    if (!isUnencrypted) {
       throw new EncryptedException();
     }
   }
 
-  private static boolean isPlain(ObjectStore copy) throws IOException {
+  private static boolean isUnencrypted(ObjectStore copy) throws IOException {
     return copy.scanDirectories(
         name ->
             !name.matches(NAME)
@@ -126,7 +126,7 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
     return positions.isEmpty()
         || (recent.lastRevision() <= sources.store().currentRevision()
             && positions.getLast().isIn(history)
-            && positions.stream().allMatch(it -> it.isBefore(history) || it.isIn(history)));
+            && positions.stream().allMatch(it -> it.termPredates(history) || it.isIn(history)));
   }
 
   /// Returns an empty timeline with an unused name. That depends on the term, because two clusters

@@ -86,7 +86,7 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
             item -> {
               var listed =
                   Listed.parse(item.name().substring(prefix.length()), item.bytes())
-                      .map(it -> new Listed(it.object(), it.isWhole() && !item.isCold()));
+                      .map(it -> new Listed(it.object(), it.isUsable() && !item.isCold()));
               return listed.isEmpty() || visitor.visit(listed.get());
             });
   }

@@ -255,7 +255,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.put("k", "2");
     member.run(2);
 
-    assertThat(timeline().segments().getLast().after())
+    assertThat(timeline().segments().getLast().afterRevision())
         .as("both are in one segment")
         .isLessThan(revision);
     assertThat(reader().pointAt(timeline(), time.plusMillis(9)).revision()).isEqualTo(revision);

@@ -160,7 +160,7 @@ final class ArchivedStore implements AutoCloseable {
             new MemberId(1),
             new Incarnation(0, incarnation),
             () -> new TermHistory(terms, store.appliedIndex()),
-            () -> new ArchiveSettings(new SettingsComparison(members)),
+            () -> new PublishedSettings(new SettingsComparison(members)),
             () -> isLeader,
             () -> hasLeader,
             (loop, requirement, callback) -> callback.onReadReady(),

@@ -71,7 +71,7 @@ class ListingFuzzTest implements FuzzTarget {
             .anyMatch(it -> !genuine.containsKey("0000000000000001/" + it.name()));
 
     read();
-    Archiver.Snapshot writer = write();
+    Archiver.WriterState writer = write();
 
     if (!writer.error().contains("encrypted")) {
       assertThat(Timeline.listAll(bucket))
@@ -117,7 +117,7 @@ class ListingFuzzTest implements FuzzTarget {
   }
 
   /// The writer cannot take backups, which would be too slow.
-  private Archiver.Snapshot write() {
+  private Archiver.WriterState write() {
     Archiver.Sources real = member.sources;
     var writer =
         new ArchiveWriter(
@@ -142,7 +142,7 @@ class ListingFuzzTest implements FuzzTarget {
       member.elapsed = member.elapsed.plusSeconds(20);
     }
     writer.flush();
-    return writer.snapshot();
+    return writer.state();
   }
 
   @Override
