@@ -32,7 +32,7 @@ final class FollowSession {
   private final MvccStore store;
   private final SourceCluster source;
   private final SourceMembers members;
-  private final StepLog steps;
+  private final StepProposer steps;
   private final SourceFence fence;
   private final SnapshotCopier snapshots;
   private final LeaseReconciler leases;
@@ -66,7 +66,7 @@ final class FollowSession {
   }
 
   SessionEnd run() {
-    if (source.head().getClusterId() == steps.record().getSnapshot().getClusterId()) {
+    if (source.readHeader().getClusterId() == steps.record().getSnapshot().getClusterId()) {
       fence.reconcile();
     }
     if (steps.record().getPhase() == Phase.STOPPED) {
@@ -98,26 +98,26 @@ final class FollowSession {
   private ResponseHeader confirmSource() {
     long revision = store.currentRevision();
     long requestedNanos = now();
-    ResponseHeader head = source.head();
+    ResponseHeader header = source.readHeader();
     StandbyRecord record = steps.record();
-    if (head.getClusterId() == environment.clusterId()) { // as a cutover can make it
+    if (header.getClusterId() == environment.clusterId()) { // as a cutover can make it
       environment.lag().setUnreachable(true);
       throw new StallException(
           "--standby-of leads to the standby itself, or to a cluster with the same ID; for that, create the standby with another --initial-cluster-token");
     }
-    if (record.hasSnapshot() && head.getClusterId() != record.getSnapshot().getClusterId()) {
+    if (record.hasSnapshot() && header.getClusterId() != record.getSnapshot().getClusterId()) {
       throw new SourceMismatchException(
           "the source is cluster %x instead of %x"
-              .formatted(head.getClusterId(), record.getSnapshot().getClusterId()));
+              .formatted(header.getClusterId(), record.getSnapshot().getClusterId()));
     }
-    if (head.getRevision() < revision) {
+    if (header.getRevision() < revision) {
       throw new SourceMismatchException(
           "the source has been restored or emptied: it is at revision %d, and the standby at %d"
-              .formatted(head.getRevision(), revision));
+              .formatted(header.getRevision(), revision));
     }
-    environment.lag().onSourceRevision(requestedNanos, head.getRevision());
+    environment.lag().onSourceRevision(requestedNanos, header.getRevision());
     watch.ifPresent(SourceWatch::checkOpen);
-    return head;
+    return header;
   }
 
   private void copySnapshot() {
@@ -131,11 +131,11 @@ final class FollowSession {
               + " whether the source has lost data, and keeps its copy. To replace the copy, save a"
               + " backup of the standby, and restart its members with --standby-auto-resync");
     }
-    while (!environment.copies().isDue()) {
+    while (!environment.keyDownloads().isDue()) {
       everySecond.runIfDue(this::confirmSource);
       steps.pause();
     }
-    environment.copies().run(snapshots::copyAll);
+    environment.keyDownloads().run(snapshots::copyAll);
   }
 
   private SessionEnd follow(SourceWatch events) {
@@ -146,7 +146,7 @@ final class FollowSession {
             environment.capacity(),
             RevisionBatcher.Origin.WATCH,
             steps::propose);
-    DutyCycle occasionally = new DutyCycle(Duration.ofSeconds(10), environment.nanoClock());
+    DutyCycle everyTenSeconds = new DutyCycle(Duration.ofSeconds(10), environment.nanoClock());
     VerificationSchedule verification = environment.verification();
     // The session has taken a step, so all requests from earlier terms have been applied.
     PromotionRequests requests = new PromotionRequests(steps.record(), now());
@@ -158,15 +158,15 @@ final class FollowSession {
       if (record.getPhase() == Phase.STOPPED) {
         return SessionEnd.STOPPED;
       } else if (requests.take(record, now())) {
-        onRequest(record.getPhase(), requests);
+        fenceOrCommit(record.getPhase(), requests);
       } else if (record.getPhase() == Phase.FENCING) {
         drain();
       }
-      occasionally.runIfDue(this::pollThroughLog);
+      everyTenSeconds.runIfDue(this::pollAlarmsAndUsers);
       if (verification.isDue(steps.record())) {
         verification.advance(source, members, this::checkPromotable);
       }
-      everySecond.runIfDue(this::poll);
+      everySecond.runIfDue(this::pollRevisionAndLeases);
       if (shouldReopenWatch) {
         return SessionEnd.REOPEN_WATCH;
       }
@@ -200,7 +200,7 @@ final class FollowSession {
     }
   }
 
-  private void poll() {
+  private void pollRevisionAndLeases() {
     WatchPolicy policy = environment.watches();
     boolean hasCaughtUp = store.currentRevision() >= polledRevision;
     polledRevision = confirmSource().getRevision();
@@ -234,9 +234,9 @@ final class FollowSession {
   }
 
   /// Makes the calls for which etcd appends an entry to its log.
-  private void pollThroughLog() {
+  private void pollAlarmsAndUsers() {
     findPromotionError();
-    if (environment.authCopies().isDue()) {
+    if (environment.authDownloads().isDue()) {
       copyAuthIfChanged();
     }
   }
@@ -273,7 +273,7 @@ final class FollowSession {
     if (!steps.record().getUsersFrozen()
         && !snapshots.isAuthCurrent()
         && source.corruptAlarms().isEmpty()) {
-      environment.authCopies().run(snapshots::copyAuth);
+      environment.authDownloads().run(snapshots::copyAuth);
       lastActiveNanos = now();
     }
   }
@@ -295,7 +295,7 @@ final class FollowSession {
   }
 
   /// Checks the source again, and then either fences it or commits the promotion.
-  private void onRequest(Phase phase, PromotionRequests requests) {
+  private void fenceOrCommit(Phase phase, PromotionRequests requests) {
     if (findPromotionError().isPresent()) {
       return;
     }

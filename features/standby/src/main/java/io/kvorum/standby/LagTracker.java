@@ -15,7 +15,7 @@ final class LagTracker {
   private volatile boolean hasCaughtUp;
   private volatile String problem = "";
   private volatile String promotionError = "";
-  private Optional<Sample> oldestUnmet = Optional.empty();
+  private Optional<Sample> pendingSample = Optional.empty();
 
   private record Sample(long requestedNanos, long revision) {}
 
@@ -32,24 +32,24 @@ final class LagTracker {
     hasCaughtUp = false;
     promotionError = "";
     problem = "";
-    oldestUnmet = Optional.empty();
+    pendingSample = Optional.empty();
   }
 
   /// Records a linearizable read of the source that was sent at `requestedNanos`.
   void onSourceRevision(long requestedNanos, long revision) {
     isUnreachable = false;
     sourceRevision = revision;
-    if (oldestUnmet.isEmpty()) {
-      oldestUnmet = Optional.of(new Sample(requestedNanos, revision));
+    if (pendingSample.isEmpty()) {
+      pendingSample = Optional.of(new Sample(requestedNanos, revision));
     }
   }
 
   void onFollowing(long revision) {
     problem = "";
-    if (oldestUnmet.isPresent() && oldestUnmet.get().revision() <= revision) {
-      caughtUpNanos = oldestUnmet.get().requestedNanos();
+    if (pendingSample.isPresent() && pendingSample.get().revision() <= revision) {
+      caughtUpNanos = pendingSample.get().requestedNanos();
       hasCaughtUp = true;
-      oldestUnmet = Optional.empty();
+      pendingSample = Optional.empty();
     }
   }
 

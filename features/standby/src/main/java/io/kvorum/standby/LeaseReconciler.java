@@ -20,10 +20,10 @@ record LeaseReconciler(
   static final class Changes {
     private static final int MAX_LEASES = 10_000;
 
-    private final StepLog steps;
+    private final StepProposer steps;
     private final StandbyStep.Leases.Builder pending = StandbyStep.Leases.newBuilder();
 
-    Changes(StepLog steps) {
+    Changes(StepProposer steps) {
       this.steps = steps;
     }
 
@@ -84,9 +84,9 @@ record LeaseReconciler(
         Stream.concat(remote.stream(), local.keySet().stream()).distinct(), remote.size(), local);
   }
 
-  private void reconcile(Stream<Long> suspects, int remoteCount, Map<Long, Long> local) {
+  private void reconcile(Stream<Long> idsToCheck, int remoteCount, Map<Long, Long> local) {
     capacity.checkLeases(remoteCount);
-    Map<Long, Long> remote = source.leaseTtls(suspects.toList());
+    Map<Long, Long> remote = source.leaseTtls(idsToCheck.toList());
     if (!remote.isEmpty()) {
       confirmSource.run();
       propose(remote, local);

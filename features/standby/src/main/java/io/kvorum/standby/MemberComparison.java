@@ -105,11 +105,11 @@ final class MemberComparison {
                 reads.stream().map(Read::response).toArray(CompletableFuture<?>[]::new))
             .handle((result, failure) -> true);
     Duration waited = Duration.ZERO;
-    while (!source.isDone(all) && waited.compareTo(STRAGGLER_TIMEOUT) < 0) {
+    while (!source.awaitBriefly(all) && waited.compareTo(STRAGGLER_TIMEOUT) < 0) {
       Set<Long> responders = new TreeSet<>(different);
       reads.forEach(read -> responder(read).ifPresent(responders::add));
       if (isMajority(responders.size(), voters.size())) {
-        waited = waited.plus(StepLog.POLL_INTERVAL);
+        waited = waited.plus(StepProposer.POLL_INTERVAL);
       }
     }
   }

@@ -19,9 +19,9 @@ final class RevisionBatcher {
   private final Consumer<StandbyStep.Builder> steps;
   private final int chunkBytes;
   private final Origin origin;
-  private final List<Event> whole = new ArrayList<>();
-  private final List<Event> partial = new ArrayList<>();
-  private long wholeBytes;
+  private final List<Event> completeEvents = new ArrayList<>();
+  private final List<Event> partialEvents = new ArrayList<>();
+  private long completeBytes;
   private long partialBytes;
   private long replayBytes;
   private long nextRevision;
@@ -55,12 +55,12 @@ final class RevisionBatcher {
       throw new StallException(
           "the source has sent revision %d instead of %d".formatted(revision, nextRevision));
     }
-    charge(event);
-    partial.add(event);
+    checkReplayMemory(event);
+    partialEvents.add(event);
     partialBytes += event.getSerializedSize();
     if (partialBytes >= chunkBytes) {
       flush();
-      var chunk = StandbyStep.Chunk.newBuilder().addAllEvents(partial).setFirst(!isStaged);
+      var chunk = StandbyStep.Chunk.newBuilder().addAllEvents(partialEvents).setFirst(!isStaged);
       steps.accept(StandbyStep.newBuilder().setStage(chunk));
       isStaged = true;
       clearPartial();
@@ -69,7 +69,7 @@ final class RevisionBatcher {
 
   /// A real source limits a revision's puts by the size of a request. Without a limit here, a
   /// source could stage one that exhausts the heap of every member, again after each restart.
-  private void charge(Event event) {
+  private void checkReplayMemory(Event event) {
     if (event.getType() != Event.EventType.DELETE) {
       replayBytes += PUT_BYTES + (long) event.getKv().getKey().size();
     }
@@ -84,33 +84,34 @@ final class RevisionBatcher {
   /// Declares that the events so far end with a whole revision.
   void endRevision() {
     if (isStaged) {
-      propose(StandbyStep.Revisions.newBuilder().addAllEvents(partial).setContinuesStaged(true));
+      propose(
+          StandbyStep.Revisions.newBuilder().addAllEvents(partialEvents).setContinuesStaged(true));
       isStaged = false;
-    } else if (partial.isEmpty()) {
+    } else if (partialEvents.isEmpty()) {
       return;
     } else {
-      whole.addAll(partial);
-      wholeBytes += partialBytes;
+      completeEvents.addAll(partialEvents);
+      completeBytes += partialBytes;
     }
     nextRevision++;
     replayBytes = 0;
     clearPartial();
-    if (wholeBytes >= chunkBytes) {
+    if (completeBytes >= chunkBytes) {
       flush();
     }
   }
 
   /// Proposes all revisions that have ended.
   void flush() {
-    if (!whole.isEmpty()) {
-      propose(StandbyStep.Revisions.newBuilder().addAllEvents(whole));
-      whole.clear();
-      wholeBytes = 0;
+    if (!completeEvents.isEmpty()) {
+      propose(StandbyStep.Revisions.newBuilder().addAllEvents(completeEvents));
+      completeEvents.clear();
+      completeBytes = 0;
     }
   }
 
   private void clearPartial() {
-    partial.clear();
+    partialEvents.clear();
     partialBytes = 0;
   }
 

@@ -23,12 +23,12 @@ final class SnapshotCheck {
 
   private final MvccStore store;
   private final Capacity capacity;
-  private final StepLog steps;
+  private final StepProposer steps;
   private final Set<Long> leases = new HashSet<>();
   private long bytes;
-  private boolean hasSurvivor;
+  private boolean sharesKeyWithCopy;
 
-  SnapshotCheck(MvccStore store, Capacity capacity, StepLog steps) {
+  SnapshotCheck(MvccStore store, Capacity capacity, StepProposer steps) {
     this.store = store;
     this.capacity = capacity;
     this.steps = steps;
@@ -61,7 +61,7 @@ final class SnapshotCheck {
         });
     if (replacesCopy
         && snapshot.getIncarnation().isEmpty()
-        && !hasSurvivor
+        && !sharesKeyWithCopy
         && hasKeyWithoutLease()) {
       throw new SourceMismatchException("the source has none of the standby's keys any more");
     }
@@ -111,7 +111,7 @@ final class SnapshotCheck {
     if (kv.getCreateRevision() > revision) {
       return;
     }
-    hasSurvivor = true;
+    sharesKeyWithCopy = true;
     Predicate<KeyValue> isAncestor =
         kv.getModRevision() <= revision
             ? kv::equals

@@ -28,7 +28,7 @@ final class SnapshotCopier {
 
   private final StandbyAgent.Environment environment;
   private final SourceCluster source;
-  private final StepLog steps;
+  private final StepProposer steps;
   private final Supplier<ResponseHeader> confirmSource;
 
   @FunctionalInterface
@@ -149,7 +149,7 @@ final class SnapshotCopier {
   }
 
   /// Completes a load, which any leader can do without the source.
-  static void finishLoad(StepLog steps, StandbyLimits limits) {
+  static void finishLoad(StepProposer steps, StandbyLimits limits) {
     while (steps.record().hasLoad()) {
       steps.propose(StandbyStep.newBuilder().setLoad(limits.pageKeys()));
     }

@@ -42,7 +42,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Blocking calls to the standby's source. They throw [RpcException] if they fail.
-record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
+record SourceCluster(RpcClient client, StepProposer steps) implements AutoCloseable {
   /// Exceeds the time that a cluster needs to elect a leader.
   static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
@@ -66,7 +66,7 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
   }
 
   /// Waits for a moment, and returns whether the call has completed.
-  boolean isDone(Future<?> call) {
+  boolean awaitBriefly(Future<?> call) {
     try {
       return steps.poll(call).isPresent();
     } catch (ExecutionException e) {
@@ -81,7 +81,7 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
   }
 
   /// Returns the header of a linearizable read.
-  ResponseHeader head() {
+  ResponseHeader readHeader() {
     return call(client.kv().get(PROBE)).getHeader();
   }
 
@@ -191,7 +191,7 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
   /// Returns the IDs of all leases that were granted before this call and still exist. A member
   /// lists those that it knows, so it must be the one that has just served a linearizable read.
   Set<Long> leaseIds() {
-    long member = head().getMemberId();
+    long member = readHeader().getMemberId();
     LeaseLeasesResponse response = call(client.lease().list());
     if (response.getHeader().getMemberId() != member) {
       throw new StallException("consecutive calls have reached different members of the source");
@@ -230,7 +230,7 @@ record SourceCluster(RpcClient client, StepLog steps) implements AutoCloseable {
                     append(message, out, directory);
                   });
       while (steps.poll(done).isEmpty()) {
-        if (idleNanos.addAndGet(StepLog.POLL_INTERVAL.toNanos())
+        if (idleNanos.addAndGet(StepProposer.POLL_INTERVAL.toNanos())
             > SNAPSHOT_IDLE_TIMEOUT.toNanos()) {
           done.cancel(false);
           throw new StallException("the source has stopped sending its snapshot");

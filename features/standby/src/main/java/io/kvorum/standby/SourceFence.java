@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
 /// The alarm's member ID is the attempt's fence ID. Only the alarms of ended attempts are ever
 /// disarmed, so no request, however late, can lift the fence of an attempt that commits.
 ///
-/// @param hasSuspectUsers whether the source, with auth enabled, has other users than the standby
-record SourceFence(SourceCluster source, BooleanSupplier hasSuspectUsers) {
+/// @param haveUsersChanged whether the source, with auth enabled, has other users than the standby
+record SourceFence(SourceCluster source, BooleanSupplier haveUsersChanged) {
   /// Begins the attempt, and raises its alarm.
   void raise() {
     long id = FenceIds.next(new SecureRandom());
@@ -48,7 +48,7 @@ record SourceFence(SourceCluster source, BooleanSupplier hasSuspectUsers) {
       }
     }
     if (record.getSourceFenced() && !isPromoting) {
-      report(hasSuspectUsers.getAsBoolean() ? State.LIFTED_WITH_CHANGED_USERS : State.LIFTED);
+      report(haveUsersChanged.getAsBoolean() ? State.LIFTED_WITH_CHANGED_USERS : State.LIFTED);
     }
     return active.stream().filter(id -> !own.contains(id)).findFirst().map(SourceFence::describe);
   }
@@ -69,7 +69,7 @@ record SourceFence(SourceCluster source, BooleanSupplier hasSuspectUsers) {
   }
 
   private void report(StandbyStep.Fence.Builder fence) {
-    StepLog steps = source.steps();
+    StepProposer steps = source.steps();
     steps.propose(StandbyStep.newBuilder().setFence(fence.setAttempt(steps.attempt())));
   }
 }

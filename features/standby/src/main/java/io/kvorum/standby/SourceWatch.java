@@ -45,7 +45,7 @@ final class SourceWatch implements AutoCloseable {
     var unused = stream.whenComplete((last, failure) -> created.complete(false));
     for (Duration waited = Duration.ZERO;
         !isCreated();
-        waited = waited.plus(StepLog.POLL_INTERVAL)) {
+        waited = waited.plus(StepProposer.POLL_INTERVAL)) {
       if (waited.compareTo(policy.timeout()) > 0) {
         throw new StallException("the source does not respond to a watch");
       }
@@ -77,7 +77,7 @@ final class SourceWatch implements AutoCloseable {
   List<WatchResponse> poll(boolean mayWait) {
     List<WatchResponse> taken = new ArrayList<>();
     try {
-      long waitNanos = mayWait ? StepLog.POLL_INTERVAL.toNanos() : 0;
+      long waitNanos = mayWait ? StepProposer.POLL_INTERVAL.toNanos() : 0;
       Optional.ofNullable(responses.poll(waitNanos, TimeUnit.NANOSECONDS)).ifPresent(taken::add);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -31,15 +31,15 @@ final class Standby implements MemberExtension {
   private static final Duration MIN_DOWNLOAD_PAUSE = Duration.ofSeconds(5);
 
   private final MemberContext context;
-  private final Replication member;
+  private final Replication replication;
   private final Optional<ClientConfig> source;
   private final boolean isConfigured;
   private final StandbyLimits limits;
 
   // These outlive a failure of the agent, which must neither hide the lag nor speed up downloads.
   private final LagTracker lag;
-  private final DutyCycle copies;
-  private final DutyCycle authCopies;
+  private final DutyCycle keyDownloads;
+  private final DutyCycle authDownloads;
 
   /// The parts of a member through which a standby writes.
   ///
@@ -54,14 +54,14 @@ final class Standby implements MemberExtension {
     MemberContext.ReplicatedLog log = context.log();
     LongSupplier nanoClock = context.pipeline().nanoClock();
     this.context = context;
-    this.member =
+    this.replication =
         new Replication(log.proposals(), log::clusterState, log::isLeader, context::lacksDiskSpace);
     this.isConfigured = source.isPresent();
     this.source = source;
     this.limits = limits;
     this.lag = new LagTracker(nanoClock);
-    this.copies = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
-    this.authCopies = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
+    this.keyDownloads = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
+    this.authDownloads = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
   }
 
   private void startAgent(TaskScope scope) {
@@ -77,14 +77,14 @@ final class Standby implements MemberExtension {
             limits,
             Capacity.of(config),
             lag,
-            copies,
-            authCopies,
+            keyDownloads,
+            authDownloads,
             new WatchPolicy(),
             new VerificationSchedule(storage.store(), limits, nanoClock),
             nanoClock);
     scope
         .executor()
-        .execute(new StandbyAgent(member, source, environment, scope.threads("source")));
+        .execute(new StandbyAgent(replication, source, environment, scope.threads("source")));
   }
 
   @Override
@@ -127,16 +127,16 @@ final class Standby implements MemberExtension {
   ///
   /// @return false if the cluster has data of its own
   private boolean begin() throws InterruptedException {
-    while (isConfigured && member.cluster().get().standby().isEmpty()) {
+    while (isConfigured && replication.cluster().get().standby().isEmpty()) {
       var begin = StandbyStep.newBuilder().setBegin(true);
       try {
         var command = LogCommand.newBuilder().setStandbyStep(begin);
-        if (member.proposals().propose("become a standby", command).get()
+        if (replication.proposals().propose("become a standby", command).get()
             instanceof ApplyResult.Rejected) {
           return false;
         }
       } catch (ExecutionException e) {
-        Thread.sleep(StepLog.POLL_INTERVAL); // the tracker has logged why
+        Thread.sleep(StepProposer.POLL_INTERVAL); // the tracker has logged why
       }
     }
     return true;
@@ -145,7 +145,7 @@ final class Standby implements MemberExtension {
   /// Starts following the source whenever this member leads.
   @Override
   public void start() {
-    if (member.cluster().get().isStandby()) {
+    if (replication.cluster().get().isStandby()) {
       StandbyMetrics.register(context.meters(), this);
       context.supervisor().start(this::startAgent);
     }
@@ -154,19 +154,19 @@ final class Standby implements MemberExtension {
   /// Returns whether the cluster is a standby, or about to become one, that has not copied its
   /// source's users yet. It cannot authorize anyone until then.
   boolean lacksUsers() {
-    Optional<StandbyRecord> record = member.cluster().get().standby();
+    Optional<StandbyRecord> record = replication.cluster().get().standby();
     return record.isPresent() ? !record.get().hasSnapshot() : isConfigured;
   }
 
   /// Returns the status as this member knows it.
   StandbyStatus status() {
-    Optional<StandbyRecord> record = member.cluster().get().standby();
+    Optional<StandbyRecord> record = replication.cluster().get().standby();
     long revision = context.storage().store().currentRevision();
     if (record.isEmpty()) {
       return StandbyStatus.getDefaultInstance();
     }
     StandbyStatus.Builder status = toStatus(record.get(), revision);
-    if (member.cluster().get().isStandby() && member.isLeader().getAsBoolean()) {
+    if (replication.cluster().get().isStandby() && replication.isLeader().getAsBoolean()) {
       status.setProgress(lag.progress(revision));
     }
     return status.build();

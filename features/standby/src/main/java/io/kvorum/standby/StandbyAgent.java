@@ -33,7 +33,7 @@ final class StandbyAgent implements Runnable {
   private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
   private static final Duration MAX_BACKOFF = MIN_BACKOFF.multipliedBy(16);
 
-  private final Standby.Replication member;
+  private final Standby.Replication replication;
   private final Optional<Discovery.ClientConfig> source;
   private final Environment environment;
   private final ThreadFactory clientThreads;
@@ -44,8 +44,8 @@ final class StandbyAgent implements Runnable {
   ///
   /// @param clusterId the standby's own
   /// @param autoResync whether a snapshot may replace a complete copy
-  /// @param copies limits how often a snapshot is requested for its keys
-  /// @param authCopies limits how often one is requested for its users
+  /// @param keyDownloads limits how often a snapshot is requested for its keys
+  /// @param authDownloads limits how often one is requested for its users
   record Environment(
       MvccStore store,
       long clusterId,
@@ -54,18 +54,18 @@ final class StandbyAgent implements Runnable {
       StandbyLimits limits,
       Capacity capacity,
       LagTracker lag,
-      DutyCycle copies,
-      DutyCycle authCopies,
+      DutyCycle keyDownloads,
+      DutyCycle authDownloads,
       WatchPolicy watches,
       VerificationSchedule verification,
       LongSupplier nanoClock) {}
 
   StandbyAgent(
-      Standby.Replication member,
+      Standby.Replication replication,
       Optional<Discovery.ClientConfig> source,
       Environment environment,
       ThreadFactory clientThreads) {
-    this.member = member;
+    this.replication = replication;
     this.source = source;
     this.environment = environment;
     this.clientThreads = clientThreads;
@@ -74,9 +74,9 @@ final class StandbyAgent implements Runnable {
   @Override
   public void run() {
     try {
-      while (member.cluster().get().isStandby()) {
-        if (member.isLeader().getAsBoolean()) {
-          Thread.sleep(lead());
+      while (replication.cluster().get().isStandby()) {
+        if (replication.isLeader().getAsBoolean()) {
+          Thread.sleep(runSession());
         } else {
           environment.lag().reset();
           Thread.sleep(MIN_BACKOFF);
@@ -89,8 +89,8 @@ final class StandbyAgent implements Runnable {
   }
 
   /// Runs a session, and returns how long to wait before the next.
-  private Duration lead() {
-    StepLog steps = new StepLog(member);
+  private Duration runSession() {
+    StepProposer steps = new StepProposer(replication);
     try {
       try {
         SnapshotCopier.finishLoad(steps, environment.limits());
@@ -102,7 +102,7 @@ final class StandbyAgent implements Runnable {
         try (SourceCluster cluster = new SourceCluster(connect(endpoints), steps);
             SourceMembers members = new SourceMembers(endpoints, it -> connect(List.of(it)))) {
           if (new FollowSession(environment, cluster, members).run() == SessionEnd.REOPEN_WATCH) {
-            return StepLog.POLL_INTERVAL;
+            return StepProposer.POLL_INTERVAL;
           }
         }
       } catch (SourceMismatchException e) {
@@ -113,7 +113,7 @@ final class StandbyAgent implements Runnable {
           .log("the standby has stopped following its source, and keeps its data");
       return MAX_BACKOFF;
     } catch (CancellationException | RevisionOutOfRangeException e) {
-      return StepLog.POLL_INTERVAL; // the session was overtaken
+      return StepProposer.POLL_INTERVAL; // the session was overtaken
     } catch (RpcException e) {
       environment
           .lag()

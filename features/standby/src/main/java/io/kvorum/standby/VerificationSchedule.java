@@ -49,8 +49,9 @@ final class VerificationSchedule {
 
   /// Does a little work, which must be [due][#isDue].
   ///
-  /// @param onRequest runs after a requested pass, and throws [StallException] to fail the request
-  void advance(SourceCluster source, SourceMembers members, Runnable onRequest) {
+  /// @param promotionCheck runs after a requested pass, and throws [StallException] to fail the
+  ///   request
+  void advance(SourceCluster source, SourceMembers members, Runnable promotionCheck) {
     StandbyRecord record = source.steps().record();
     if (pass.isEmpty() || pass.get().requests() != record.getRequestedVerifications()) {
       pass = Optional.of(begin(source, members));
@@ -62,7 +63,7 @@ final class VerificationSchedule {
     }
     StandbyStep.Verification.Builder result = finish(current, source.steps());
     if (isRequested(record)) {
-      result.setRequests(current.requests()).setError(findError(onRequest));
+      result.setRequests(current.requests()).setError(findError(promotionCheck));
       source.steps().propose(StandbyStep.newBuilder().setVerification(result));
     }
   }
@@ -85,11 +86,11 @@ final class VerificationSchedule {
     long requests = source.steps().record().getRequestedVerifications();
     MemberComparison comparison = new MemberComparison(source, members);
     CopyVerifier keys = new CopyVerifier(store, limits.pageKeys(), comparison::compare);
-    return new Pass(keys, comparison, requests, source.head().getRevision());
+    return new Pass(keys, comparison, requests, source.readHeader().getRevision());
   }
 
   /// Records a complete pass, and returns what it has recorded.
-  private StandbyStep.Verification.Builder finish(Pass complete, StepLog steps) {
+  private StandbyStep.Verification.Builder finish(Pass complete, StepProposer steps) {
     StandbyRecord record = steps.record();
     pass = Optional.empty();
     passes.restartDelay();

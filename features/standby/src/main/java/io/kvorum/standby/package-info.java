@@ -3,9 +3,9 @@
 /// changes the store only by proposing steps, which every member applies in
 /// `io.kvorum.replica.standby`.
 ///
-/// - Following: [SourceWatch] → [RevisionBatcher] → [StepLog]. [SnapshotCopier] makes the first
-///   copy, [CopyVerifier] compares it with the source, and [MemberComparison] with each of the
-///   source's members.
+/// - Following: [SourceWatch] → [RevisionBatcher] → [StepProposer]. [SnapshotCopier] makes the
+///   first copy, [CopyVerifier] compares it with the source, and [MemberComparison] with each of
+///   the source's members.
 /// - Promotion: [StandbyService] proposes each step. The session then raises the [SourceFence], and
 ///   drains the source.
 @NullMarked

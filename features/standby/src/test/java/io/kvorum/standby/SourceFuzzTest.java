@@ -236,16 +236,17 @@ class SourceFuzzTest implements FuzzTarget {
     ApplyFixture member = new ApplyFixture(store);
     member.appliesAtOnce = true;
     steps = 0;
-    StepLog log = stepLog(member, this::isLeader);
+    StepProposer proposer = stepProposer(member, this::isLeader);
     var members = new SourceMembers(List.of("source"), _ -> client);
     try {
-      var _ = new FollowSession(environment(store), new SourceCluster(client, log), members).run();
+      var _ =
+          new FollowSession(environment(store), new SourceCluster(client, proposer), members).run();
     } catch (StallException e) {
       stall = String.valueOf(e.getMessage());
     } catch (SourceMismatchException | CancellationException | RpcException _) {
       // The agent handles these too.
     }
-    SnapshotCopier.finishLoad(stepLog(member, () -> true), LIMITS);
+    SnapshotCopier.finishLoad(stepProposer(member, () -> true), LIMITS);
     try (ReadTxn txn = store.read()) {
       assertThat(txn.range(RangeQuery.all(KeyRange.all()), 0).kvs())
           .allMatch(kv -> kv.version() > 0);
@@ -260,8 +261,8 @@ class SourceFuzzTest implements FuzzTarget {
     return steps++ < MAX_STEPS;
   }
 
-  private static StepLog stepLog(ApplyFixture member, BooleanSupplier isLeader) {
-    return new StepLog(
+  private static StepProposer stepProposer(ApplyFixture member, BooleanSupplier isLeader) {
+    return new StepProposer(
         new Standby.Replication(
             member.proposalTracker, member.batchApplier::clusterState, isLeader, () -> false));
   }

@@ -22,22 +22,22 @@ import java.util.concurrent.locks.LockSupport;
 /// Every method that waits throws [CancellationException] once the session is over: this member is
 /// stopping or no longer leads, someone else has taken a step, or a promotion has been committed or
 /// aborted.
-final class StepLog {
+final class StepProposer {
   static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  private final Standby.Replication member;
+  private final Standby.Replication replication;
   private final long attempt;
   private long sequence;
 
-  StepLog(Standby.Replication member) {
-    this.member = member;
+  StepProposer(Standby.Replication replication) {
+    this.replication = replication;
     StandbyRecord initial = record();
     this.attempt = initial.getAttempt();
     this.sequence = initial.getNextStep();
   }
 
   StandbyRecord record() {
-    return member.cluster().get().standby().orElseThrow();
+    return replication.cluster().get().standby().orElseThrow();
   }
 
   /// Returns the attempt at a promotion, which does not change during a session.
@@ -48,13 +48,13 @@ final class StepLog {
   void propose(StandbyStep.Builder step) {
     checkCurrent();
     if ((step.hasRevisions() || step.hasStage() || step.hasLoad())
-        && member.lacksDiskSpace().getAsBoolean()) {
+        && replication.lacksDiskSpace().getAsBoolean()) {
       throw new StallException("too few members of the standby have free disk space");
     }
     LogCommand.Builder command = LogCommand.newBuilder().setStandbyStep(step.setSequence(sequence));
     ApplyResult result;
     try {
-      result = await(member.proposals().propose("follow the source", command));
+      result = await(replication.proposals().propose("follow the source", command));
     } catch (ExecutionException e) {
       throw new StallException(
           "a proposal has failed: " + ErrorMessages.of(requireNonNullElse(e.getCause(), e)));
@@ -105,8 +105,8 @@ final class StepLog {
 
   private boolean isCurrent() {
     return !Thread.currentThread().isInterrupted()
-        && member.isLeader().getAsBoolean()
-        && member.cluster().get().isStandby()
+        && replication.isLeader().getAsBoolean()
+        && replication.cluster().get().isStandby()
         && record().getAttempt() == attempt;
   }
 }
