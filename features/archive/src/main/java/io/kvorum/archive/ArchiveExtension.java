@@ -12,14 +12,20 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs a member's [Archiver]. A member without an archive does nothing.
+/// Connects an [Archiver] to a member: starts it, adds its status to the health report, and has it
+/// archive the last writes at shutdown. On a member without `--archive`, it does nothing.
 final class ArchiveExtension implements MemberExtension {
   private static final Logger log = LoggerFactory.getLogger(ArchiveExtension.class);
+
+  /// How long a shutdown waits for the last writes to be archived. An unreachable archive delays
+  /// the shutdown by this much, and a much shorter time would abandon uploads that are merely slow.
   private static final long FLUSH_SECONDS = 5;
 
   private final MemberContext member;
   private final Optional<Archiver.Config> config;
   private final InstantSource clock = InstantSource.system();
+
+  /// The running archiver. The supervisor replaces it after an unexpected exception.
   private volatile Optional<Archiver> archiver = Optional.empty();
 
   ArchiveExtension(MemberContext member, Optional<Archiver.Config> config) {
@@ -101,7 +107,7 @@ final class ArchiveExtension implements MemberExtension {
             base -> backups.setBaseAgeMillis(Math.max(0, clock.millis() - base.timeMillis())));
   }
 
-  /// Archives the last writes.
+  /// Archives the last writes, unless this is a standby that has only a part of its source's keys.
   @Override
   public void flush() {
     if (!member.log().clusterState().isCopying()) {

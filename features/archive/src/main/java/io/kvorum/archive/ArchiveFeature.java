@@ -25,11 +25,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Backs a cluster up continuously.
+/// Backs a cluster up continuously. This class declares the `--archive*` flags, and gives each
+/// member an [ArchiveExtension].
+///
+/// It also keeps an empty data directory from bootstrapping a new cluster while the archive has
+/// backups. That usually means that the cluster's volumes were lost, and should be restored
+/// instead.
 ///
 /// @param provider determines the kinds of `--archive` that are supported
 public record ArchiveFeature(ArchiveProvider provider) implements Feature {
-  // By mistake, the URL can contain credentials, and a recipient can be a private key.
+  // The first two flags are treated as secrets, because an operator could put credentials in the
+  // URL, or give a private key as a recipient, by mistake.
   static final Setting<String> ARCHIVE =
       Settings.forFeature(
           "archive",
@@ -80,7 +86,8 @@ public record ArchiveFeature(ArchiveProvider provider) implements Feature {
           NOT_COMPARED,
           "Let an empty data directory form a cluster although `--archive` has backups.");
 
-  /// Each member has its own copy in a directory, so their paths can differ.
+  /// Returns the form of `--archive` that the members publish and compare. All directories compare
+  /// as equal, because each member writes its own copy, and can keep it anywhere.
   private static String describeLocation(SettingValues values) {
     String location = values.get(ARCHIVE);
     if (location.contains("://")) {
@@ -89,7 +96,9 @@ public record ArchiveFeature(ArchiveProvider provider) implements Feature {
     return location.isEmpty() ? "" : "a directory";
   }
 
-  /// Without an archive, the recipients have no effect, and are not known to be public keys.
+  /// Returns the form of `--archive-recipients` that the members publish and compare, which is a
+  /// hash of the keys. Without `--archive`, it is empty: the recipients then have no effect, and
+  /// nothing has validated that they are public keys.
   private static String describeRecipients(SettingValues values) {
     List<String> recipients = values.get(ARCHIVE_RECIPIENTS);
     return values.get(ARCHIVE).isEmpty() || recipients.isEmpty()

@@ -9,9 +9,10 @@ import java.util.function.ToDoubleFunction;
 final class ArchiveMetrics {
   private ArchiveMetrics() {}
 
-  /// Registers the metrics of the archive. Only its writer knows its contents.
+  /// Registers the metrics. Those that describe the archive's contents are NaN on a member that is
+  /// not the writer.
   ///
-  /// @param archiver supplies the latest one, because a failure replaces it
+  /// @param archiver supplies the current archiver, which is replaced after an unexpected exception
   static void register(
       Meters meters, Archiver.Config config, Supplier<Optional<Archiver>> archiver) {
     Supplier<Optional<Archiver.Status>> status = () -> archiver.get().flatMap(Archiver::status);

@@ -7,12 +7,28 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A base or a segment, as its name describes it (spec/archive.md §1). Names sort by revision. Each
-/// kind is comparable, so that forged names with equal hash codes cannot slow down a hash table.
+/// A base or a segment, as its name describes it. The name has everything that is needed to plan a
+/// restore and to verify a download, so a listing serves as the archive's manifest. spec/archive.md
+/// §1 defines the format. This is the name of a segment, split into its parts:
+///
+/// ```
+/// changes/0000000000000000130    it ends at revision 130
+/// -1767225600000                 the latest time of its revisions
+/// -120                           it follows revision 120,
+/// .9f86d081884c7d65.560          and the segment with this ID and log index
+/// .1767225599000                 when the writer last saw the store at 120
+/// -t8.501.1c2f09ab-i620          its LogPosition
+/// -5210-1873-2c26b46b…           its raw size, stored size, and SHA-256
+/// .pb.zst.4a1f7c20.age           it is compressed, and encrypted to these keys
+/// ```
+///
+/// The names of each kind sort by revision. Both kinds are `Comparable`, so that forged names with
+/// equal hash codes cannot slow down a hash table.
 public sealed interface ArchiveObject {
   String COMPRESSED_SUFFIX = ".zst";
 
-  /// More than any store can reach, or any backup can hold.
+  /// An upper bound on the revision in a name. It is more than any store can reach, or any backup
+  /// can hold.
   long MAX_REVISION = 1L << 61;
 
   /// Returns the name within the timeline.
@@ -28,10 +44,11 @@ public sealed interface ArchiveObject {
 
   Content content();
 
-  /// The stored bytes.
+  /// Describes an object's bytes, as they are stored.
   ///
-  /// @param checksum their SHA-256, in hexadecimal
-  /// @param keyId the [Encryption#keyId], or empty if they are not encrypted
+  /// @param checksum the SHA-256 of the stored bytes, in hexadecimal
+  /// @param keyId the [Encryption#keyId], or an empty string if the object is not encrypted
+  /// @param bytes the stored size
   /// @param rawBytes the size before compression and encryption
   record Content(String checksum, boolean isCompressed, String keyId, long bytes, long rawBytes) {
     /// The end of every name, from the position on.
@@ -65,9 +82,9 @@ public sealed interface ArchiveObject {
     }
   }
 
-  /// A backup.
+  /// A full backup.
   ///
-  /// @param timeMillis when it was taken
+  /// @param timeMillis when it was taken, by the clock of the member that took it
   /// @param host the name and address of the machine that took it
   record Base(
       long revision,
@@ -106,15 +123,21 @@ public sealed interface ArchiveObject {
 
   /// Where a segment begins.
   ///
-  /// @param parent the [Segment#id] of its predecessor, or [Segment#NO_PARENT] if it starts a chain
-  /// @param index the predecessor's log index, or 0
-  /// @param timeMillis when the writer last saw the store at `revision`, or 0
+  /// @param revision the revision before the segment's first
+  /// @param parent the [Segment#id] of the previous segment, or [Segment#NO_PARENT] if this one
+  ///   starts a chain
+  /// @param index the parent's log index, or 0
+  /// @param timeMillis when the writer last saw the store at `revision`, by its own clock, or 0 if
+  ///   that is unknown. The segment's revisions were applied after that, whatever their own
+  ///   timestamps say, which lets [ArchiveReader#pointAt] detect a member with a slow clock
   record Start(long revision, String parent, long index, long timeMillis) {}
 
-  /// The revisions `(after, revision]`, of which there can be none.
+  /// The changes in the revisions `(start.revision, revision]`. That range is empty in two cases:
+  /// in the first segment of a chain, which records only the leases and users, and in a
+  /// [metadata-only][#isMetadataOnly] segment.
   ///
-  /// @param timeMillis the latest time of its revisions, or, if it is
-  ///   [metadata-only][#isMetadataOnly], when it was written
+  /// @param timeMillis the latest time of its revisions, or 0 if that is unknown. For a
+  ///   metadata-only segment, it is when the segment was written
   record Segment(long revision, long timeMillis, Start start, LogPosition position, Content content)
       implements ArchiveObject, Comparable<Segment> {
     static final String DIRECTORY = "changes/";
@@ -151,6 +174,7 @@ public sealed interface ArchiveObject {
       return String.format(Locale.ROOT, "%s%019d", DIRECTORY, revision);
     }
 
+    /// Returns the revision before this segment's first.
     long afterRevision() {
       return start.revision();
     }
@@ -159,19 +183,23 @@ public sealed interface ArchiveObject {
       return start.parent().equals(NO_PARENT);
     }
 
-    /// Returns whether it only adds changes of leases or users to its parent's revision.
+    /// Returns whether this segment continues a chain without adding a revision. Such a segment
+    /// records changes to leases, users, or roles, which do not create revisions.
     boolean isMetadataOnly() {
       return afterRevision() == revision && !startsChain();
     }
 
+    /// Returns the ID by which the next segment refers to this one: the start of its checksum.
     String id() {
       return content.checksum().substring(0, NO_PARENT.length());
     }
   }
 
-  /// Returns empty unless a member can have written this name. Anyone with access to the archive
-  /// can add names, so they are checked here, and trusted everywhere else. An object has only one
-  /// spelling, or else it could be listed twice, or be deleted in place of another.
+  /// Parses a name within a timeline, or returns empty if no member could have written it.
+  ///
+  /// Anyone with access to the archive can add names, so they are validated here, and trusted
+  /// everywhere else. Only the canonical spelling is accepted. Otherwise, a name with an extra
+  /// leading zero would list an object twice, and pruning that name would delete the real object.
   static Optional<ArchiveObject> parse(String name) {
     return decode(name).filter(it -> isPossible(it) && it.name().equals(name));
   }

@@ -42,13 +42,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 
-/// Reads an archive: finds the revision for a time, and builds a store at a revision. It changes
-/// nothing in the archive. Not thread-safe.
+/// Reads the objects of an archive, for two purposes: to [find the point][#pointAt] that
+/// corresponds to a time, and to [build a store][#restore] from a [Timeline.Plan]. Every object is
+/// verified against the checksum in its name before it is used. It changes nothing in the archive.
+/// Not thread-safe.
 public final class ArchiveReader {
-  /// The number of segments that are downloaded ahead of the one that is being applied.
+  /// The number of segments that are downloaded concurrently during a replay. Most segments are
+  /// small, so with far fewer, a restore from a bucket would mostly wait for round trips. Each one
+  /// takes a thread and a temporary file.
   private static final int PREFETCHED_SEGMENTS = 8;
 
-  /// How long after its own time a revision may arrive before a clock counts as wrong.
+  /// How much later than its timestamp a revision may be applied before the timestamp counts as
+  /// wrong. A write is stamped before it is committed, so some delay is normal. A much lower limit
+  /// would reject times on a healthy cluster, and a much higher one would let a restore include a
+  /// write from that long after the requested time.
   private static final long MAX_COMMIT_MILLIS = 1_000;
 
   private static final int DOWNLOAD_ATTEMPTS = 5;
@@ -82,9 +89,19 @@ public final class ArchiveReader {
     this.decryption = decryption;
   }
 
-  /// Returns the last archived point that is not later than a time.
+  /// Returns the last archived point at or before `time`.
   ///
-  /// @throws ArchiveException if the archive does not cover that time
+  /// Someone who restores to a time usually wants to exclude a mistake that was made just after it.
+  /// But each revision is stamped by the member that proposed it, and clocks can disagree, so the
+  /// timestamps need not be in order. Instead of guessing, this method fails in two cases:
+  ///
+  /// - A revision that is stamped before `time` follows one that is stamped after it.
+  /// - A revision is *backdated*: it is stamped before `time`, but the writer's own clock shows
+  ///   that it was applied after `time`, and long after its timestamp. For example, the writer sees
+  ///   the store at revision 40 at 12:00:40, and revision 41 then arrives from a member whose clock
+  ///   is 30 seconds slow, stamped 12:00:13. A restore to 12:00:30 must not silently include it.
+  ///
+  /// @throws ArchiveException if the archive does not cover that time, or if the time is ambiguous
   public Timeline.Point pointAt(Timeline timeline, Instant time) throws IOException {
     long revision = revisionAt(timeline, time);
     long metadataSegments =
@@ -94,8 +111,16 @@ public final class ArchiveReader {
     return new Timeline.Point(revision, (int) metadataSegments);
   }
 
-  /// Returns the revision before the first that is later than `time`. A base is dated by one
-  /// member's clock, so it counts only where there are no segments.
+  /// Returns the revision that precedes the first one after `time`.
+  ///
+  /// A segment's name has the latest time of its revisions, so the names identify the first segment
+  /// with a later revision, and only that one has to be downloaded. If one segment ends with
+  /// revision 14 at 12:00:01, and the next with 19 at 12:00:03, the result for 12:00:02 is between
+  /// 14 and 18, and the times in the second segment decide.
+  ///
+  /// A base that was taken by `time` can raise the result, which matters where there are no
+  /// segments. It never raises it into that first later segment, because the revisions' own times
+  /// are better evidence than the clock of the member that took the base.
   private long revisionAt(Timeline timeline, Instant time) throws IOException {
     long millis = time.toEpochMilli();
     long revision = 0;
@@ -117,6 +142,8 @@ public final class ArchiveReader {
                 .revision());
       }
     }
+    // A segment that starts a chain has no revisions. Its time is that of the revision that it
+    // starts from, so that revision is already too late.
     long maxBaseRevision =
         firstLater
             .map(it -> it.startsChain() ? it.afterRevision() - 1 : it.afterRevision())
@@ -136,11 +163,14 @@ public final class ArchiveReader {
       throw new ArchiveException("%s starts after %s".formatted(timeline.fullName(), time));
     }
     if (firstLater.isPresent() && firstLater.get().afterRevision() > revision) {
+      // The time falls in a gap, so the missing revisions could be on either side of it.
       throw timeline.unreachable(revision + 1);
     }
     return revision;
   }
 
+  /// Downloads a segment, and returns its last revision at or before `time`.
+  ///
   /// @param before the result if all of the segment's revisions are later
   private long revisionIn(Timeline timeline, Segment segment, Instant time, long before)
       throws IOException {
@@ -158,7 +188,9 @@ public final class ArchiveReader {
     return revision;
   }
 
-  /// Throws if the writer of `copy` has seen a revision up to `revision` arrive only after `time`.
+  /// Throws if one member's copy of the timeline shows that a revision up to `revision` is
+  /// [backdated][#pointAt] to before `time`. Call it for every copy: a member with a slow clock
+  /// sees nothing wrong with the writes that it has stamped itself, but the other members do.
   public static void checkNotBackdated(Timeline copy, long revision, Instant time)
       throws ArchiveException {
     for (Segment segment : copy.segments()) {
@@ -170,7 +202,11 @@ public final class ArchiveReader {
     }
   }
 
-  /// Returns whether the writer saw a revision arrive after `millis`, and long after its own time.
+  /// Returns whether the writer's clock shows that a revision in `segment` was applied after the
+  /// requested time, and too long after its own timestamp for that to be right.
+  ///
+  /// @param revisionMillis the revision's timestamp, or 0 if it has none
+  /// @param millis the requested time
   private static boolean isBackdated(Segment segment, long revisionMillis, long millis) {
     return revisionMillis != 0
         && segment.start().timeMillis() > Math.max(millis, revisionMillis + MAX_COMMIT_MILLIS);
@@ -182,8 +218,9 @@ public final class ArchiveReader {
             .formatted(time, first, last));
   }
 
-  /// Returns when the plan's revision was written or, without a segment for it, when its base was
-  /// taken. It is empty if the archive does not say.
+  /// Returns the time of the plan's point: when its revision or its last metadata-only segment was
+  /// written or, failing that, when a base at that revision was taken. Returns empty if the archive
+  /// does not record it.
   public Optional<Instant> timeOf(Timeline.Plan plan) throws IOException {
     long revision = plan.revision();
     if (plan.point().metadataSegments() > 0) {
@@ -228,10 +265,11 @@ public final class ArchiveReader {
     }
   }
 
-  /// Creates a store from the first usable base, and returns it open. The calling thread becomes
-  /// its `apply` thread. Its applied index is 0.
+  /// Builds a store by loading the plan's base and replaying its segments, and returns it open. If
+  /// the base is missing or damaged, this warns the listener, and plans again without it. The
+  /// calling thread becomes the store's `apply` thread, and the store's applied index is 0.
   ///
-  /// @throws ArchiveException if an object is unusable, or if there is no key for it
+  /// @throws ArchiveException if a required object is unusable, or if there is no key for it
   public Restored restore(Timeline.Plan plan, Target target, Listener listener) throws IOException {
     Path scratch = Files.createTempDirectory(target.scratch(), "archive-");
     try {
@@ -244,10 +282,12 @@ public final class ArchiveReader {
   /// Where and how to restore.
   ///
   /// @param scratch a private directory with room for the base
-  /// @param keepsHistory whether to ignore the compactions since the base
+  /// @param keepsHistory true to skip the compactions that the segments record, so that every
+  ///   revision since the base stays readable
   public record Target(Path directory, StoreOptions options, Path scratch, boolean keepsHistory) {}
 
-  /// A store, and the plan that it was built with.
+  /// A restored store, and the plan that it was built with. That differs from the requested plan if
+  /// a base was damaged.
   public record Restored(MvccStore store, Timeline.Plan plan) {}
 
   private Restored restoreWithFallback(
@@ -311,6 +351,8 @@ public final class ArchiveReader {
     }
   }
 
+  /// Returns the error for a base whose contents do not match its name or its timeline. It suggests
+  /// the last earlier revision that can be restored without that base.
   private static ArchiveException misplacedBase(Timeline.Plan plan) {
     String problem =
         plan.timeline().pathOf(plan.base()) + " is a backup of another revision or incarnation";
@@ -324,6 +366,7 @@ public final class ArchiveReader {
         .orElseGet(() -> new ArchiveException(problem));
   }
 
+  /// Applies the plan's segments in order, while the next few are being downloaded.
   private void replay(Timeline.Plan plan, SegmentReplayer replayer, Path scratch, Listener listener)
       throws IOException {
     long bytes = plan.base().content().bytes();
@@ -345,6 +388,8 @@ public final class ArchiveReader {
           }
           Files.delete(file);
         } catch (DamageException e) {
+          // Suggest the revision before the damaged segment. One that starts a chain is needed for
+          // the very revision that it starts from, so the suggestion is one lower.
           boolean isEmptyChainStart =
               segment.afterRevision() == segment.revision() && !segment.isMetadataOnly();
           long lastGood = isEmptyChainStart ? segment.afterRevision() - 1 : segment.afterRevision();
@@ -370,7 +415,7 @@ public final class ArchiveReader {
     }
   }
 
-  /// Returns a new file with a decrypted object.
+  /// Downloads, verifies, and decrypts an object into a new file in `scratch`.
   private Path fetch(Timeline timeline, ArchiveObject object, Path scratch) throws IOException {
     Path file = Files.createTempFile(scratch, "object-", "");
     try {
@@ -387,7 +432,8 @@ public final class ArchiveReader {
     OutputStream open() throws IOException;
   }
 
-  /// Repeats [#copy] if the transfer fails.
+  /// Calls [#copy], and retries with backoff if the transfer fails. Damage and a wrong key are not
+  /// retried.
   private void download(Timeline timeline, ArchiveObject object, Sink sink) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try (OutputStream out = sink.open()) {
@@ -405,7 +451,12 @@ public final class ArchiveReader {
     }
   }
 
-  /// Fails on an early end, which not every transport does, and after any earlier failure.
+  /// Throws if a download ends before the expected number of bytes, which not every transport
+  /// reports. An interrupted transfer is then retried, instead of being mistaken for a damaged
+  /// object.
+  ///
+  /// A failure is sticky: once a read has thrown, the source counts as ended. [#decrypt] catches
+  /// exceptions, so a transfer that fails during decryption has to fail again on the next read.
   private static final class LengthCheckedInput extends FilterInputStream {
     private long remaining;
 
@@ -417,7 +468,7 @@ public final class ArchiveReader {
     @Override
     public int read(byte[] buffer, int offset, int length) throws IOException {
       InputStream source = in;
-      in = InputStream.nullInputStream();
+      in = InputStream.nullInputStream(); // stays in place if the read throws
       int count = source.read(buffer, offset, length);
       in = source;
       if (count < 0 && remaining > 0) {
@@ -458,8 +509,8 @@ public final class ArchiveReader {
     }
   }
 
-  /// Returns a failure instead of throwing it, because the caller must verify the checksum to tell
-  /// a wrong key from damage.
+  /// Decrypts `stored` into `out`. It returns a failure instead of throwing it, because the caller
+  /// has to finish verifying the checksum before it can tell a wrong key from a damaged object.
   private Optional<IOException> decrypt(InputStream stored, OutputStream out) {
     try {
       decryption.orElseThrow().decrypt(stored).transferTo(out);

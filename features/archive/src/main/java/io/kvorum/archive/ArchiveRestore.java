@@ -17,11 +17,15 @@ import java.util.zip.CRC32C;
 /// Creates a new member's data directory from an archive. Members that are restored from the same
 /// objects, with the same initial cluster, revision, and bump, form one cluster.
 ///
-/// @param revisionBump if not 0, the store starts this far beyond every archived revision, rounded
-///   up to a billion, and is compacted there, so that clients notice the restore
+/// @param revisionBump 0 to keep the restored revision. Otherwise, the timeline's highest revision
+///   is rounded up to a multiple of a billion, and the store starts this far beyond that, with its
+///   history compacted. A client that resumes a watch from before the restore then gets an error,
+///   and relists
 public record ArchiveRestore(
     ArchiveReader reader, Timeline.Plan plan, long revisionBump, BackupRestore.Target target) {
-  /// Members get the same revision even if the archive grows between their restores.
+  /// The multiple that a bump counts from. The members are restored one at a time, perhaps while
+  /// the old cluster still adds to the archive. Coarse rounding makes it very likely that they all
+  /// arrive at the same revision anyway.
   private static final long ROUNDING = 1_000_000_000;
 
   /// Returns the revision that a bump counts from, for a timeline that ends at `lastRevision`.
@@ -67,7 +71,9 @@ public record ArchiveRestore(
     }
   }
 
-  /// Like a backup's fingerprint (decision 18), the result is never 0.
+  /// Returns a checksum of what was restored. It becomes the origin of the new incarnation, so
+  /// members that were restored differently reject each other. Like the fingerprint of a backup
+  /// file (decision 18), it is never 0, which stands for a cluster that was not restored.
   private static long fingerprint(Timeline.Plan used, long revision) {
     String last = used.segments().isEmpty() ? "" : used.segments().getLast().id();
     CRC32C crc = new CRC32C();
@@ -77,7 +83,9 @@ public record ArchiveRestore(
     return (1L << Integer.SIZE) | crc.getValue();
   }
 
-  /// Removes the history that was replayed and then compacted, for which this thread has to commit.
+  /// Frees the disk space of the history that was replayed and then compacted. The store does part
+  /// of that work during commits, and no applier is running, so this thread commits an empty batch
+  /// whenever the store asks for one.
   private static void reclaim(MvccStore store) {
     Semaphore work = new Semaphore(0);
     store.setPurgeListener(work::release);

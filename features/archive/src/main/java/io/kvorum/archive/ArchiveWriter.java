@@ -16,14 +16,27 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Does the work of an [Archiver], and owns its state. Calls must not overlap. Bases are written
-/// and pruned by a background task, so that they do not delay the segments.
+/// Decides what an [Archiver] does next, and does it: selects a timeline, uploads segments, checks
+/// the timeline, writes bases, and prunes old objects.
+///
+/// A successful upload does not show that the archive can be restored, because a lifecycle rule or
+/// an operator may have deleted an earlier object. The writer therefore lists its timeline
+/// regularly, and plans a restore from that listing, as the restore command would. If no plan
+/// reaches the latest object, the timeline needs a *repair*, which is a new base ahead of schedule.
 ///
 /// ```
 /// idle ── becomes the writer ──▶ select a timeline ──▶ write segments ◀──▶ list and check
 ///                                       ▲                                    │        │
 ///                                       └───── another cluster's object ─────┘        └─▶ base, prune
 /// ```
+///
+/// For example, suppose that the newest base is at revision 100, the segments reach 150, and
+/// someone deletes the one with the revisions 121 to 130. The next listing has no plan for revision
+/// 150, so the writer reports a gap, and writes a base at its current revision. The listing after
+/// that has a plan again.
+///
+/// Not thread-safe: calls must not overlap. Bases are written, and old objects pruned, by one
+/// background task at a time, so that they do not delay the segments.
 final class ArchiveWriter {
   private static final Logger log = LoggerFactory.getLogger(ArchiveWriter.class);
 
@@ -33,7 +46,12 @@ final class ArchiveWriter {
   private final Archiver.Sources sources;
   private final TimelineSelector selector;
   private final BaseAges ages;
+
+  /// Each kind of work has its own schedule and maximum backoff. Uploads are retried soonest,
+  /// because every delay adds to the writes that a restore would lose. Bases and prunes back off
+  /// for longest, because an attempt can read the whole store, or list many segments.
   private final RetrySchedule listings = new RetrySchedule("list", Duration.ofSeconds(16));
+
   private final RetrySchedule uploads = new RetrySchedule("write to", Duration.ofSeconds(4));
   private final RetrySchedule bases = new RetrySchedule("write to", Duration.ofMinutes(5));
   private final RetrySchedule prunes = new RetrySchedule("prune", Duration.ofMinutes(5));
@@ -41,14 +59,22 @@ final class ArchiveWriter {
   /// The running background task. Its result is a callback that updates this writer's state.
   private Optional<CompletableFuture<Runnable>> background = Optional.empty();
 
+  /// Present while this member writes a timeline.
   private Optional<Session> session = Optional.empty();
+
   private Optional<Archiver.Gap> lastGap = Optional.empty();
+
+  /// Whether [#idle] has succeeded in listing the archive.
   private boolean hasProbed;
 
-  /// The least time between the last base and one that repairs the chain.
+  /// The minimum time from this member's last base to a repair. It grows with each consecutive
+  /// repair, up to the interval between bases, and a scheduled base resets it. Without it, a bucket
+  /// that keeps losing objects would receive one full backup after another.
   private Duration repairBackoff = Duration.ZERO;
 
+  /// When this member last finished a base. Valid only if [#hasWrittenBase].
   private long lastBaseNanos;
+
   private boolean hasWrittenBase;
 
   /// What this member knows while it writes one timeline.
@@ -62,12 +88,14 @@ final class ArchiveWriter {
     /// The highest log index that has been listed or written.
     long index;
 
-    /// When the latest listing was made, provided that it had a chain from a base to its end.
+    /// When the latest listing was made, or empty if the latest point could not be restored from
+    /// it.
     OptionalLong verifiedNanos = OptionalLong.empty();
 
-    /// When the segments last had all of the cluster's writes.
+    /// The latest time at which the segments are known to have had all of the cluster's writes.
     OptionalLong caughtUpNanos = OptionalLong.empty();
 
+    /// Whether the latest point cannot be restored until there is a new base.
     boolean needsRepair;
 
     Session(TimelineWriter timeline, Timeline recent) {
@@ -77,12 +105,13 @@ final class ArchiveWriter {
   }
 
   private interface Work {
-    /// Returns the time until it is due again.
+    /// Does the work, and returns the time until it is due again.
     Duration run() throws IOException, InterruptedException;
   }
 
   private interface BackgroundWork {
-    /// Runs on another thread, so only the callback that it returns may use the writer's state.
+    /// Does the work on another thread, and so must not use the writer's state. It returns a
+    /// callback that may, because a later call of [ArchiveWriter#write] runs it.
     Runnable run() throws IOException;
   }
 
@@ -93,11 +122,13 @@ final class ArchiveWriter {
     this.ages = new BaseAges(config, sources.agesFile(), sources.nanoClock().getAsLong());
   }
 
+  /// Returns a writer that continues from the last segment in a listing, or starts a chain if there
+  /// is none.
   private static SegmentWriter resumeSegments(TimelineWriter timeline, Timeline recent) {
     return new SegmentWriter(timeline, recent.segments().reversed().stream().findFirst());
   }
 
-  /// Does whatever is due, for the member that writes the archive.
+  /// Does whatever work is due. Called while this member is the writer.
   void write() {
     ages.saveIfDue(now());
     finishBackgroundWork();
@@ -118,7 +149,9 @@ final class ArchiveWriter {
         });
   }
 
-  /// Finds bad credentials, and loads the libraries' classes, before this member has to take over.
+  /// Prepares this member to take over. Called while it is not the writer. It lists the archive
+  /// once, so that bad credentials are reported before they matter, and so that the first upload
+  /// does not have to wait for the storage and compression libraries to load.
   void idle() {
     ages.saveIfDue(now());
     endSession();
@@ -136,7 +169,9 @@ final class ArchiveWriter {
     }
   }
 
-  /// Archives the changes that the archive lacks, even if this member is not the writer.
+  /// Uploads all changes that the archive lacks, at shutdown. A member that is not the writer does
+  /// so too, but only if it can extend an existing chain with the same recipients. It never starts
+  /// a timeline.
   void flush() {
     ages.save(now());
     try {
@@ -159,7 +194,8 @@ final class ArchiveWriter {
     }
   }
 
-  /// Forgets the timeline, which another member may write from now on.
+  /// Stops writing the current timeline. Another member may extend it from now on, so this one must
+  /// list the archive again before it writes anything else.
   void endSession() {
     if (session.isPresent()) {
       try {
@@ -177,6 +213,13 @@ final class ArchiveWriter {
     return new Session(new TimelineWriter(config, sources, recent.directory()), recent);
   }
 
+  /// Begins a session on the timeline that has this cluster's history, or else on a new one.
+  ///
+  /// The order matters. The timelines are listed first, and then the store catches up with the
+  /// cluster, so it has everything that another member of this cluster can have put in the listing.
+  /// Any object that it still lacks is from another cluster.
+  ///
+  /// @return the time until the next listing
   private Duration select() throws IOException, InterruptedException {
     List<Timeline> candidates = selector.listCandidates();
     if (!selector.catchUp()) {
@@ -196,6 +239,15 @@ final class ArchiveWriter {
     return config.checkInterval();
   }
 
+  /// Lists the session's timeline, and reacts to what has changed behind this member's back:
+  ///
+  /// - If there is an object that this member has not applied, the session ends, and [#select]
+  ///   decides again which timeline to write.
+  /// - If objects have disappeared, that is reported as a gap.
+  /// - If the last uploaded segment is among them, the chain resumes from the last one that
+  ///   remains, so the lost changes are uploaded again.
+  ///
+  /// @return the time until the next listing
   private Duration check(Session current) throws IOException, InterruptedException {
     current.needsRepair = false; // a listing that fails starts no base
     Timeline recent;
@@ -224,12 +276,18 @@ final class ArchiveWriter {
     return config.checkInterval();
   }
 
-  /// A listing that was cut at its limit shows no gap, although it too calls for a new base.
+  /// Returns whether the latest point cannot be restored because objects are missing. A listing
+  /// that was cut off at its size limit does not count, because the objects may exist. It still
+  /// leads to a repair, but is not reported as a gap.
   private static boolean isBroken(Timeline recent) {
     return recent.planLatest().isEmpty() && recent.objects().size() < TimelineWriter.MAX_LISTED;
   }
 
-  /// The chain counts only if this member's recipients can read all of it.
+  /// Updates the session from a listing, and starts to prune if any objects have expired.
+  ///
+  /// The timeline counts as restorable only if every object in the plan is encrypted to this
+  /// member's recipients. A change of `--archive-recipients` therefore leads to a new base, after
+  /// which the new key is enough for a restore.
   private void onListing(Session current, Timeline recent) {
     boolean isRestorable =
         recent
@@ -239,7 +297,8 @@ final class ArchiveWriter {
     current.verifiedNanos = isRestorable ? OptionalLong.of(now()) : OptionalLong.empty();
     current.needsRepair = !isRestorable;
     Optional<Base> newest = recent.bases().reversed().stream().findFirst();
-    if (isRestorable && !newest.equals(current.base)) { // a failed upload can have arrived
+    if (isRestorable && !newest.equals(current.base)) {
+      // The new base may be one whose upload was reported as failed, although it arrived.
       bases.onSuccess(now(), Duration.ZERO);
       current.segments.onNewBase();
     }
@@ -252,11 +311,22 @@ final class ArchiveWriter {
     }
   }
 
-  /// Returns the base that supersedes the earlier objects, if any is old enough to.
+  /// Returns the oldest base to keep, or empty if nothing may be pruned yet. The objects before
+  /// that base have expired.
   ///
-  /// Anyone who can add objects can forge the name of a base, and the member cannot read an
-  /// encrypted one to check it. It therefore also keeps the latest of its own that is old enough,
-  /// so that a real base always covers the minimum age.
+  /// The result is the newest base that meets three conditions:
+  ///
+  /// 1. Keeping it and all later bases keeps at least `--archive-keep` of them.
+  /// 2. Its [age][BaseAges] is at least `--archive-min-age`, so that a burst of new bases cannot
+  ///    wipe out the recent past.
+  /// 3. It is no newer than some base of that age that this member has written itself. Anyone who
+  ///    can add objects can forge the name of a base, and a member cannot read an encrypted base to
+  ///    check it, so only its own are known to be real.
+  ///
+  /// For example, take hourly bases, `--archive-keep 3`, and `--archive-min-age 6h`. The count
+  /// alone would keep two hours of history, but the result is the base that is six hours old. If
+  /// this member last wrote a base nine hours ago, and another leader wrote the later ones, the
+  /// result is the base that is nine hours old.
   private Optional<Base> findOldestKept(Timeline recent) {
     List<Base> newestFirst = recent.bases().reversed();
     Predicate<Base> isOldEnough = base -> ages.ageOf(base, now()).compareTo(config.minAge()) >= 0;
@@ -271,9 +341,14 @@ final class ArchiveWriter {
                     .findFirst());
   }
 
-  /// Deletes only this cluster's objects. The history proves that for its latest terms. An older
-  /// object counts as its own if it is consistent with the history, and a complete listing of the
-  /// bases shows no sign that another cluster has written here.
+  /// Starts to delete this cluster's objects before `oldestKept`, if any of them is a base.
+  ///
+  /// Another cluster's objects must survive, because they may be its only backup. An object is
+  /// known to be this cluster's if its position [is in][LogPosition#isIn] the term history. But
+  /// that history covers only the latest terms, and older objects have to be pruned too. Such an
+  /// object is deleted on weaker evidence: it [does not contradict][LogPosition#canPrecede] the
+  /// history, and the listing is complete and shows [no sign][Timeline#isLinear] of a second
+  /// history.
   private void prune(TimelineWriter timeline, Timeline recent, Base oldestKept) {
     TermHistory history = sources.history().get();
     boolean isLinear = recent.objects().size() < TimelineWriter.MAX_LISTED && recent.isLinear();
@@ -295,7 +370,9 @@ final class ArchiveWriter {
     }
   }
 
-  /// Returns whether the segments have caught up with the store.
+  /// Uploads the next segment, if anything has changed, and returns whether the segments have
+  /// caught up with the store. If the store has dropped revisions before they were archived, the
+  /// segment starts a new chain, which is useless without a new base.
   private boolean writeSegment(Session current) throws IOException {
     long startNanos = now();
     Optional<Segment> before = current.segments.last();
@@ -328,9 +405,16 @@ final class ArchiveWriter {
     log.atWarn().addKeyValue("reason", cause).log("the archive has a gap");
   }
 
-  /// The first base waits for the first segment, so that the chain covers its revision. A base that
-  /// is dated far in the future is replaced too, because the clock has been set back. Since a base
-  /// with a wrong date can remain the newest, this member's own last one counts too.
+  /// Returns whether to write a base now, either as a repair or because the newest one is
+  /// `--archive-base-interval` old.
+  ///
+  /// The first base waits for the first segment. A chain starts at the store's current revision, so
+  /// if the base came first, the writes in between would be in neither.
+  ///
+  /// A base that is dated a whole interval in the future is also replaced, because waiting for a
+  /// wrong date could take arbitrarily long. On an idle cluster, that base can still sort after its
+  /// replacement. A member therefore also waits for one interval after its own last base, or it
+  /// would write bases continuously.
   private boolean needsBase(Session current) {
     if (config.interval().isPositive() && current.segments.last().isEmpty()) {
       return false;
@@ -351,6 +435,7 @@ final class ArchiveWriter {
         .isPresent();
   }
 
+  /// Records a base that the background task has uploaded, and has the next listing confirm it.
   private void onBase(Session current, Base base) {
     log.atInfo()
         .addKeyValue("object", current.timeline.directory() + "/" + base.name())
@@ -385,6 +470,7 @@ final class ArchiveWriter {
     }
   }
 
+  /// Starts `work` in the background, unless it is not due yet, or another task is still running.
   private void startIfDue(RetrySchedule schedule, BackgroundWork work) {
     if (background.isEmpty() && schedule.isDue(now())) {
       background =

@@ -23,35 +23,54 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Keeps an archive up to date with a member's store, and reports what listings of it have shown
-/// (decision 27). It runs an [ArchiveWriter] in the background, so a failure only makes the archive
-/// fall behind.
+/// Keeps an archive up to date with a member's store, and reports whether it can be restored
+/// (decision 27). The work is done by an [ArchiveWriter] on background threads, so a slow or
+/// failing archive only falls behind, and never delays a client.
 ///
-/// [#tick] runs on the `clock` thread and performs no I/O. It starts one step of the writer at a
-/// time, and each step publishes a [WriterState]. The other methods are thread-safe.
+/// [#tick] runs on the `clock` thread and performs no I/O. It starts one step of the
+/// [ArchiveWriter] at a time, and each step ends by publishing a [WriterState]. The other methods
+/// read that state, and are thread-safe.
 final class Archiver {
+  /// The usual time between listings of the archive. A longer one would leave lost objects
+  /// unnoticed for longer, and a shorter one would cost more requests. See [Config#checkInterval].
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
+
+  /// The bounds on the number of listings in one interval between bases.
   private static final int MIN_CHECKS_PER_BASE = 4;
+
   private static final int MAX_CHECKS_PER_BASE = 60;
 
-  /// How long a listing may be overdue before the last one no longer counts.
+  /// How long the next listing may be overdue before the archive is no longer reported as
+  /// restorable. The margin keeps a slow listing from raising an alert, and the limit keeps a hung
+  /// one from hiding a problem.
   private static final Duration MAX_CHECK_DELAY = Duration.ofSeconds(30);
 
   private final Config config;
   private final Sources sources;
   private final ArchiveWriter writer;
   private final CompletableFuture<Void> flushed = new CompletableFuture<>();
+
+  /// The latest step, which may still be running. Used only by [#tick].
   private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
+
+  /// Whether any tick since the start of the last step found that this member was not the writer.
+  /// Another member may then have extended the timeline, even if this one is the writer again.
   private boolean hasLostWriterRole;
+
   private volatile boolean isStopping;
+
+  /// When this member became the writer, or empty if it is not the writer.
   private volatile OptionalLong writerSinceNanos = OptionalLong.empty();
+
   private volatile WriterState writerState;
 
   /// Where and how often to archive.
   ///
   /// @param compression applies only to segments
-  /// @param interval the time between segments, or zero for none
-  /// @param minAge for how long a base must have been there before it replaces earlier objects
+  /// @param interval the time between segments, or zero to write only bases
+  /// @param retainedBases the number of bases that pruning keeps, at least
+  /// @param minAge how long a base must have existed before the objects that precede it may be
+  ///   pruned
   record Config(
       ObjectStore store,
       Optional<Compression> compression,
@@ -65,19 +84,23 @@ final class Archiver {
       return encryption.map(Encryption::keyId).orElse("");
     }
 
-    /// Returns the time between listings, whose cost grows with the time between bases.
+    /// Returns the time between listings: one minute, adjusted so that there are 4 to 60 listings
+    /// per base. A listing covers all segments since the newest base, so it must be less frequent
+    /// if bases are rare. With one base a day, for example, the interval is 24 minutes.
     Duration checkInterval() {
       Duration usual =
           Collections.min(List.of(CHECK_INTERVAL, baseInterval.dividedBy(MIN_CHECKS_PER_BASE)));
       return Collections.max(List.of(usual, baseInterval.dividedBy(MAX_CHECKS_PER_BASE)));
     }
 
-    /// Returns whether the members take turns, as they do with a bucket.
+    /// Returns true for a bucket, which all members share and only the leader writes. With a
+    /// directory, every member writes its own copy.
     boolean isShared() {
       return store.directory().isEmpty();
     }
 
-    /// Returns the configuration with which a member writes.
+    /// Returns the configuration with which the named member writes. A directory is replaced with
+    /// that member's subdirectory, and a bucket stays the same.
     Config forMember(String name) {
       String safeName = URLEncoder.encode(name, StandardCharsets.UTF_8).replaceFirst("^\\.", "%2E");
       return store
@@ -98,11 +121,14 @@ final class Archiver {
 
   /// The parts of a member that the archiver uses.
   ///
-  /// @param isWriter whether this member is to write the archive now
-  /// @param hasLeader false if the member may be missing writes, because it is cut off
+  /// @param history supplies the latest terms of the applied log, which identify this cluster's
+  ///   objects
+  /// @param isWriter whether this member should write the archive now
+  /// @param hasLeader false if the member knows no leader. It may then be cut off, and its store
+  ///   may lack writes that the cluster has committed
   /// @param tempDirectory a private directory that is emptied on every startup
   /// @param agesFile where [BaseAges] are kept across restarts
-  /// @param executor must be able to run two tasks at once
+  /// @param executor must be able to run two tasks at once: a step, and a base backup or a pruning
   record Sources(
       MvccStore store,
       OnlineBackupSource backups,
@@ -119,13 +145,14 @@ final class Archiver {
       InstantSource clock,
       LongSupplier nanoClock) {}
 
-  /// What the writer has found in the archive.
+  /// The state of the archive, as the writer reports it in metrics and health reports.
   ///
-  /// @param timeline empty until it has selected one
-  /// @param isRestorable whether a recent listing has shown a complete chain for its recipients
-  /// @param ageMillis a restore would lose at most this much time. Unless it is restorable, this is
-  ///   the time since this member became the writer
-  /// @param revision the last one in the segments, or 0
+  /// @param timeline the directory being written, or an empty string until one has been selected
+  /// @param isRestorable whether a recent listing had a base and a chain up to the latest object,
+  ///   all encrypted to this member's recipients, if it has any
+  /// @param ageMillis a restore would lose at most this much time. If the archive is not
+  ///   restorable, this is the time since this member became the writer
+  /// @param revision the last revision in the segments, or 0
   record Status(
       String timeline,
       boolean isRestorable,
@@ -133,9 +160,20 @@ final class Archiver {
       long revision,
       Optional<Base> latestBase) {}
 
-  /// The writer's state after its last step.
+  /// An immutable copy of the [ArchiveWriter]'s state after its last step.
+  ///
+  /// @param progress empty unless a timeline is being written
+  /// @param error see [Archiver#error]
+  /// @param gap the latest gap that was found
   record WriterState(Optional<Progress> progress, String error, long failures, Optional<Gap> gap) {}
 
+  /// How far a timeline has been written and checked.
+  ///
+  /// @param revision the last revision in the segments
+  /// @param base the newest base
+  /// @param verifiedNanos when the timeline was last listed, or empty if that listing failed or
+  ///   showed that the latest point cannot be restored
+  /// @param caughtUpNanos the latest time at which the segments are known to have had all writes
   record Progress(
       String timeline,
       Optional<Long> revision,
@@ -143,7 +181,10 @@ final class Archiver {
       OptionalLong verifiedNanos,
       OptionalLong caughtUpNanos) {}
 
-  /// A break in the archived history, such as a lost object, which requires a new base.
+  /// A break in the archived history, such as a lost object.
+  ///
+  /// @param number how many gaps this archiver has found, including this one
+  /// @param nanos when it was found
   record Gap(long number, String cause, long nanos) {}
 
   Archiver(Config config, Sources sources) {
@@ -154,12 +195,13 @@ final class Archiver {
     this.writerState = writer.state();
   }
 
-  /// Called a few times per second.
+  /// Starts the next step, unless the previous one is still running. Called a few times per second.
   void tick(long nowNanos) {
     boolean isWriter = sources.isWriter().getAsBoolean();
     writerSinceNanos =
         isWriter ? OptionalLong.of(writerSinceNanos.orElse(nowNanos)) : OptionalLong.empty();
     hasLostWriterRole |= !isWriter;
+    // Segments are read from the history, so ask the store to keep what is not archived yet.
     if (config.interval().isPositive()) {
       writerState
           .progress()
@@ -190,10 +232,11 @@ final class Archiver {
     writerState = writer.state();
   }
 
-  /// Archives the remaining changes, and then nothing more. Every member does so once its clients
-  /// have drained, because the writer may have stopped before them.
+  /// Makes the next step archive the remaining changes, after which no more steps run. Every member
+  /// calls this once its clients have drained, even one that is not the writer. When a whole
+  /// cluster shuts down, the other members may accept writes after the writer has stopped.
   ///
-  /// @return completes when that has succeeded or failed
+  /// @return a future that completes when the attempt is over, whether or not it has succeeded
   CompletableFuture<Void> stop() {
     if (config.interval().isPositive()) {
       isStopping = true;
@@ -241,7 +284,8 @@ final class Archiver {
         progress.base());
   }
 
-  /// Returns what this member cannot do, as in "cannot list the archive: …", or an empty string.
+  /// Returns why this member currently cannot use the archive, as in "cannot list the archive: …",
+  /// or an empty string if it can.
   String error() {
     return writerState.error();
   }
@@ -255,12 +299,14 @@ final class Archiver {
     return writerState.failures();
   }
 
-  /// Returns how often the archive has lost objects, missed history, or had another writer.
+  /// Returns how many gaps have been found: lost objects, history that was dropped before it was
+  /// archived, or objects from another cluster.
   long gaps() {
     return writerState.gap().map(Gap::number).orElse(0L);
   }
 
-  /// Returns the cause of the last of the [#gaps], for one interval between bases.
+  /// Returns the cause of the latest gap, if it was found within the last
+  /// `--archive-base-interval`.
   Optional<String> recentGap() {
     return writerState
         .gap()

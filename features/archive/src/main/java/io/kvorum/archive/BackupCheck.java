@@ -13,17 +13,24 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks the archive, or else the age of the latest backup. A member finds its archive again after
-/// a restart, but forgets downloads, and never learns of copies made by other means. The absence of
-/// a known backup is therefore only a note.
+/// The `backup` check of `doctor`. If the cluster has an archive, it checks that the archive is
+/// being written, can be restored, and is up to date. Otherwise, it checks how long ago a backup
+/// was last downloaded, as with `snapshot save`.
+///
+/// A member forgets such downloads when it restarts, and never learns of backups made by other
+/// means, such as volume snapshots. If no backup is known, that is therefore only a note, not a
+/// warning.
 final class BackupCheck {
-  /// The same threshold as that of the `KvorumBackupOld` alert.
+  /// How many intervals the newest base or segment may be old before the archive counts as behind.
+  /// The `KvorumBackupOld` and `KvorumArchiveBehind` alerts use the same factor.
   private static final int MAX_MISSED_INTERVALS = 3;
 
-  /// How far the changes can fall behind beyond those intervals, as for `KvorumArchiveBehind`.
+  /// The additional time that segments are allowed, as in `KvorumArchiveBehind`. Their interval is
+  /// so short that an election would otherwise cause a warning.
   private static final Duration MAX_LAG = Duration.ofMinutes(1);
 
-  /// The limit if there is no schedule to compare with. It allows for a weekly job.
+  /// The age at which the latest downloaded backup causes a warning. The operator's schedule is
+  /// unknown, so this allows for a weekly job.
   private static final Duration MAX_DOWNLOAD_AGE = Duration.ofDays(8);
 
   private static final String HOW_TO_BACK_UP =

@@ -21,23 +21,29 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Measures for how long each base has existed, at least. Not thread-safe.
+/// Measures a lower bound on the age of each base, so that pruning can respect `--archive-min-age`.
+/// Not thread-safe.
 ///
-/// The time in a base's name cannot show that, because the writer's clock or this member's can be
-/// wrong, and anyone who can write to the archive can choose it. A base's age is instead the time
-/// for which this member has been running since it first listed the base. A file carries the ages
-/// across restarts: a member that lists a base, runs for four hours, is down for a day, and runs
-/// for two more hours considers it six hours old. That time has really passed, so the ages also
-/// hold in a clone of the volume, and after a rollback.
+/// The time in a base's name cannot be used for that, because the writer's clock or this member's
+/// can be wrong, and anyone who can write to the archive can choose it. A base's age is instead the
+/// time for which this member has been running since it first listed the base. A file carries the
+/// ages across restarts: a member that lists a base, runs for four hours, is down for a day, and
+/// runs for two more hours considers it six hours old. That time has really passed, so the ages
+/// also hold in a clone of the volume, and after a rollback.
 ///
-/// A base that this member has written has a second entry, which tells it apart from forged ones.
+/// A base that this member has written has a second entry, with the prefix `own-`, which tells it
+/// apart from bases that could be forged.
 ///
-/// The file has a checksum line, followed by a line `ID MILLISECONDS` for each base. If it is lost
+/// The file has a checksum line, followed by a line `ID MILLISECONDS` for each entry. If it is lost
 /// or damaged, the ages start from zero, which only delays pruning.
 final class BaseAges {
   private static final Logger log = LoggerFactory.getLogger(BaseAges.class);
 
+  /// The ages are saved at least this often, and at least ten times per minimum age. A crash loses
+  /// the time since the last save, so with rare saves, a member that keeps crashing would never
+  /// prune. Each save costs an fsync.
   private static final Duration MAX_SAVE_INTERVAL = Duration.ofMinutes(1);
+
   private static final int MIN_SAVES_PER_MIN_AGE = 10;
 
   private static final String OWN_PREFIX = "own-";
@@ -93,8 +99,9 @@ final class BaseAges {
     return Duration.ofNanos(nowNanos - firstListedNanos.getOrDefault(idOf(base), nowNanos));
   }
 
-  /// The ID includes the settings for retention, so that the ages start over when those change. An
-  /// operator then has the minimum age to notice a mistake that all members share.
+  /// Returns the key under which a base's age is recorded. It includes the retention settings, so
+  /// that all ages start over when those change. An operator who gives every member the same wrong
+  /// setting then has the minimum age to notice it before anything is deleted.
   private String idOf(Base base) {
     return digest(
         config.store() + " " + config.retainedBases() + " " + config.minAge() + " " + base.name());

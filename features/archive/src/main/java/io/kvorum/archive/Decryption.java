@@ -6,6 +6,7 @@ import java.io.InputStream;
 /// Decrypts objects with private keys. Thread-safe.
 @FunctionalInterface
 public interface Decryption {
-  /// Returns the plaintext of `in`. Throws, now or later, if it is damaged or for other keys.
+  /// Returns the plaintext of `in`. If the input is damaged, or is encrypted to other keys, either
+  /// this method or a read from the returned stream throws.
   InputStream decrypt(InputStream in) throws IOException;
 }

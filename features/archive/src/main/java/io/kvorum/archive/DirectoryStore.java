@@ -37,12 +37,15 @@ public record DirectoryStore(Path root) implements ObjectStore {
     return List.copyOf(items.values());
   }
 
+  /// Adds the files below `directory` to `items`, and keeps only the first `limit` names. A file
+  /// system returns entries in no particular order, so each page has to look at all of them.
   private void collect(
       String directory, String startAfter, int limit, NavigableMap<String, Item> items)
       throws IOException {
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(root.resolve(directory))) {
       for (Path entry : entries) {
         String name = directory + entry.getFileName();
+        // A directory that sorts before `startAfter` is still entered if `startAfter` lies in it.
         boolean isBefore = name.compareTo(startAfter) <= 0;
         if ((isBefore && !startAfter.startsWith(name))
             || (items.size() == limit && name.compareTo(items.lastKey()) > 0)) {
@@ -68,8 +71,9 @@ public record DirectoryStore(Path root) implements ObjectStore {
     }
   }
 
-  /// The directories of bases and of segments have no subdirectories. Links from there back to
-  /// themselves would make a listing quadratic.
+  /// Returns whether a listing should descend into a directory. It does not descend below `bases/`
+  /// or `changes/`, which have no subdirectories. Symbolic links from there back to the same
+  /// directory would otherwise make a listing take quadratic time.
   private static boolean mayHoldObjects(Path directory, String name) {
     String parent = name.substring(0, name.lastIndexOf('/') + 1);
     return !isIgnored(directory)
@@ -78,8 +82,8 @@ public record DirectoryStore(Path root) implements ObjectStore {
         && !parent.endsWith("/" + ArchiveObject.Segment.DIRECTORY);
   }
 
-  /// A name that Java cannot decode has a replacement character, and does not convert back to a
-  /// path.
+  /// Returns true for `lost+found`, and for a directory whose name Java cannot decode. Such a name
+  /// contains a replacement character, and cannot be converted back to a path.
   private static boolean isIgnored(Path directory) {
     return directory.endsWith(DataDirectory.LOST_AND_FOUND)
         || String.valueOf(directory.getFileName()).indexOf('\uFFFD') >= 0;
@@ -132,7 +136,7 @@ public record DirectoryStore(Path root) implements ObjectStore {
     return directory.resolve(Long.toHexString(new SecureRandom().nextLong()) + ".part");
   }
 
-  /// Deletes the unfinished objects that have not been written to since a time.
+  /// Deletes the unfinished objects that were last written to before `cutoff`.
   void deletePartFiles(Instant cutoff) throws IOException {
     try (DirectoryStream<Path> parts = Files.newDirectoryStream(root, "*.part")) {
       for (Path part : parts) {

@@ -20,7 +20,7 @@ public record Encryption(String keyId, Cipher cipher) {
     OutputStream encrypt(OutputStream out) throws IOException;
   }
 
-  /// Returns the encryption to these keys, whatever their order.
+  /// Pairs a cipher with the ID of its public keys. The ID does not depend on their order.
   public static Encryption to(List<String> publicKeys, Cipher cipher) {
     return new Encryption(keyIdOf(publicKeys), cipher);
   }

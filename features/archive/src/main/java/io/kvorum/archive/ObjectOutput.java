@@ -72,6 +72,7 @@ final class ObjectOutput implements AutoCloseable {
     return out;
   }
 
+  /// Completes the file, and returns the sizes and the checksum for the object's name.
   Content finish() throws IOException {
     out.close();
     channel.close();

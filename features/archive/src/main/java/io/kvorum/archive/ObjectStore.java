@@ -11,12 +11,14 @@ import java.util.Optional;
 /// Thread-safe. The methods block, and fail rather than wait indefinitely for a network. `toString`
 /// returns the location.
 public interface ObjectStore {
-  /// The number of objects that a scan holds in memory.
+  /// The number of objects that a scan holds in memory. A [DirectoryStore] reads the whole
+  /// directory for each page, so much smaller pages would make its scans slow.
   int PAGE_SIZE = 10_000;
 
-  /// An object.
+  /// An object in a listing.
   ///
-  /// @param isCold whether its storage class has to be thawed before it can be read
+  /// @param isCold whether it is in cold storage, such as S3 Glacier, and has to be thawed before
+  ///   it can be read
   record Item(String name, long bytes, boolean isCold) {
     public Item(String name, long bytes) {
       this(name, bytes, false);
@@ -35,7 +37,8 @@ public interface ObjectStore {
     boolean visit(T object) throws IOException;
   }
 
-  /// Lists one page at a time, because a member's heap is too small for a week of segments.
+  /// Visits, in order, the objects below `directory` whose names sort after `startAfter`. It lists
+  /// one page at a time, because a week of segments may not fit in a member's heap.
   ///
   /// @return false if the visitor has ended the scan
   @CanIgnoreReturnValue
@@ -61,8 +64,8 @@ public interface ObjectStore {
   @CanIgnoreReturnValue
   boolean scanDirectories(Visitor<String> visitor) throws IOException;
 
-  /// Durably stores a file, so that it appears whole or not at all. On success, the file can be
-  /// gone.
+  /// Durably stores a file as an object, which appears whole or not at all. The store may move the
+  /// file instead of copying it, so the caller must not rely on it afterward.
   void put(String name, Path file) throws IOException;
 
   /// Returns the contents of an object.
@@ -73,7 +76,7 @@ public interface ObjectStore {
   /// Does nothing if there is no such object.
   void delete(String name) throws IOException;
 
-  /// Returns the store's own directory, if it is one.
+  /// Returns the root directory if the store is in the file system, or empty if it is a bucket.
   default Optional<Path> directory() {
     return Optional.empty();
   }

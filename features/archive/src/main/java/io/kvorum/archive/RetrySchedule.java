@@ -8,7 +8,9 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// When one kind of work on the archive is next due, and why it has last failed. Not thread-safe.
+/// Tracks when one kind of work on the archive is next due: after a given interval if it has
+/// succeeded, and with exponential backoff if it has failed. It also logs failures, and keeps the
+/// latest for the health report. Not thread-safe.
 final class RetrySchedule {
   private static final Logger log = LoggerFactory.getLogger(RetrySchedule.class);
   private static final Duration MIN_BACKOFF = Duration.ofSeconds(1);
@@ -23,7 +25,7 @@ final class RetrySchedule {
   private long failures;
   private String error = "";
 
-  /// @param action what is done to the archive, as in "write to"
+  /// @param action the verb for messages, such as "write to" in "cannot write to the archive"
   RetrySchedule(String action, Duration maxBackoff) {
     this.action = action;
     this.maxBackoff = maxBackoff;
@@ -40,6 +42,7 @@ final class RetrySchedule {
     }
   }
 
+  /// Clears any error, and makes the work due `interval` after `startNanos`.
   void onSuccess(long startNanos, Duration interval) {
     if (!error.isEmpty()) {
       log.atInfo().log("the archive can be used again");
@@ -71,7 +74,7 @@ final class RetrySchedule {
     backoff = Collections.min(List.of(backoff.multipliedBy(2), maxBackoff));
   }
 
-  /// Returns an empty string unless the latest attempt has failed.
+  /// Describes the latest attempt's failure, or returns an empty string if that attempt succeeded.
   String error() {
     return error;
   }

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the records of a segment (spec/archive.md §2). Not thread-safe.
 final class SegmentDecoder implements AutoCloseable {
-  /// The size of the largest record to read, which is several times larger decoded. A few
-  /// compressed bytes can claim any size.
+  /// The size of the largest record to read. A few compressed bytes can expand to any size, so a
+  /// forged segment could otherwise exhaust the heap. The limit is a fraction of the heap, because
+  /// a record takes several times its size once it is decoded.
   static final long MAX_RECORD_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
   private static final int MAX_VARINT_BYTES = 10;
@@ -23,7 +24,8 @@ final class SegmentDecoder implements AutoCloseable {
   private final Segment segment;
   private final InputStream in;
 
-  /// @param verified the decrypted object, which has matched its checksum. It is closed with this
+  /// @param verified the decrypted object, which has matched its checksum. Closing the decoder
+  ///   closes it
   SegmentDecoder(Timeline timeline, Segment segment, Compression compression, InputStream verified)
       throws IOException {
     this.timeline = timeline;

@@ -18,14 +18,24 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Encodes what has changed in a store since the previous segment (spec/archive.md §2). Not
-/// thread-safe.
+/// Encodes one segment: what has changed in a store since the previous segment (spec/archive.md
+/// §2). Not thread-safe.
+///
+/// A segment has a header, the events of each revision, and finally a *state* record. The state has
+/// what the history of keys does not record: leases, users, roles, and the compacted revision. The
+/// store knows only their current values, so the state is computed by comparing those with the
+/// previous segment's, and only a segment that reaches the store's current revision can have one.
 final class SegmentEncoder {
   static final int VERSION = 1;
 
-  /// A segment ends with the first revision that takes it past this size.
+  /// A segment ends with the first revision that takes it to this size. The limit splits the
+  /// backlog after an outage into uploads that succeed or fail separately. A much larger one would
+  /// make each retry expensive, and a much smaller one would multiply the objects to list and
+  /// download.
   private static final long MAX_SEGMENT_BYTES = 32L << 20;
 
+  /// A revision that exceeds this size continues in another record. A record is held in memory, and
+  /// one revision, such as the deletion of a large range, can be larger than the heap.
   private static final int MAX_RECORD_BYTES = 1 << 20;
 
   private final OutputStream out;
@@ -36,10 +46,13 @@ final class SegmentEncoder {
   private long revision;
   private long latestMillis;
 
-  /// The leases and users as of the last state that was archived.
+  /// The leases, users, and roles as of the last state that was archived.
   ///
-  /// @param hash changes with them
-  /// @param leases each one's generation, by ID
+  /// @param hash the store's [ReadTxn#metadataHash]. While it stays the same, nothing has to be
+  ///   compared
+  /// @param leases the log index of each lease's grant, by ID. It changes if an ID is revoked and
+  ///   granted again
+  /// @param auth the store's rows for users and roles
   record Metadata(
       long hash, SortedMap<Long, Long> leases, NavigableMap<ByteString, ByteString> auth) {}
 
@@ -48,9 +61,11 @@ final class SegmentEncoder {
     this.txn = txn;
   }
 
-  /// Writes the header and the revisions after `after`, and returns the last of them.
+  /// Writes the header, and then the revisions after `after` until the segment is full or has
+  /// reached the current revision.
   ///
-  /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if they are no longer retained
+  /// @return the last revision that was written, or `after` if there was none
+  /// @throws io.kvorum.mvcc.RevisionOutOfRangeException if the store no longer has those revisions
   long writeRevisions(String incarnation, long after) throws IOException {
     var header =
         SegmentRecord.Header.newBuilder()
@@ -73,6 +88,8 @@ final class SegmentEncoder {
     return latestMillis;
   }
 
+  /// Adds a change to the pending record. Returns false, without adding it, if it begins a revision
+  /// and the segment is full.
   private boolean add(Change change, Optional<RevisionMetadata> metadata) {
     try {
       if (change.keyValue().modRevision() > revision) {
@@ -118,9 +135,10 @@ final class SegmentEncoder {
     pendingBytes = 0;
   }
 
-  /// Writes the state, which is valid only if the segment has reached the current revision.
+  /// Writes the state record. Call it only if the segment has reached the current revision.
   ///
-  /// @param previous empty to write all leases and users
+  /// @param previous the result of the previous segment's call, or empty to write all leases and
+  ///   users instead of the differences
   Metadata writeState(Optional<Metadata> previous) throws IOException {
     SegmentRecord.State.Builder state =
         SegmentRecord.State.newBuilder()
@@ -155,8 +173,9 @@ final class SegmentEncoder {
     return new Metadata(txn.metadataHash(), leases, auth);
   }
 
-  /// Returns whether a state would have any lease or user that differs from `previous`. The hash
-  /// also changes with the leases' checkpoints, which an idle cluster keeps writing.
+  /// Returns whether any lease, user, or role differs from `previous`. A different hash is not
+  /// enough to tell, because the hash also covers the leases' remaining TTLs. Those are not
+  /// archived, and even an idle cluster keeps checkpointing them.
   static boolean hasChanged(ReadTxn txn, Metadata previous) {
     if (previous.hash() == txn.metadataHash()) {
       return false;

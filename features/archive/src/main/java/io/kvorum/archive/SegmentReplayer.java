@@ -15,16 +15,29 @@ import io.kvorum.replica.kv.StagedEvents;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Applies the segments of a plan to a store that holds its base. Confined to the `apply` thread.
+/// Applies the segments of a plan to a store that holds the plan's base. Confined to the `apply`
+/// thread.
+///
+/// The first segment can begin before the base, and the last can end after the requested revision,
+/// so the records outside that range are skipped. The replay also checks that the segments belong
+/// to this base: each event must yield the version that it records, and the live keys must match
+/// the hash in each state record.
+///
+/// The batches are committed with index 0 and term 0, because they do not come from a Raft log.
 final class SegmentReplayer {
   private final MvccStore store;
   private final Timeline.Plan plan;
   private final long baseIndex;
   private final boolean keepsHistory;
   private ApplyBatch batch;
+
+  /// The number of records of an unfinished revision that are staged in the store. A large revision
+  /// spans several records, and is applied as a whole when the last one arrives.
   private long stagedChunks;
 
-  /// @param baseIndex the last log entry in the base, up to which states are out of date
+  /// @param baseIndex the last log entry in the base. State records up to that index are skipped,
+  ///   because the base is at least as recent
+  /// @param keepsHistory true to skip the compactions that the state records report
   SegmentReplayer(MvccStore store, Timeline.Plan plan, long baseIndex, boolean keepsHistory) {
     this.store = store;
     this.plan = plan;
@@ -33,7 +46,7 @@ final class SegmentReplayer {
     this.batch = store.newBatch();
   }
 
-  /// Applies what lies between the base and the plan's revision.
+  /// Applies the records of a segment that lie between the base and the plan's revision.
   ///
   /// @throws ArchiveReader.DamageException if the records are not those of that segment, or
   ///   contradict the store
@@ -110,7 +123,10 @@ final class SegmentReplayer {
     };
   }
 
-  /// A state beyond the plan's revision supplies only its grants, which keys can already refer to.
+  /// Applies the leases, users, and compaction that a segment ends with.
+  ///
+  /// If the restore stops in the middle of the segment, that state is from too late a time, and
+  /// only the leases that it grants are applied. The restored keys may already be attached to them.
   private void apply(Segment segment, SegmentRecord.State state) throws IOException {
     commit();
     boolean isReached = segment.revision() <= plan.revision();

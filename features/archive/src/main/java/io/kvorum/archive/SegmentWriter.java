@@ -11,20 +11,34 @@ import java.nio.file.Files;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/// Extends a timeline's chain of segments. Not thread-safe.
+/// Extends a timeline's chain of segments. Each call of [#write] reads the changes since the last
+/// segment from the store's history, encodes them into a temporary file, and uploads that. Not
+/// thread-safe.
 final class SegmentWriter implements AutoCloseable {
   private final TimelineWriter timeline;
   private final MvccStore store;
   private final InstantSource clock;
+
+  /// Whether the next state record must list all leases and users. See [#onNewBase].
   private boolean needsFullState;
-  private long caughtUpMillis; // when the store last had nothing that the chain lacked
+
+  /// The wall-clock time at which the last call of [#write] began, if that call left the chain with
+  /// all of the cluster's writes, and otherwise 0. It becomes the next segment's
+  /// [Start#timeMillis].
+  private long caughtUpMillis;
+
   private Optional<Segment> last;
+
+  /// The leases and users in the last state record that this writer has uploaded. If it is empty,
+  /// the next state record lists all of them.
   private Optional<SegmentEncoder.Metadata> metadata = Optional.empty();
 
-  /// A segment whose upload has failed, but may have arrived. It is sent again as it is, so that
-  /// the chain does not fork.
+  /// A segment whose upload has failed, but may have arrived anyway. It is retried with the same
+  /// bytes and name. Encoding it again could give its parent a second, different child.
   private Optional<Upload> pending = Optional.empty();
 
+  /// @param metadata empty if the segment has no state record, because it was full before it
+  ///   reached the current revision
   private record Upload(
       ObjectOutput file, Segment segment, Optional<SegmentEncoder.Metadata> metadata) {}
 
@@ -40,16 +54,20 @@ final class SegmentWriter implements AutoCloseable {
     return last;
   }
 
-  /// Makes the next state list all leases and users, because a base can have caught one that came
-  /// and went between two states.
+  /// Makes the next state record list all leases and users, instead of the differences.
+  ///
+  /// Suppose that a lease is granted, a base is taken, and the lease is revoked, all between two
+  /// segments. The differences between those segments never mention the lease, so a restore from
+  /// that base would keep it. A full list removes it.
   void onNewBase() {
     needsFullState = true;
   }
 
-  /// Uploads one segment, unless nothing has changed. If the history since the last one is gone,
-  /// the new segment has no parent.
+  /// Uploads one segment, unless nothing has changed. If the store has already dropped the history
+  /// that follows the last segment, the new one starts a new chain at the current revision.
   ///
-  /// @return whether the archive now has everything that the store had at the start of this call
+  /// @return true if the archive now has everything that the store had at the start of this call,
+  ///   and false if the caller should call again
   boolean write() throws IOException {
     long startMillis = clock.millis();
     boolean isComplete = upload();
@@ -85,6 +103,8 @@ final class SegmentWriter implements AutoCloseable {
     return !isRetry && upload.metadata().isPresent();
   }
 
+  /// Returns whether there is anything to archive. A writer that does not know which leases and
+  /// users the last segment had assumes that any later log entry has changed them.
   private boolean hasChanged(ReadTxn txn) {
     if (last.isEmpty() || last.get().revision() < txn.currentRevision()) {
       return true;

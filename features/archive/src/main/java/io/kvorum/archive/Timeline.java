@@ -23,19 +23,68 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The objects of one history, and what can be restored from them. It knows only their names.
-/// Immutable.
+/// The objects of one history, and what can be restored from them. It works from a listing of their
+/// names, and never reads an object. Immutable.
+///
+/// **The problem.** A restore needs a base, and every change from there to the requested revision.
+/// No manifest says which objects those are, and a listing can be untidy: objects get lost or
+/// truncated, two leaders can upload overlapping segments, and a clone of the cluster can add
+/// objects from another history.
+///
+/// **The idea.** Each segment's name includes the ID of its parent, so the segments form linked
+/// lists, like commits in Git. To [plan][#plan] a restore, take the newest base at or before the
+/// revision, find a segment that contains the revision, and follow the parent links backward. If
+/// they reach the base, the segments on the way are the plan. If a link is missing, the plan fails,
+/// so changes are never skipped silently. Bases and segments are written independently, so a base
+/// can fall in the middle of a segment.
+///
+/// **An example.** In this timeline, `s0` has been pruned, and `s4` has been lost:
+///
+/// ```
+/// object  revisions     parent
+/// B1      100                     a base
+/// s1      101 to 110    s0
+/// B2      115                     a base
+/// s2      111 to 120    s1
+/// s3      121 to 130    s2
+/// m1      none, at 130  s3        metadata-only: a user was deleted
+/// s5      141 to 150    s4
+/// B3      150                     a base
+/// s6      151 to 160    s5
+/// ```
+///
+/// Its [spans][#spans] are 100 to 130, and 150 to 160. These are some of its plans:
+///
+/// ```
+/// point   plan
+/// 105     B1, s1           the replay stops in the middle of s1
+/// 125     B2, s2, s3       the replay skips 111 to 115, which B2 has
+/// 130     B2, s2, s3       the user still exists
+/// 130+1   B2, s2, s3, m1   the user is gone
+/// 145     B3               works only if B3 still has the history of 145
+/// 160     B3, s6           s4 is not needed
+/// ```
+///
+/// **Branches.** A cluster and its clone can both write to a directory until one of them notices.
+/// [#listAll] splits such a directory into one timeline for each history, by comparing the objects'
+/// [log positions][LogPosition].
+///
+/// Anyone who can write to the archive can forge any number of names, so planning must not take
+/// time that is quadratic in the size of a listing.
 public final class Timeline {
   /// The number of listed objects that would fill the heap, at about 512 bytes each.
   static final int MAX_OBJECTS =
       (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 512);
 
-  /// An optional member, the incarnation, and a suffix if the timeline is not its first.
+  /// Splits an object's full name into its timeline's directory and its name within that. The
+  /// directory consists of an optional member, the incarnation, and a suffix for every timeline but
+  /// the incarnation's first.
   private static final Pattern OBJECT =
       Pattern.compile(
           "((?:[^/]+/)?[0-9a-f]{16}(?:\\.\\d{1,9}-[0-9a-f]{8})?)/((?:bases|changes)/[^/]+)");
 
-  /// A segment sorts after its parent. A metadata-only segment can have its parent's index.
+  /// The order of history, in which every segment comes after its parent. Revision and log index do
+  /// not suffice for that, because a metadata-only segment can share both with its parent.
   private static final Comparator<ArchiveObject> ORDER =
       Comparator.comparingLong(ArchiveObject::revision)
           .thenComparingLong(it -> it.position().index())
@@ -43,25 +92,32 @@ public final class Timeline {
           .thenComparingLong(ArchiveObject::timeMillis);
 
   private final String directory;
+
+  /// Empty, or a suffix such as `~2` if this is a further history in the same directory.
   private final String branch;
+
+  /// All objects, in [#ORDER]. The fields below have only the usable ones.
   private final List<Listed> listing;
+
   private final List<Base> bases = new ArrayList<>();
   private final List<Segment> segments = new ArrayList<>();
   private final Map<Segment, Segment> parents = new HashMap<>();
 
   /// An object in a listing.
   ///
-  /// @param isUsable whether it has the size in its name
+  /// @param isUsable false if the object counts as missing, because its size differs from the one
+  ///   in its name. The writer also counts an object in cold storage as missing
   record Listed(ArchiveObject object, boolean isUsable) {
     static Optional<Listed> parse(String name, long bytes) {
       return ArchiveObject.parse(name).map(it -> new Listed(it, it.content().bytes() == bytes));
     }
   }
 
-  /// A state that can be restored. Leases and users change without a revision.
+  /// A state that can be restored. A revision alone does not identify one, because leases, users,
+  /// and roles change without creating a revision. The point `130+2` is revision 130 with the first
+  /// two [metadata-only][Segment#isMetadataOnly] segments that follow it.
   ///
-  /// @param metadataSegments how many of the [metadata-only][Segment#isMetadataOnly] segments at
-  ///   `revision` it includes
+  /// @param metadataSegments how many of the metadata-only segments at `revision` are included
   public record Point(long revision, int metadataSegments) {
     @Override
     public String toString() {
@@ -69,7 +125,12 @@ public final class Timeline {
     }
   }
 
-  /// The objects to restore, of which the segments can extend beyond both revisions.
+  /// The objects from which to restore a point.
+  ///
+  /// @param base the backup to load. It is later than the point only if no chain leads there, in
+  ///   which case the point has to come from the history in the backup
+  /// @param segments the segments to replay, in order. The first can begin before the base, and the
+  ///   last can end after the point
   public record Plan(Timeline timeline, Base base, List<Segment> segments, Point point) {
     public long revision() {
       return point.revision();
@@ -84,7 +145,8 @@ public final class Timeline {
     }
   }
 
-  /// Consecutive revisions that can all be restored.
+  /// A range of consecutive revisions that can all be restored, from the revision of `first` to
+  /// that of `last`.
   public record Span(Base first, ArchiveObject last) {}
 
   /// @param directory without a final slash
@@ -113,9 +175,10 @@ public final class Timeline {
     }
   }
 
-  /// Lists the whole archive, and returns the timelines in order of their directories.
+  /// Lists the whole archive, and returns its timelines in the order of their directories. A
+  /// directory with several histories yields one timeline for each.
   ///
-  /// @throws ArchiveException if they would not fit in the heap
+  /// @throws ArchiveException if the objects would not fit in the heap
   public static List<Timeline> listAll(ObjectStore store) throws IOException {
     return listAll(store, MAX_OBJECTS / 4 * 3);
   }
@@ -142,6 +205,7 @@ public final class Timeline {
           return true;
         });
     List<Timeline> timelines = new ArrayList<>();
+    // Branches repeat their common past, and each repetition counts toward the limit.
     int spare = maxObjects - count.get();
     for (var entry : objects.entrySet()) {
       List<Timeline> branches =
@@ -152,10 +216,16 @@ public final class Timeline {
     return timelines;
   }
 
-  /// Separates what two clusters have written before they noticed each other. Each branch includes
-  /// their common past, and all but the longest have a suffix.
+  /// Splits this listing into histories. There is more than one only if two clusters wrote to the
+  /// directory before they noticed each other.
   ///
-  /// @throws ArchiveException if they have more than `maxObjects` together
+  /// The last object that is in no branch yet becomes the tip of a new one, which gets every object
+  /// that is consistent with it. For example, if a cluster wrote `a` and `b`, was cloned, and then
+  /// wrote `c` and `e` while the clone wrote `d`, the branches are `a b c e` and `a b d`. The one
+  /// that reaches the highest revision keeps the directory's name, and the others get `~2`, `~3`,
+  /// and so on.
+  ///
+  /// @throws ArchiveException if the branches have more than `maxObjects` together
   private List<Timeline> branches(int maxObjects) throws ArchiveException {
     int objects = 0;
     List<Timeline> branches = new ArrayList<>();
@@ -178,7 +248,8 @@ public final class Timeline {
     return branches;
   }
 
-  /// Returns the objects that are consistent with `tip` and with each other, preferring later ones.
+  /// Returns the objects that are consistent with `tip` and with each other, newest first. Of two
+  /// objects that contradict each other but not `tip`, the later one is kept.
   private List<Listed> historyOf(ArchiveObject tip) {
     TermEnds termEnds = new TermEnds();
     termEnds.add(tip.position());
@@ -192,8 +263,10 @@ public final class Timeline {
     return history;
   }
 
-  /// The last known position of each term in one history. Terms follow each other in the log, so a
-  /// position that fits in with its own term and the adjacent ones fits in with all of them.
+  /// Summarizes the positions of one history as the last known position in each term, so that a new
+  /// position does not have to be compared with every other. Terms follow each other in the log, so
+  /// a position that is consistent with its own term and the two adjacent ones is consistent with
+  /// all of them.
   private static final class TermEnds {
     private final NavigableMap<Long, LogPosition> byTerm = new TreeMap<>();
 
@@ -216,19 +289,22 @@ public final class Timeline {
     }
   }
 
-  /// Returns whether each object can be from the same history as the one before it.
+  /// Returns whether no object contradicts the one before it, in which case the listing shows no
+  /// sign of a second cluster.
   boolean isLinear() {
     List<LogPosition> positions = listing.stream().map(it -> it.object().position()).toList();
     return IntStream.range(1, positions.size())
         .noneMatch(i -> positions.get(i).conflictsWith(positions.get(i - 1)));
   }
 
-  /// Returns whether two members' copies of a timeline have come from different clusters.
+  /// Returns whether two members' copies of a timeline were written by different clusters. They
+  /// were if their positions contradict each other, or if their latest bases come from the same
+  /// member ID, which means that a clone of that member runs under another name.
   public boolean conflictsWith(Timeline other) {
     if (!bases.isEmpty()
         && !other.bases.isEmpty()
         && bases.getLast().memberId() == other.bases.getLast().memberId()) {
-      return true; // a clone under another name
+      return true;
     }
     Timeline both =
         new Timeline(directory, Stream.concat(listing.stream(), other.listing.stream()).toList());
@@ -251,12 +327,13 @@ public final class Timeline {
     return directory;
   }
 
-  /// Returns the [#name], preceded by the member if each has its own copy.
+  /// Returns the [#name], preceded by the member's subdirectory if the archive is a directory.
   public String fullName() {
     return directory + branch;
   }
 
-  /// Returns the incarnation, followed by a number if it has had an earlier timeline.
+  /// Returns the name by which an operator selects this timeline: the incarnation, a suffix such as
+  /// `.2-5e1f03bc` unless this is its first timeline, and a suffix such as `~2` for a branch.
   public String name() {
     return directory.substring(directory.lastIndexOf('/') + 1) + branch;
   }
@@ -283,7 +360,7 @@ public final class Timeline {
     return listing.isEmpty() ? 0 : listing.getLast().object().revision();
   }
 
-  /// Returns the highest log index of any object that is whole.
+  /// Returns the highest log index of any usable object, or 0.
   public long lastIndex() {
     return listing.stream()
         .filter(Listed::isUsable)
@@ -297,7 +374,7 @@ public final class Timeline {
     return listing.stream().map(Listed::object).toList();
   }
 
-  /// Returns the objects that have another size than their names say, and count as missing.
+  /// Returns the objects that count as missing, because their size differs from that in their name.
   public List<ArchiveObject> truncated() {
     return listing.stream().filter(it -> !it.isUsable()).map(Listed::object).toList();
   }
@@ -308,7 +385,12 @@ public final class Timeline {
         directory, branch, listing.stream().filter(it -> !it.object().equals(unusable)).toList());
   }
 
-  /// Returns what can be restored, oldest first. Consecutive spans have a gap between them.
+  /// Returns the ranges of revisions that can be restored, oldest first, with a gap between any
+  /// two.
+  ///
+  /// The first pass finds the revision at which each chain starts, and its last segment. The second
+  /// extends each base to the end of the furthest-reaching chain that starts at or before it, and
+  /// merges the ranges that overlap.
   public List<Span> spans() {
     Map<String, Long> chainStarts = new TreeMap<>();
     NavigableMap<Long, Segment> lastByStart = new TreeMap<>();
@@ -353,7 +435,9 @@ public final class Timeline {
     return new Point(revision, metadataSegmentsAt(revision).size());
   }
 
-  /// Without segments, only further bases can record changes that have no revision.
+  /// Returns the objects that record changes to leases and users at a revision, in order. Those are
+  /// normally its metadata-only segments. In a timeline that has only bases, the second and later
+  /// bases at that revision take their place.
   List<? extends ArchiveObject> metadataSegmentsAt(long revision) {
     return segments.isEmpty()
         ? basesAt(revision).stream().skip(1).toList()
@@ -364,7 +448,7 @@ public final class Timeline {
     return bases.stream().filter(base -> base.revision() == revision).toList();
   }
 
-  /// Returns how to restore the latest point, if that is possible.
+  /// Returns the plan for the timeline's latest point, or empty if that point cannot be restored.
   Optional<Plan> planLatest() {
     try {
       return Optional.of(plan(lastRevision(), endOf(lastRevision())));
@@ -373,9 +457,21 @@ public final class Timeline {
     }
   }
 
-  /// Returns how to restore `point` from the newest base that is not later than `from`.
+  /// Returns the objects from which to restore `point`. It tries these in order:
   ///
-  /// @throws ArchiveException if that is impossible
+  /// 1. In a timeline without segments, the base that was taken at that point.
+  /// 2. If the point leaves out some of its revision's metadata-only segments, the newest base
+  ///    *before* that revision, with a chain. A base at the revision itself may already contain the
+  ///    changes to leave out, such as the deletion of a user, so the first of those is only the
+  ///    second choice.
+  /// 3. The newest base at or before `from`, with a chain.
+  /// 4. The first base after the point. A backup includes the history since its last compaction,
+  ///    which may reach back far enough. The name does not show that, so this plan can still fail
+  ///    when it is carried out.
+  ///
+  /// @param from the earliest revision that the caller needs to read in the restored store. It is
+  ///   the point's revision for an ordinary restore, and an earlier one for a query of the history
+  /// @throws ArchiveException if there is no plan, with a message that says why
   public Plan plan(long from, Point point) throws ArchiveException {
     long revision = point.revision();
     Point end = endOf(revision);
@@ -388,7 +484,6 @@ public final class Timeline {
     if (segments.isEmpty() && from == revision && !basesAt(revision).isEmpty()) {
       return new Plan(this, basesAt(revision).get(point.metadataSegments()), List.of(), point);
     }
-    // A base at the revision itself can contain metadata changes that the point excludes.
     List<Base> candidates = new ArrayList<>();
     if (!point.equals(end)) {
       newestBase(Math.min(from, revision - 1)).ifPresent(candidates::add);
@@ -399,6 +494,7 @@ public final class Timeline {
     }
     newestBase(from).ifPresent(candidates::add);
     if (point.metadataSegments() > 0 && !point.equals(end)) {
+      // A base that has reached the first segment to leave out already contains its changes.
       long excludedIndex =
           metadataSegmentsAt(revision).get(point.metadataSegments()).position().index();
       candidates.removeIf(base -> base.position().index() >= excludedIndex);
@@ -412,7 +508,7 @@ public final class Timeline {
         return new Plan(this, base, chain.orElse(List.of()), point);
       }
     }
-    // A base also has the history since its last compaction, which only reading it can show.
+    // No chain leads to the point, so fall back to the history in a later base.
     return bases.stream()
         .filter(
             base -> base.revision() > revision && from == revision && point.metadataSegments() == 0)
@@ -425,6 +521,12 @@ public final class Timeline {
     return bases.reversed().stream().filter(base -> base.revision() <= maxRevision).findFirst();
   }
 
+  /// Returns the segments that lead from `base` to `point`, or empty if there is no unbroken chain.
+  ///
+  /// If the point includes metadata-only segments, the chain must end with the last of them.
+  /// Otherwise, it can end with any segment that contains the revision, of which there can be
+  /// several after a change of leader. Those that end exactly at the revision are tried first,
+  /// because only they can have its leases and users.
   private Optional<List<Segment>> findChain(Base base, Point point) {
     long revision = point.revision();
     Stream<Segment> ends =
@@ -441,8 +543,12 @@ public final class Timeline {
     return ends.flatMap(end -> chainTo(end, base, tried).stream()).findFirst();
   }
 
-  /// Returns the segments up to `end` that have anything which the base lacks, unless one is
-  /// missing.
+  /// Follows the parent links from `end` back to `base`, and returns the segments on the way,
+  /// oldest first. Returns an empty list if the base already has everything in `end`, and no list
+  /// if a segment is missing.
+  ///
+  /// The base is reached when a segment starts at or before it. At equal revisions, the log index
+  /// decides, because leases and users may have changed in between.
   ///
   /// @param tried the segments that earlier, failed attempts have visited. This attempt adds its
   ///   own, so a broken chain is followed only once, however many forged segments continue it
@@ -452,7 +558,8 @@ public final class Timeline {
     for (Segment next = end;
         next.position().index() > baseIndex || next.revision() > base.revision(); ) {
       if (next.position().index() <= baseIndex) {
-        return Optional.empty(); // a later revision at an earlier index is of another history
+        // A later revision at an earlier index can only come from another history.
+        return Optional.empty();
       }
       if (!tried.add(next)) {
         return Optional.empty();
@@ -471,7 +578,8 @@ public final class Timeline {
     return Optional.of(List.copyOf(chain));
   }
 
-  /// Explains why a revision is not in any span.
+  /// Returns the error for a revision that cannot be restored. It names the cause and, if there is
+  /// one, the last earlier revision that can be.
   ArchiveException unreachable(long revision) {
     Optional<Span> before =
         spans().reversed().stream().filter(span -> span.first().revision() <= revision).findFirst();
@@ -485,7 +593,7 @@ public final class Timeline {
     return new ArchiveException(explainGap(lastGood), lastGood);
   }
 
-  /// Returns why the revision after the end of a span cannot be restored.
+  /// Describes why the revision after `lastGood`, the end of a span, cannot be restored.
   public String explainGap(long lastGood) {
     Optional<Segment> next =
         segments.stream().filter(segment -> segment.revision() > lastGood).findFirst();

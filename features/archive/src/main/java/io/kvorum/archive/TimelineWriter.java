@@ -27,22 +27,34 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/// A member's access to the timeline that it writes: it adds objects, and deletes those that have
-/// expired. Thread-safe.
+/// Performs a member's I/O on one timeline: lists its recent objects, adds objects, and deletes
+/// expired ones. [ArchiveWriter] decides when. Thread-safe.
 ///
 /// @param directory the timeline's directory in the object store
 record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String directory) {
-  /// The number of listed objects that take an eighth of the heap.
+  /// The most bases, and the most segments, that a listing keeps in memory. This many objects take
+  /// an eighth of the heap. A much higher limit would let a large or flooded archive exhaust a
+  /// member's heap. A much lower one would force extra bases, because a chain that does not fit in
+  /// a listing cannot be checked.
   static final int MAX_LISTED = Timeline.MAX_OBJECTS / 8;
 
-  /// How many bases are tried as the start of a listing, before it starts at the first segment.
+  /// How many bases [#listRecent()] tries as its starting point, at one request each, before it
+  /// lists all segments.
   private static final int MAX_BASES_TRIED = 4;
 
+  /// Keeps the name of a base within the 255 bytes that file systems allow.
   private static final int MAX_HOST_CHARS = 48;
+
+  /// How long an unfinished file must have been unchanged before it is deleted as the remains of a
+  /// crash. With a much shorter time, it could be a file that a clone is still writing.
   private static final Duration MAX_PART_IDLE_TIME = Duration.ofMinutes(1);
 
-  /// Lists the bases, and the segments since the newest base that is followed by any. Of each kind,
-  /// it keeps only the last [#MAX_LISTED].
+  /// Lists all bases, and the segments from the newest base on. That is enough to plan a restore of
+  /// the latest point, and much cheaper than listing every segment. Of each kind, only the last
+  /// [#MAX_LISTED] are kept.
+  ///
+  /// The writer also needs the last segment, to continue its chain. If the newest base is ahead of
+  /// all segments, the listing therefore starts at an earlier base.
   Timeline listRecent() throws IOException {
     return listRecent(MAX_LISTED);
   }
@@ -91,7 +103,9 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
             });
   }
 
-  /// The applier publishes its history just after it has committed a batch to the store.
+  /// Returns the position of an entry that the store has applied. This can wait briefly, because
+  /// the applier commits a batch to the store just before it publishes the term history that
+  /// includes it.
   LogPosition positionOf(long appliedIndex) throws InterruptedIOException {
     while (sources.history().get().lastIndex() < appliedIndex) {
       checkInterrupt();
@@ -106,6 +120,8 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
         sources.tempDirectory().resolve("segment.part"), config.compression(), config.encryption());
   }
 
+  /// Uploads a finished file as `object`. It refuses to fill a local disk, which the member's own
+  /// data may share.
   void put(ArchiveObject object, ObjectOutput file) throws IOException {
     checkEncryption();
     if (config.store().directory().isPresent()) {
@@ -116,13 +132,15 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     config.store().put(directory + "/" + object.name(), file.file());
   }
 
+  /// Throws if this member would write plaintext although another member is set up to encrypt.
   private void checkEncryption() throws IOException {
     if (config.encryption().isEmpty() && sources.settings().get().hasRecipients()) {
       throw new IOException("other members encrypt it, but this one has no --archive-recipients");
     }
   }
 
-  /// Takes a backup, and adds it as a base.
+  /// Takes a backup of the store, and uploads it as a base. An unencrypted backup is verified
+  /// first. An encrypted one cannot be, because the member has no private key.
   Base writeBase() throws IOException {
     checkEncryption();
     Path scratch = config.store().directory().orElse(sources.tempDirectory());
@@ -152,6 +170,7 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     }
   }
 
+  /// Returns this machine's name and address, which tell an operator where a base came from.
   private static String localHost() {
     try {
       InetAddress address = InetAddress.getLocalHost();
@@ -163,6 +182,8 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     }
   }
 
+  /// Receives a backup, notes which state it captures, and aborts it if the disk is about to fill
+  /// up.
   private static final class BaseTarget implements OnlineBackupSource.Target {
     private final OutputStream out;
     private final Path directory;
@@ -207,9 +228,11 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     }
   }
 
-  /// Deletes the bases first, so that an interruption leaves none that lacks its segments.
+  /// Deletes expired bases, and then the segments that end before the oldest remaining base. In
+  /// this order, an interruption never leaves a base whose segments are gone.
   ///
-  /// @param oldestKept the base that supersedes them
+  /// @param expiredBases the bases to delete, oldest first; not empty
+  /// @param oldestKept the oldest base that remains
   /// @param isOwn selects the segments that may be deleted
   void prune(List<ArchiveObject> expiredBases, Base oldestKept, Predicate<LogPosition> isOwn)
       throws IOException {

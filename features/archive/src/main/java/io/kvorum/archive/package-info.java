@@ -1,5 +1,21 @@
-/// The archive: base backups and a stream of changes, in a directory or a bucket (decision 27,
-/// spec/archive.md). Start at [ArchiveFeature].
+/// Continuous backup to a directory or a bucket, and restore to any point that it covers (decision
+/// 27, spec/archive.md). Start at [ArchiveFeature].
+///
+/// The code uses these terms:
+///
+/// - An *object* is an immutable file in the archive. There is no manifest: an object's name says
+///   everything that is needed to plan a restore ([ArchiveObject]).
+/// - A *base* is an object with a full backup.
+/// - A *segment* is an object with the changes since the previous segment, its *parent*. Segments
+///   that are linked in this way form a *chain*. A restore loads a base, and replays a chain on it.
+/// - A *timeline* is a directory with the objects of one history. A cluster that finds objects from
+///   another history in its timeline, such as those of a clone, starts a new one
+///   ([TimelineSelector]).
+/// - The *writer* is the member that adds objects. For a bucket, that is the leader. With a
+///   directory, every member is the writer of its own subdirectory, which is called its *copy*.
+/// - The *recipients* are the public keys that objects are encrypted to.
+///
+/// There are two main paths:
 ///
 /// - Writing, on a member's background threads: [Archiver] → [ArchiveWriter] → [SegmentWriter] →
 ///   [TimelineWriter] → [ObjectStore].

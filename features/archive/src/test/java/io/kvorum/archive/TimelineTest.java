@@ -13,14 +13,37 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Anyone who can write to the archive can forge any number of names. These listings are so large
-/// that work which is quadratic in their size would exceed the timeout of a test.
+/// Anyone who can write to the archive can forge any number of names. Most of these listings are so
+/// large that work which is quadratic in their size would exceed the timeout of a test.
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class TimelineTest {
   private static final int SIZE = 100_000;
   private static final String MISSING_PARENT = "f".repeat(16);
 
   private final List<Listed> listing = new ArrayList<>();
+
+  /// The example in the documentation of [Timeline].
+  @Test
+  void oneSegmentIsLost_planned_eachPointUsesTheNearestBase() throws ArchiveException {
+    Base b1 = addBase(100);
+    Segment s1 = addSegment(100, 110, MISSING_PARENT);
+    Base b2 = addBase(115);
+    Segment s2 = addSegment(110, 120, s1.id());
+    Segment s3 = addSegment(120, 130, s2.id());
+    Segment m1 = addSegment(130, 130, s3.id());
+    Segment s5 = addSegment(140, 150, MISSING_PARENT);
+    Base b3 = addBase(150);
+    Segment s6 = addSegment(150, 160, s5.id());
+
+    assertThat(new Timeline("t", listing).spans())
+        .containsExactly(new Timeline.Span(b1, m1), new Timeline.Span(b3, s6));
+    assertThat(plan(105, 0)).containsExactly(b1, s1);
+    assertThat(plan(125, 0)).containsExactly(b2, s2, s3);
+    assertThat(plan(130, 0)).containsExactly(b2, s2, s3);
+    assertThat(plan(130, 1)).containsExactly(b2, s2, s3, m1);
+    assertThat(plan(145, 0)).containsExactly(b3);
+    assertThat(plan(160, 0)).containsExactly(b3, s6);
+  }
 
   @Test
   void manySegmentsEndOneBrokenChain_planUsesTheIntactOne() {
@@ -59,6 +82,14 @@ class TimelineTest {
     }
 
     assertThat(new Timeline("t", listing).conflictsWith(new Timeline("t", List.of()))).isFalse();
+  }
+
+  private List<ArchiveObject> plan(long revision, int metadataSegments) throws ArchiveException {
+    Timeline.Plan plan =
+        new Timeline("t", listing).plan(revision, new Timeline.Point(revision, metadataSegments));
+    List<ArchiveObject> objects = new ArrayList<>(List.of(plan.base()));
+    objects.addAll(plan.segments());
+    return objects;
   }
 
   private Base addBase(long revision) {

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Encrypts and decrypts in the age format, with X25519 keys. No message contains a key.
+/// Encrypts and decrypts in the age format, with X25519 keys. Error messages never quote a key.
 public final class AgeKeys {
   private AgeKeys() {}
 
@@ -38,7 +38,7 @@ public final class AgeKeys {
         publicKeys,
         out -> {
           try {
-            synchronized (recipients) { // each has one key generator
+            synchronized (recipients) { // a recipient's key generator is not thread-safe
               return Channels.newOutputStream(
                   new StandardEncryptingChannelFactory()
                       .newEncryptingChannel(Channels.newChannel(out), recipients));

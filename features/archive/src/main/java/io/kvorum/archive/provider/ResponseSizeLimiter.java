@@ -15,7 +15,8 @@ final class ResponseSizeLimiter implements ExecutionInterceptor {
   /// Enough for a page of 1,000 names of the greatest length, with every byte URL-encoded.
   static final int MAX_BYTES = 4 << 20;
 
-  /// Each XML element becomes several objects, however short it is. A name has about twenty tags.
+  /// Limits the XML tags as well, because the parser allocates several objects for each element,
+  /// however short it is. A page has 1,000 entries of about twenty tags each.
   static final int MAX_TAGS = 64_000;
 
   @Override

@@ -45,7 +45,8 @@ import software.amazon.awssdk.utils.io.LengthAwareInputStream;
 /// An archive in an S3-compatible bucket. The credentials, the region, and the endpoint come from
 /// the SDK's standard sources.
 final class S3Store implements ObjectStore {
-  /// S3 allows 10,000 parts.
+  /// The part size of a multipart upload. S3 allows 10,000 parts, so this limits an object to about
+  /// 156 GiB. A much larger part might not be uploaded within [#CALL_TIMEOUT] on a slow link.
   private static final int PART_BYTES = 16 << 20;
 
   /// S3 allows keys of 1,024 bytes.
@@ -71,7 +72,9 @@ final class S3Store implements ObjectStore {
     return client;
   }
 
-  /// Other servers than Amazon's rarely have a DNS name per bucket, or the newer kinds of checksum.
+  /// Creates a client that also works with S3-compatible servers other than Amazon's. Those rarely
+  /// have a DNS name for each bucket, so a custom endpoint gets path-style URLs. They often lack
+  /// the newer kinds of checksum too, so those are used only where they are required.
   private static S3Client newClient() {
     Supplier<S3ClientBuilder> builder =
         () ->
@@ -119,7 +122,9 @@ final class S3Store implements ObjectStore {
                 .toList());
   }
 
-  /// A listing can span thousands of responses, so only the length of a key bounds its memory.
+  /// Returns a listed key without the archive's prefix. It rejects a key that is longer than S3
+  /// allows: one page of a scan can span thousands of responses, so limiting the size of each
+  /// response does not bound its memory.
   private String nameOf(String key) {
     if (key.length() > MAX_KEY_LENGTH || !key.startsWith(prefix)) {
       throw new IllegalArgumentException("the server has listed an impossible name");
@@ -261,8 +266,9 @@ final class S3Store implements ObjectStore {
     var unused = call(() -> client().deleteObject(it -> it.bucket(bucket).key(prefix + name)));
   }
 
-  /// Only a virtual thread can be interrupted while it is blocked on a socket, and a write has no
-  /// timeout of its own.
+  /// Runs a request with an overall timeout, and translates its failure. The socket's timeout does
+  /// not cover writes, so an upload could otherwise hang forever. The request runs on a virtual
+  /// thread, because only those can be interrupted while they are blocked on a socket.
   private <T> T call(Callable<T> request) throws IOException {
     FutureTask<T> task = new FutureTask<>(request);
     Thread.ofVirtual().name("s3").start(task);
@@ -280,7 +286,9 @@ final class S3Store implements ObjectStore {
     }
   }
 
-  /// A server's own message can repeat the request's credentials, so only its code is kept.
+  /// Converts a failure of the SDK to an exception whose message is safe to log. Of an error
+  /// response, only the status and the code are kept, because a server's message can quote the
+  /// request's credentials.
   private IOException translate(Throwable failure) {
     return switch (failure) {
       case Error error -> throw error;

@@ -10,8 +10,8 @@ import java.io.OutputStream;
 
 /// Compresses with the native Zstandard library, which is loaded with this class.
 public final class Zstandard implements Compression {
-  /// Omits the entropy coding of literals, so that compressing costs less than it saves in
-  /// encryption.
+  /// A fast level that omits the entropy coding of literals, so that compressing takes less CPU
+  /// time than it saves in encryption.
   private static final int LEVEL = -1;
 
   static {
