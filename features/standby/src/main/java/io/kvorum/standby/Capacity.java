@@ -6,13 +6,18 @@ import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.config.Settings;
 import java.util.OptionalLong;
 
-/// The limits that the source's data must respect, so that clients can go on after a promotion.
-/// Each check throws [StallException] with the flag to raise.
+/// Checks that the source's data fits the standby. Each check throws [StallException] with a
+/// message that says which limit to raise.
+///
+/// The state machine applies every step that it is given, so the leader has to check before it
+/// proposes one. Keys, values, and the total size must be within the standby's flags, or clients
+/// could not keep writing after a promotion. Leases, users, and the keys of one revision must fit
+/// in the heap, or applying the step would crash every member, and again after each restart.
 record Capacity(int maxKeyBytes, int maxRequestBytes, OptionalLong quotaBytes, HeapLimits heap) {
-  /// Users and roles take several times their encoded size on the heap.
+  /// About how many times their encoded size users and roles take on the heap.
   private static final int AUTH_EXPANSION = 8;
 
-  /// What a permission takes on the heap for each user who has it.
+  /// The heap that one permission takes for each user who has it through a role.
   private static final int GRANT_BYTES = 96;
 
   static Capacity of(MemberConfig config) {
@@ -23,7 +28,9 @@ record Capacity(int maxKeyBytes, int maxRequestBytes, OptionalLong quotaBytes, H
         HeapLimits.forCurrentJvm());
   }
 
-  /// Returns the size of the largest response to accept, which is several times larger decoded.
+  /// Returns the size of the largest response to accept from the source. That is a small fraction
+  /// of the heap, because a response is several times larger once it is decoded, but always enough
+  /// for one value of the maximum size.
   int maxResponseBytes() {
     return (int)
         Math.min(Integer.MAX_VALUE, Math.max(heap.heapBytes() / 64, maxRequestBytes + (2L << 20)));
@@ -42,11 +49,14 @@ record Capacity(int maxKeyBytes, int maxRequestBytes, OptionalLong quotaBytes, H
     check(count, heap.maxLeases(), "%d leases", "the heap size");
   }
 
-  /// @param bytes what the `apply` thread has to remember of the puts of one revision
+  /// @param bytes the heap that the `apply` thread needs to replay one revision, as estimated by
+  ///   [RevisionBatcher]
   void checkRevision(long bytes) {
     check(bytes, heap.heapBytes() / 8, "%d bytes of keys in one revision", "the heap size");
   }
 
+  /// @param count the number of permissions of all users, in which a role counts once for each user
+  ///   who has it
   void checkGrants(long count) {
     check(count, heap.heapBytes() / 4 / GRANT_BYTES, "%d permissions of users", "the heap size");
   }

@@ -17,12 +17,24 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Compares the standby's keys with the source's, one page at a time. Each page is read on both
-/// sides at the standby's current revision, so a pass can continue across compactions. A difference
-/// from the member that the standby follows throws [SourceMismatchException].
+/// Makes one pass over the standby's keys, and compares them with the source's, a page at a time. A
+/// difference from the member that the standby follows throws [SourceMismatchException].
+///
+/// Comparing all keys at one revision would fail on a large store, because the source could compact
+/// that revision before the pass ends. Each page is instead read on both sides at whatever revision
+/// the standby has at that moment. That is just as conclusive, because a range of keys that is
+/// equal at one revision stays equal while both sides apply the same events.
+///
+/// For example, a pass compares the keys up to `/f` at revision 100, those up to `/p` at 104, and
+/// the rest at 109. It succeeds even if the source compacts at 104 along the way. The pages' ranges
+/// are adjacent, and cover all possible keys, so a key that only the source has is found too.
 final class CopyVerifier {
   private static final Logger log = LoggerFactory.getLogger(CopyVerifier.class);
+
+  /// Limits a page of large values, so that the source's response stays small.
   private static final int PAGE_BYTES = 1 << 20;
+
+  /// The smallest key. As the end of a range, it means that the range has no upper bound.
   private static final ByteString NUL = ByteString.copyFrom(new byte[1]);
 
   private final MvccStore store;
@@ -32,10 +44,10 @@ final class CopyVerifier {
   private ByteString nextKey = NUL;
   private boolean isDone;
 
-  /// Receives each page that has been found equal.
+  /// A further check of each page that has been found equal on the member that the standby follows.
   @FunctionalInterface
   interface PageCheck {
-    /// Returns false to have the keys read again, at a later revision.
+    /// Returns true if the page is done, or false to have it compared again at a later revision.
     boolean accept(Get page, long revision, List<KeyValue> keys);
   }
 
@@ -55,7 +67,10 @@ final class CopyVerifier {
     return isDone;
   }
 
-  /// Compares the next page. Returns false if the source has compacted the standby's revision.
+  /// Compares the next page.
+  ///
+  /// @return false if the page has to be compared again, because the source has compacted the
+  ///   standby's revision, or because the [PageCheck] has asked for that
   @CanIgnoreReturnValue
   boolean comparePage(SourceCluster source) {
     long revision;
@@ -93,7 +108,7 @@ final class CopyVerifier {
     }
   }
 
-  /// Returns the standby's key-value, if it has one.
+  /// Returns the standby's current version of a key, or an empty list if it does not have the key.
   static List<KeyValue> read(MvccStore store, ByteString key) {
     try (ReadTxn txn = store.read()) {
       return txn.range(RangeQuery.all(io.kvorum.mvcc.KeyRange.single(key)), 0).kvs().stream()
@@ -110,6 +125,8 @@ final class CopyVerifier {
     }
   }
 
+  /// Logs the key that differs, and returns an exception that does not name it, because any user
+  /// can read the exception's message in the status.
   static SourceMismatchException mismatch(ByteString key, long revision) {
     log.atError()
         .addKeyValue("key", TextFormat.escapeBytes(key))

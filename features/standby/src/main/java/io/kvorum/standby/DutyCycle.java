@@ -3,8 +3,12 @@ package io.kvorum.standby;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/// Spaces out a recurring task, so that it takes at most a fifth of the time. It is due at first.
+/// Spaces out a recurring task, so that it takes at most a fifth of the time. After each run, it
+/// pauses for four times as long as the run took, and at least for `minPause`. The first run is due
+/// immediately. Not thread-safe.
 final class DutyCycle {
+  /// The `standby` thread applies no events while it runs a task. A much lower factor would let
+  /// slow tasks add to the lag, and a much higher one would make verifications take very long.
   private static final int PAUSE_FACTOR = 4;
 
   private final Duration minPause;
@@ -21,6 +25,7 @@ final class DutyCycle {
     return nanoClock.getAsLong() - dueNanos >= 0;
   }
 
+  /// Makes the task due after the minimum pause, counted from now.
   void restartDelay() {
     dueNanos = nanoClock.getAsLong() + minPause.toNanos();
   }

@@ -18,14 +18,51 @@ import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Follows the source over one watch, until something fails. It first establishes that the source
-/// still has the standby's history, and copies a snapshot if the watch cannot continue that.
+/// Follows the source over one watch, until something fails, and carries out a promotion if one is
+/// requested. Confined to the `standby` thread of the leader.
 ///
-/// Between events, it polls what watches do not report, verifies, and carries out a promotion.
+/// **Following.** A watch of all keys delivers every revision in order, and replaying those gives
+/// the standby the same revisions. But a watch does not report leases, users, or compactions, so
+/// the session polls for them between events. Nor does it report that the source was restored from
+/// a backup, after which the same revision numbers stand for different writes. A restore does break
+/// the connection, however. A watch is therefore never resumed, and each session first establishes
+/// that the source still has the standby's history:
+///
+/// 1. It checks the source's cluster ID, and that the source's revision is not below the standby's.
+/// 2. It copies a snapshot if the standby has none, or if the source has compacted the revisions
+///    that the standby needs next.
+/// 3. It opens the watch, and compares all keys before it applies the first event.
+///
+/// For example, the standby is at revision 500 when the source is restored to 450. If the source is
+/// still below 500 when the next session starts, step 1 fails. If it has reached 520 with other
+/// writes, step 3 finds that its keys at revision 500 differ. Either way, the standby stops, and
+/// keeps what may be the only copy of the original revisions 451 to 500.
+///
+/// **Promotion.** A planned promotion must not lose any write that the source has acknowledged, so
+/// the source has to stop accepting writes before the standby starts to. `kvorum promote` writes
+/// three kinds of request to the standby's log, and the session carries them out:
+///
+/// 1. *Verify.* While the source still accepts writes, the session compares all keys, and does the
+///    [other preparations][#checkPromotable] that are slow or could fail.
+/// 2. *Fence.* The session [raises an alarm][SourceFence] that makes the source reject writes, and
+///    the phase changes from `FOLLOWING` to `FENCING`. It then [drains][#drain] the source: it
+///    applies the remaining revisions, and copies the leases. The phase becomes `DRAINED`, and the
+///    operator moves the clients.
+/// 3. *Commit.* Anyone could have disarmed the alarm in the meantime, so the session checks again
+///    that it is in effect, and that the source's revision and users are the standby's. The phase
+///    then becomes `PROMOTED`.
+///
+/// For example, the standby is at revision 700 when the alarm is raised, and the source then
+/// reports 703. Once 701 to 703 have arrived, the standby is drained. If the source is still fenced
+/// at 703 after the request to commit, the standby is promoted, and its first write gets revision
+/// 704. If the alarm is gone, or the watch delivers a revision 704, the attempt ends, and the phase
+/// returns to `FOLLOWING`.
 final class FollowSession {
   private static final Logger log = LoggerFactory.getLogger(FollowSession.class);
 
-  /// How long keys are compared while the source is fenced. All of them were compared just before.
+  /// How long [#drain] spends on comparing keys. Neither cluster accepts writes meanwhile, so a
+  /// full pass over a large store would prolong the outage. A partial one is enough, because all
+  /// keys were compared just before the fence was raised.
   private static final Duration FENCED_VERIFICATION_TIME = Duration.ofMillis(500);
 
   private final StandbyAgent.Environment environment;
@@ -38,9 +75,18 @@ final class FollowSession {
   private final LeaseReconciler leases;
   private final DutyCycle everySecond;
   private Optional<SourceWatch> watch = Optional.empty();
+
+  /// While draining, the source's revision after it was fenced, which the standby has to reach.
   private OptionalLong fencedRevision = OptionalLong.empty();
+
+  /// The source's revision at the previous poll. The standby counts as caught up if it has reached
+  /// that revision by the next poll. It starts out unreachable, because there has been no poll.
   private long polledRevision = Long.MAX_VALUE;
+
+  /// The time from which a silent watch is measured: when it last delivered events or was caught
+  /// up, or when the session last finished a download that kept it from reading the watch.
   private long lastActiveNanos;
+
   private boolean shouldReopenWatch;
 
   /// Why a session ended without a failure.
@@ -65,7 +111,9 @@ final class FollowSession {
     this.everySecond = new DutyCycle(Duration.ofSeconds(1), environment.nanoClock());
   }
 
+  /// Runs the session. A failure ends it with an exception, which [StandbyAgent] handles.
   SessionEnd run() {
+    // This comes first, so that even a standby that has stopped, or cannot follow, lifts its fence.
     if (source.readHeader().getClusterId() == steps.record().getSnapshot().getClusterId()) {
       fence.reconcile();
     }
@@ -73,7 +121,8 @@ final class FollowSession {
       return SessionEnd.STOPPED;
     }
     confirmSource();
-    if (source.isStandby()) { // which a cluster cannot become while it is running
+    // One check per session is enough, because a running cluster cannot become a standby.
+    if (source.isStandby()) {
       throw new StallException(
           "the source is itself a standby, which does not serve the TTLs of its leases, and whose fence would stop no writes;"
               + " create a standby of the primary instead, or promote the source first");
@@ -92,15 +141,20 @@ final class FollowSession {
     }
   }
 
-  /// Returns the header of a linearizable read, unless the source is evidently another cluster than
-  /// before. Whatever was read from the source earlier can then be trusted.
+  /// Checks that `--standby-of` still leads to the cluster that the standby has copied, and returns
+  /// the header of a linearizable read from it. The read also serves as a sample of the lag.
+  ///
+  /// Call this after reading from the source, and before proposing a step that is based on the
+  /// result. If the source was restored or replaced before that read, then its ID has changed, its
+  /// revision has dropped, or the watch has ended, and this method throws.
   @CanIgnoreReturnValue
   private ResponseHeader confirmSource() {
     long revision = store.currentRevision();
     long requestedNanos = now();
     ResponseHeader header = source.readHeader();
     StandbyRecord record = steps.record();
-    if (header.getClusterId() == environment.clusterId()) { // as a cutover can make it
+    // After a cutover, the source's address can lead to the standby itself.
+    if (header.getClusterId() == environment.clusterId()) {
       environment.lag().setUnreachable(true);
       throw new StallException(
           "--standby-of leads to the standby itself, or to a cluster with the same ID; for that, create the standby with another --initial-cluster-token");
@@ -120,6 +174,9 @@ final class FollowSession {
     return header;
   }
 
+  /// Copies a snapshot, because a watch cannot continue from the standby's revision. A complete
+  /// copy is replaced only with `--standby-auto-resync`: without the revisions in between, a key
+  /// that the source has lost looks the same as one that a client has deleted.
   private void copySnapshot() {
     if (steps.record().getPhase() != Phase.FOLLOWING) {
       throw new StallException(
@@ -138,6 +195,8 @@ final class FollowSession {
     environment.keyDownloads().run(snapshots::copyAll);
   }
 
+  /// Runs the main loop. Each iteration applies the events that have arrived, advances a promotion,
+  /// and does the periodic work that is due.
   private SessionEnd follow(SourceWatch events) {
     RevisionBatcher batcher =
         new RevisionBatcher(
@@ -148,7 +207,8 @@ final class FollowSession {
             steps::propose);
     DutyCycle everyTenSeconds = new DutyCycle(Duration.ofSeconds(10), environment.nanoClock());
     VerificationSchedule verification = environment.verification();
-    // The session has taken a step, so all requests from earlier terms have been applied.
+    // The initial verification has applied a step, so the record already includes every request
+    // from before this member's election. None of those can be mistaken for a new one.
     PromotionRequests requests = new PromotionRequests(steps.record(), now());
     lastActiveNanos = now();
     while (true) {
@@ -174,6 +234,8 @@ final class FollowSession {
     }
   }
 
+  /// Proposes the events in `responses`, after copying any leases that they refer to. A response
+  /// that is a fragment can end in the middle of a revision, which the batcher then holds back.
   private void replay(List<WatchResponse> responses, RevisionBatcher batcher) {
     List<Event> events = responses.stream().flatMap(it -> it.getEventsList().stream()).toList();
     if (!events.isEmpty()) {
@@ -200,6 +262,9 @@ final class FollowSession {
     }
   }
 
+  /// Does the work that is due every second: samples the source's revision, and copies its leases
+  /// and compactions. It also ends the session if the source has newer revisions, but the watch has
+  /// been silent for too long.
   private void pollRevisionAndLeases() {
     WatchPolicy policy = environment.watches();
     boolean hasCaughtUp = store.currentRevision() >= polledRevision;
@@ -221,8 +286,9 @@ final class FollowSession {
     followCompaction();
   }
 
-  /// Never compacts unverified history, which is the only way back if the source has changed
-  /// unnoticed.
+  /// Compacts the standby's history as far as the source has compacted its own, but not beyond the
+  /// last verified revision. If the source has changed histories unnoticed, the revisions since
+  /// then may be wrong, and the history is the only way back to the last state that was right.
   private void followCompaction() {
     long compacted = Math.max(1, store.compactedRevision());
     long limit = steps.record().getVerifiedRevision();
@@ -233,7 +299,8 @@ final class FollowSession {
     }
   }
 
-  /// Makes the calls for which etcd appends an entry to its log.
+  /// Checks the source's alarms and users. This runs less often than the other poll, because etcd
+  /// appends an entry to its Raft log for each of these calls.
   private void pollAlarmsAndUsers() {
     findPromotionError();
     if (environment.authDownloads().isDue()) {
@@ -245,7 +312,8 @@ final class FollowSession {
     return StandbyCommands.isPromoting(steps.record().getPhase());
   }
 
-  /// Reconciles the fence, and returns what rules out a promotion. The status reports the result.
+  /// Returns what currently rules out a planned promotion, if anything does, and publishes that in
+  /// the status. It first [reconciles the fence][SourceFence#reconcile], which can end the session.
   @CanIgnoreReturnValue
   private Optional<String> findPromotionError() {
     Optional<String> error = fence.reconcile();
@@ -262,13 +330,17 @@ final class FollowSession {
     }
     Comparison comparison = steps.record().getComparison();
     error = error.or(() -> MemberComparison.findDifference(comparison));
-    if (!isPromoting()) { // otherwise, a majority was compared before the fence was raised
+    // During a promotion, a majority has already been compared, before the fence was raised.
+    if (!isPromoting()) {
       error = error.or(() -> MemberComparison.findMissingMajority(comparison));
     }
     environment.lag().setPromotionError(error);
     return error;
   }
 
+  /// Copies the source's users and roles if they have changed, unless the change is suspect. etcd
+  /// 3.5 lets anyone change them during a CORRUPT alarm, so they are not copied while there is one.
+  /// If they changed under the standby's fence, they stay *frozen* until an operator accepts them.
   private void copyAuthIfChanged() {
     if (!steps.record().getUsersFrozen()
         && !snapshots.isAuthCurrent()
@@ -278,14 +350,19 @@ final class FollowSession {
     }
   }
 
-  /// Does the slow and fallible parts of a promotion in advance, while the source takes writes.
+  /// Does the parts of a promotion that are slow or could fail, while the source still accepts
+  /// writes. It runs at the end of a verification that an operator has requested.
+  ///
+  /// @throws StallException if the standby is not ready to be promoted
   private void checkPromotable() {
     Optional<String> error = findPromotionError();
     if (error.isPresent()) {
       throw new StallException(error.get());
     }
     if (store.auth(AuthState::of).isEnabled() && !isPromoting()) {
-      snapshots.copyAuth(); // after a rollback, the same auth revision can stand for other users
+      // Copy the users even if the auth revisions are equal. After a rollback of the source, the
+      // same revision can stand for other users.
+      snapshots.copyAuth();
       lastActiveNanos = now();
     } else {
       copyAuthIfChanged();
@@ -294,7 +371,10 @@ final class FollowSession {
     environment.capacity().checkSize(store.sizeBytes());
   }
 
-  /// Checks the source again, and then either fences it or commits the promotion.
+  /// Carries out the operator's request, which is to commit if the phase is `DRAINED`, and
+  /// otherwise to fence. It checks the source first, and does nothing if a check fails, or if the
+  /// checks took so long that the request has lapsed. `kvorum promote` repeats its request, so that
+  /// is safe.
   private void fenceOrCommit(Phase phase, PromotionRequests requests) {
     if (findPromotionError().isPresent()) {
       return;
@@ -306,13 +386,15 @@ final class FollowSession {
         steps.checkCurrent();
       }
     } else if (!snapshots.isAuthCurrent()) {
-      copyAuthIfChanged(); // which can take long, so the fence waits for another request
+      copyAuthIfChanged(); // this can be slow, so leave the fence to the next request
     } else if (requests.isRecent(now())) {
       fence.raise();
     }
   }
 
-  /// Takes the next step from `FENCING` to `DRAINED`.
+  /// Moves the phase from `FENCING` to `DRAINED` once the standby has everything that the fenced
+  /// source has: its last revision, and every lease with its TTL. Until then, this returns early,
+  /// so that the main loop can apply more events and call it again.
   private void drain() {
     if (fencedRevision.isEmpty()) {
       fencedRevision = OptionalLong.of(confirmSource().getRevision());

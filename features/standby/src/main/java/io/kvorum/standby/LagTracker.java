@@ -5,16 +5,32 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/// Measures how far the standby is behind, from samples of the source's revision. Written by the
-/// `standby` thread and read by any.
+/// Measures how far the standby is behind its source, and holds the problems that the leader
+/// reports along with the lag. Written by the `standby` thread and read by any.
+///
+/// Events have no timestamps, and the two clusters' clocks may differ, so the lag is measured with
+/// samples. If a linearizable read that was sent at time T returns revision R, then a standby that
+/// has reached R has every write that was acknowledged before T. The lag is the time since the
+/// latest such T.
+///
+/// For example, a read that is sent at 10.0 s returns revision 500, and the standby reaches 500 at
+/// 10.3 s. At 10.8 s, the lag is 0.8 s. It keeps growing until the standby reaches another sample,
+/// so it also grows while the source is unreachable.
 final class LagTracker {
   private final LongSupplier nanoClock;
+
+  /// When the latest sample that the standby has reached was requested. Until [#hasCaughtUp], it is
+  /// the time of the last reset.
   private volatile long caughtUpNanos;
+
   private volatile long sourceRevision;
   private volatile boolean isUnreachable;
   private volatile boolean hasCaughtUp;
   private volatile String problem = "";
   private volatile String promotionError = "";
+
+  /// The sample that the standby has to reach next. Later samples do not replace it, or a standby
+  /// that is always slightly behind a busy source would never reach one.
   private Optional<Sample> pendingSample = Optional.empty();
 
   private record Sample(long requestedNanos, long revision) {}
@@ -24,7 +40,8 @@ final class LagTracker {
     reset();
   }
 
-  /// Forgets everything, as a member must while another one leads.
+  /// Forgets all samples and problems. Called while this member is not the leader, because they
+  /// would be stale by the time that it is elected.
   void reset() {
     caughtUpNanos = nanoClock.getAsLong();
     sourceRevision = 0;
@@ -44,6 +61,7 @@ final class LagTracker {
     }
   }
 
+  /// Records that a session is working, and has brought the standby to `revision`.
   void onFollowing(long revision) {
     problem = "";
     if (pendingSample.isPresent() && pendingSample.get().revision() <= revision) {
@@ -61,7 +79,8 @@ final class LagTracker {
     isUnreachable = unreachable;
   }
 
-  /// Records what has ended a session, and returns whether the previous one had no problem.
+  /// Records the problem that has ended a session. Returns true if it is the first since the
+  /// standby was last following.
   boolean onProblem(String description) {
     boolean isFirst = problem.isEmpty();
     problem = description;

@@ -11,13 +11,24 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// Gives the standby the leases of its source, which watches do not report.
+/// Keeps the standby's leases equal to the source's. A watch does not report grants or revocations,
+/// so they have to be polled, and each lease's TTL takes a call of its own. There are three
+/// methods, from the cheapest to the most thorough:
 ///
-/// @param confirmSource throws unless the source still is the cluster that it was
+/// - [#copyFor] runs before events are applied, so that no key refers to an unknown lease.
+/// - [#reconcileIds] runs every second, and finds the revoked leases, and those without keys.
+/// - [#reconcileAll] runs during a promotion, when the fence keeps the leases from changing.
+///
+/// Only the granted TTL is copied. A standby does not expire leases, but applies the deletions that
+/// their expiry causes on the source.
+///
+/// @param confirmSource throws if the source is no longer the cluster that the standby has copied
 record LeaseReconciler(
     MvccStore store, Capacity capacity, SourceCluster source, Runnable confirmSource) {
   /// Collects changes, and proposes them in steps of bounded size.
   static final class Changes {
+    /// The most changes in one step. At about 20 bytes each, that is comparable to a step of
+    /// events.
     private static final int MAX_LEASES = 10_000;
 
     private final StepProposer steps;
@@ -64,7 +75,7 @@ record LeaseReconciler(
     propose(source.leaseTtls(missing), Map.of());
   }
 
-  /// Copies the grants and revocations since the last call.
+  /// Compares the IDs of the leases, and copies the grants and revocations that this reveals.
   void reconcileIds() {
     Map<Long, Long> local = localTtls();
     Set<Long> remote = source.leaseIds();
@@ -76,7 +87,8 @@ record LeaseReconciler(
         local);
   }
 
-  /// Also compares every TTL, because a client can reuse an ID between two polls.
+  /// Compares the TTL of every lease as well as its ID. That finds a lease that was revoked and
+  /// granted again between two polls, with the same ID but another TTL.
   void reconcileAll() {
     Map<Long, Long> local = localTtls();
     Set<Long> remote = source.leaseIds();
@@ -93,6 +105,10 @@ record LeaseReconciler(
     }
   }
 
+  /// Proposes the grants and revocations that make the leases in `remote` the same on the standby.
+  ///
+  /// @param remote TTLs on the source by ID, with 0 for a lease that does not exist there
+  /// @param local TTLs on the standby by ID
   private void propose(Map<Long, Long> remote, Map<Long, Long> local) {
     Changes changes = new Changes(source.steps());
     remote.forEach(

@@ -99,6 +99,8 @@ final class MemberComparison {
     return true;
   }
 
+  /// Waits until every read has finished, or for [#STRAGGLER_TIMEOUT] after a majority has
+  /// responded.
   private void await(List<Read> reads) {
     CompletableFuture<Boolean> all =
         CompletableFuture.allOf(
@@ -120,8 +122,10 @@ final class MemberComparison {
         .getNow(false);
   }
 
-  /// Returns the voter that has served a page. An endpoint can also lead to another cluster, as
-  /// after a cutover, or to another member than before, if it is a load balancer.
+  /// Returns the ID of the voter that has served a page, or empty if the read does not count. It
+  /// does not if it has failed or is unfinished, if the endpoint leads to another cluster, as it
+  /// can after a cutover, or if another member served the earlier pages, as can happen behind a
+  /// load balancer.
   private OptionalLong responder(Read read) {
     if (!read.response().isDone() || read.response().isCompletedExceptionally()) {
       return OptionalLong.empty();
@@ -158,7 +162,8 @@ final class MemberComparison {
             .formatted(describe(result.getEqualList()), describe(result.getDifferentList())));
   }
 
-  /// Describes the shortfall if the standby's keys were found equal on no majority of the voters.
+  /// Describes the shortfall, unless the standby's keys were found equal on a majority of the
+  /// voters.
   static Optional<String> findMissingMajority(Comparison result) {
     if (isMajority(result.getEqualCount(), result.getVoters())) {
       return Optional.empty();

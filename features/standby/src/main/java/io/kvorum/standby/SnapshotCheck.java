@@ -15,8 +15,26 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// Reads a whole snapshot of the source, to decide whether it may replace the standby's copy: it
-/// must be intact, fit the limits, and continue the same history (decision 28).
+/// Reads a whole snapshot of the source before any of it is copied, and throws unless it is intact,
+/// fits the standby's [Capacity], and continues the history of the standby's copy, if there is one
+/// (decision 28). An instance checks one snapshot.
+///
+/// The last condition is the hard one. A snapshot replaces a copy only when the source has
+/// compacted the revisions between them, so the two cannot be compared at a common revision. But
+/// each key records the revision that created it, and how often it has been written, and those must
+/// be consistent with the copy.
+///
+/// For example, the copy is at revision 100, and the snapshot is compacted at 300:
+///
+/// ```
+/// key in the snapshot           the copy must have
+/// created 40, modified 90       the identical key and value
+/// created 40, modified 250      the key, created at 40, with a lower version
+/// created 180                   (nothing is required)
+/// ```
+///
+/// A key that only the copy has proves nothing, because it may have been deleted. So this check
+/// cannot detect every loss, which is why replacing a copy requires `--standby-auto-resync`.
 final class SnapshotCheck {
   /// What the quota charges for a version besides its key and value.
   private static final int VERSION_OVERHEAD_BYTES = 48;
@@ -26,6 +44,8 @@ final class SnapshotCheck {
   private final StepProposer steps;
   private final Set<Long> leases = new HashSet<>();
   private long bytes;
+
+  /// Whether the snapshot has any key that already existed at the copy's revision.
   private boolean sharesKeyWithCopy;
 
   SnapshotCheck(MvccStore store, Capacity capacity, StepProposer steps) {
@@ -34,12 +54,17 @@ final class SnapshotCheck {
     this.steps = steps;
   }
 
+  /// Checks the snapshot.
+  ///
   /// @throws SourceMismatchException if the snapshot has another history than the copy
+  /// @throws StallException if it exceeds a limit, or cannot be compared with the copy yet
   void run(BackupContents contents, SourceSnapshot snapshot) throws CorruptBackupException {
     long compacted = contents.file().compactedRevision();
     boolean replacesCopy = steps.record().hasSnapshot();
     if (replacesCopy) {
       checkIdentity(steps.record().getSnapshot(), snapshot);
+      // The comparison assumes that the snapshot is compacted beyond the copy, and has only the
+      // last version of each key up to there. Older versions would look like contradictions.
       if (compacted <= store.currentRevision() || contents.isCompactionPending()) {
         throw new StallException("the source has not finished a compaction");
       }
@@ -74,7 +99,9 @@ final class SnapshotCheck {
     capacity.checkLeases(leases.size());
   }
 
-  /// Keys with leases can all expire during an ordinary outage.
+  /// Returns whether the copy has a key without a lease. If it does, and the snapshot shares no key
+  /// with it, an etcd source has probably been emptied and reused. Keys with leases are no
+  /// evidence, because they can all expire during an ordinary outage.
   private boolean hasKeyWithoutLease() {
     RangeCursor keys;
     try (ReadTxn txn = store.read()) {
@@ -88,8 +115,11 @@ final class SnapshotCheck {
     return false;
   }
 
-  /// A restore gives Kvorum a new incarnation. It resets etcd's log index, which otherwise grows by
-  /// at least one for each revision.
+  /// Throws if the source has been restored between two snapshots.
+  ///
+  /// A restore gives Kvorum a new incarnation. etcd has none, but a restore resets its log index,
+  /// which otherwise grows by at least one for each revision. So if the revision has grown by 5,000
+  /// and the index by only 200, the source has been restored.
   private static void checkIdentity(SourceSnapshot previous, SourceSnapshot next) {
     if (!next.getIncarnation().equals(previous.getIncarnation())) {
       throw new SourceMismatchException(
@@ -104,8 +134,8 @@ final class SnapshotCheck {
     }
   }
 
-  /// A key that was created before the standby's revision must be in its copy, and can differ only
-  /// by later puts.
+  /// Throws unless a key in the snapshot is consistent with the copy. If it was created at or
+  /// before the copy's revision, the copy must have it, and it can differ only by later puts.
   private void checkDescendsFromCopy(KeyValue kv) {
     long revision = store.currentRevision();
     if (kv.getCreateRevision() > revision) {

@@ -21,8 +21,20 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Copies what only a snapshot of the source provides: the keys from before its compacted revision,
-/// and its users. The old keys stay until the new ones have been checked and staged.
+/// Copies what a watch cannot provide, by downloading a snapshot of the source: the keys as of its
+/// compacted revision, and its users, whose password hashes no other call returns.
+///
+/// Only the leader has the downloaded file, and it can fail at any time, so the keys go through the
+/// standby's log in a way that never strands a half-replaced store. For a snapshot at revision 900
+/// that is compacted at 600, the steps are:
+///
+/// 1. *Stage* the keys as of revision 600, in chunks that readers cannot see. Any previous copy is
+///    still intact, and a new leader simply starts over.
+/// 2. *Rebase* the store to revision 600. From here on, the standby serves no reads.
+/// 3. *Load*, in steps of bounded size: remove the old keys, and then move the staged ones in. This
+///    needs neither the file nor the source, so any leader can [finish it][#finishLoad].
+/// 4. Replay the revisions 601 to 900, like events from a watch, so that the standby has the same
+///    history as the source.
 final class SnapshotCopier {
   private static final Logger log = LoggerFactory.getLogger(SnapshotCopier.class);
 
@@ -36,7 +48,7 @@ final class SnapshotCopier {
     void run(BackupContents contents, SourceSnapshot snapshot) throws IOException;
   }
 
-  /// @param confirmSource throws unless the source still is the cluster that it was
+  /// @param confirmSource throws if the source is no longer the cluster that the standby has copied
   SnapshotCopier(
       StandbyAgent.Environment environment,
       SourceCluster source,
@@ -47,7 +59,7 @@ final class SnapshotCopier {
     this.confirmSource = confirmSource;
   }
 
-  /// Takes the standby to the revision of a new snapshot.
+  /// Downloads and checks a snapshot, and copies its users, leases, keys, and history.
   void copyAll() {
     withSnapshot(
         (contents, snapshot) -> {
@@ -73,7 +85,8 @@ final class SnapshotCopier {
         });
   }
 
-  /// Returns whether the source's users and roles are those of the standby.
+  /// Returns whether the source and the standby have the same auth revision, and agree on whether
+  /// auth is enabled. That normally means that they have the same users and roles.
   boolean isAuthCurrent() {
     AuthStatusResponse actual = source.call(source.client().auth().status());
     AuthState copy = environment.store().auth(AuthState::of);
@@ -81,7 +94,9 @@ final class SnapshotCopier {
         && Math.max(1, actual.getAuthRevision()) == copy.revision();
   }
 
-  /// Copies the users and roles, unless the source has lost changes to them.
+  /// Downloads a snapshot, and copies only its users and roles.
+  ///
+  /// @throws SourceMismatchException if the source's auth revision is lower than the standby's
   void copyAuth() {
     long revision = Math.max(1, source.call(source.client().auth().status()).getAuthRevision());
     if (revision < environment.store().auth(AuthState::of).revision()) {
@@ -108,6 +123,8 @@ final class SnapshotCopier {
     steps.propose(StandbyStep.newBuilder().setAuth(auth));
   }
 
+  /// Downloads a snapshot to a temporary file, verifies its checksum, and passes it to `action`. A
+  /// snapshot does not say which cluster it is from, so the source is checked before and after.
   private void withSnapshot(Action action) {
     Path file = environment.tempDirectory().resolve("source-snapshot");
     try {
@@ -140,7 +157,8 @@ final class SnapshotCopier {
     }
   }
 
-  /// During a CORRUPT alarm, etcd 3.5 lets anyone change its users.
+  /// Throws if the source has a CORRUPT alarm. Its snapshot cannot be trusted then: either its data
+  /// is damaged, or it is fenced, during which etcd 3.5 lets anyone change its users.
   private void checkNoAlarm() {
     if (!source.corruptAlarms().isEmpty()) {
       throw new StallException(
@@ -148,24 +166,33 @@ final class SnapshotCopier {
     }
   }
 
-  /// Completes a load, which any leader can do without the source.
+  /// Proposes steps until the staged keys have replaced the old ones. Does nothing unless a load is
+  /// in progress, which may be one that a previous leader began.
   static void finishLoad(StepProposer steps, StandbyLimits limits) {
     while (steps.record().hasLoad()) {
       steps.propose(StandbyStep.newBuilder().setLoad(limits.pageKeys()));
     }
   }
 
-  /// Stages and loads the versions up to the compacted revision, and then replays the rest.
+  /// Receives a snapshot's events in the order of their revisions. It stages those up to the
+  /// compacted revision, loads them when the first later one arrives, and replays the rest.
   private final class KeyLoader {
+    /// How many recreated leases may accumulate before [#replay] removes them. Each removal scans
+    /// all leases, so a much lower limit would be slow, and a much higher one would cost heap.
     private static final int MAX_REVOKED_LEASES = 10_000;
 
     private final SourceSnapshot snapshot;
+
+    /// The leases that exist in the snapshot.
     private final Set<Long> leaseIds;
+
     private final long baseRevision;
     private final RevisionBatcher history;
     private StandbyStep.Chunk.Builder chunk = StandbyStep.Chunk.newBuilder().setFirst(true);
     private long chunkBytes;
     private boolean isLoaded;
+
+    /// The number of leases on the standby at the start, or after the last removal.
     private long keptLeases = environment.store().leaseCount();
 
     KeyLoader(SourceSnapshot snapshot, Set<Long> leaseIds, long baseRevision) {
@@ -181,8 +208,10 @@ final class SnapshotCopier {
               this::replay);
     }
 
-    /// The history can refer to any number of leases that have been revoked since, and each of them
-    /// is recreated for its keys.
+    /// Proposes a step of the snapshot's history. An old put can refer to a lease that has since
+    /// been revoked, which the state machine then recreates. A long history can have any number of
+    /// those, so they are revoked again from time to time. A lease that still has keys survives
+    /// that.
     private void replay(StandbyStep.Builder step) {
       steps.propose(step);
       if (environment.store().leaseCount() > keptLeases + MAX_REVOKED_LEASES) {

@@ -41,20 +41,30 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Blocking calls to the standby's source. They throw [RpcException] if they fail.
+/// Makes blocking calls to the standby's source, using only etcd's API. A call throws
+/// [RpcException] if it fails. It waits through the [StepProposer], so it is also canceled when the
+/// session is over.
 record SourceCluster(RpcClient client, StepProposer steps) implements AutoCloseable {
-  /// Exceeds the time that a cluster needs to elect a leader.
+  /// The timeout of an ordinary call. It exceeds the time that the source needs to elect a leader,
+  /// because a failed call ends the session, and the next one has to compare all keys again. A much
+  /// longer timeout would delay switching away from a member that hangs.
   static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
 
-  /// What each of five members can send over a link of 1 Mbit/s that they share.
+  /// The lowest transfer rate that the timeout for a page of keys allows for. It is about what each
+  /// of five members gets when they send a page at once over a shared link of 1 Mbit/s.
   private static final int SLOW_BYTES_PER_SECOND = 20_000;
 
+  /// The number of leases whose TTLs are requested at once. Each lease takes its own call, so with
+  /// far fewer, a promotion would wait for many round trips. Far more would flood the source.
   private static final int MAX_CONCURRENT_CALLS = 256;
 
-  /// A Kvorum source reads its whole store before it sends the first byte.
+  /// How long a download may go without receiving data. This is generous, because a Kvorum source
+  /// reads its whole store before it sends the first byte.
   private static final Duration SNAPSHOT_IDLE_TIMEOUT = Duration.ofMinutes(10);
 
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofDays(1);
+
+  /// A cheap read whose result does not matter, only its header or its error.
   private static final Get PROBE = Get.of("\0").countOnly();
 
   <T> T call(Future<T> call) {
@@ -65,7 +75,7 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
     }
   }
 
-  /// Waits for a moment, and returns whether the call has completed.
+  /// Waits for at most [StepProposer#POLL_INTERVAL], and returns whether the call has completed.
   boolean awaitBriefly(Future<?> call) {
     try {
       return steps.poll(call).isPresent();
@@ -80,7 +90,7 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
         : new IllegalStateException(failure);
   }
 
-  /// Returns the header of a linearizable read.
+  /// Returns the header of a linearizable read, which has the source's ID and current revision.
   ResponseHeader readHeader() {
     return call(client.kv().get(PROBE)).getHeader();
   }
@@ -90,7 +100,7 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
     return unlessCompacted(client.kv().get(get.revision(revision)));
   }
 
-  /// Like [#read], for a page that should consist of `expected`.
+  /// Like [#read], but with a timeout that grows with the size of the `expected` keys.
   Optional<RangeResponse> readPage(Get page, long revision, List<KeyValue> expected) {
     return unlessCompacted(requestPage(client, page.revision(revision), expected));
   }
@@ -126,7 +136,8 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
     return read(PROBE, revision).isPresent();
   }
 
-  /// Returns the oldest revision in `[from, last]` that the source retains, or else `last`.
+  /// Returns the oldest revision in `[from, last]` that the source retains, or else `last`. The API
+  /// has no call for the compacted revision, so this finds it by binary search.
   long oldestRevision(long from, long last) {
     if (retains(from)) {
       return from;
@@ -150,7 +161,8 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
     StandbyRecord record = steps.record();
     if (record.hasSnapshot()
         && response.getHeader().getClusterId() != record.getSnapshot().getClusterId()) {
-      throw new StallException("--standby-of leads to another cluster"); // as a cutover can make it
+      // A cutover can point the source's address at another cluster, with alarms of its own.
+      throw new StallException("--standby-of leads to another cluster");
     }
     return response.getAlarmsList().stream()
         .filter(alarm -> alarm.getAlarm() == AlarmType.CORRUPT)
@@ -158,8 +170,10 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
         .toList();
   }
 
-  /// Returns whether a CORRUPT alarm is in effect, by revoking a lease that cannot exist. etcd 3.5
-  /// still lists the alarm after a change to NOSPACE has overridden it.
+  /// Returns whether a CORRUPT alarm is really blocking writes. It tries a harmless write, the
+  /// revocation of a lease that cannot exist, and looks at the error. The list of alarms is not
+  /// enough: in etcd 3.5, raising or clearing a NOSPACE alarm cancels the effect of a CORRUPT
+  /// alarm, which is still listed.
   boolean rejectsWrites() {
     try {
       var unused = call(client.lease().revoke(0));
@@ -188,8 +202,9 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
     }
   }
 
-  /// Returns the IDs of all leases that were granted before this call and still exist. A member
-  /// lists those that it knows, so it must be the one that has just served a linearizable read.
+  /// Returns the IDs of the source's leases, including all that were granted before this call and
+  /// still exist. A member lists leases from its local state, which can be stale. A linearizable
+  /// read first brings the member up to date, so both calls must reach the same one.
   Set<Long> leaseIds() {
     long member = readHeader().getMemberId();
     LeaseLeasesResponse response = call(client.lease().list());

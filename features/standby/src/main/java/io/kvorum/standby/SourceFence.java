@@ -13,24 +13,36 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// The CORRUPT alarm with which one attempt at a promotion blocks the source's writes.
+/// Blocks the source's writes during a promotion. etcd has no call for that, so the fence is a
+/// CORRUPT alarm, which is durable, and stops every change to keys and leases, including expiry.
 ///
-/// The alarm's member ID is the attempt's fence ID. Only the alarms of ended attempts are ever
-/// disarmed, so no request, however late, can lift the fence of an attempt that commits.
+/// The danger is a delayed request. Suppose that attempt 1 is aborted, and its request to disarm
+/// the alarm is held up in the network while attempt 2 fences the source and commits. If both
+/// attempts used the same alarm, that request would let the source accept writes alongside the
+/// promoted standby. An alarm is identified by a member ID, which need not be that of a real
+/// member, so each attempt raises its own, under a random *fence ID*. The standby disarms only the
+/// IDs of attempts that have ended.
 ///
-/// @param haveUsersChanged whether the source, with auth enabled, has other users than the standby
+/// An attempt raises its alarm only once. If the alarm disappears, the source may have accepted
+/// writes, or an operator may want it to, so the attempt ends.
+///
+/// @param haveUsersChanged whether auth is enabled, and the source's users or roles differ from the
+///   standby's. etcd 3.5 lets anyone change them during the alarm, so such a change is not trusted
 record SourceFence(SourceCluster source, BooleanSupplier haveUsersChanged) {
-  /// Begins the attempt, and raises its alarm.
+  /// Begins the attempt, and raises its alarm. The fence ID is committed to the standby's log
+  /// first, so that any later leader can find and disarm the alarm, even if this one crashes.
   void raise() {
     long id = FenceIds.next(new SecureRandom());
     report(StandbyStep.Fence.newBuilder().setState(State.RAISING).setId(id));
     var unused = source.call(source.client().maintenance().raise(alarm(id)));
   }
 
-  /// Disarms the alarms of ended attempts. If the current attempt's is not in effect, this ends the
-  /// attempt, and with it the session.
+  /// Brings the source's alarms and the standby's record into agreement. It disarms the alarms of
+  /// ended attempts, and then records that the source is no longer fenced, unless a promotion is in
+  /// progress.
   ///
-  /// @return a description of any CORRUPT alarm that is not this standby's
+  /// @return a description of a CORRUPT alarm that this standby has not raised, if there is one
+  /// @throws StallException if the current attempt's alarm is not in effect. That ends the attempt
   @CanIgnoreReturnValue
   Optional<String> reconcile() {
     StandbyRecord record = source.steps().record();
@@ -63,7 +75,7 @@ record SourceFence(SourceCluster source, BooleanSupplier haveUsersChanged) {
     return AlarmMember.newBuilder().setAlarm(AlarmType.CORRUPT).setMemberID(memberId).build();
   }
 
-  /// Records what has become of the fence.
+  /// Proposes a step that records the state of the fence, which can change the standby's phase.
   void report(State state) {
     report(StandbyStep.Fence.newBuilder().setState(state));
   }

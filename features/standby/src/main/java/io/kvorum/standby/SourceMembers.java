@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /// One client for each endpoint in `--standby-of`, for the calls that must reach a particular
-/// member. The clients are created on first use, which a source of one member never gets to.
+/// member. The clients are created on first use, because a source with only one member does not
+/// need them.
 ///
-/// The URLs that the source's members advertise are not used. They often lead nowhere from the
-/// standby's network, and the standby's credentials must go only where the operator has sent them.
+/// The URLs that the source's members advertise are not used. They are often unreachable from the
+/// standby's network, and the standby's credentials must go only to addresses that the operator has
+/// given.
 final class SourceMembers implements AutoCloseable {
   private final List<String> endpoints;
   private final Function<String, RpcClient> connector;

@@ -17,22 +17,32 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/// One watch of all keys on the source, with a bounded buffer. It is never resumed, because the
-/// source may have been restored in the meantime.
+/// One watch of all keys on the source. It is never resumed, because the source may have been
+/// restored while the stream was down.
+///
+/// A thread of the client puts the responses in a bounded buffer, from which the `standby` thread
+/// takes them. If the buffer is full, the client's thread blocks, which applies backpressure to the
+/// source.
 final class SourceWatch implements AutoCloseable {
+  /// The size of the buffer. It lets events keep arriving while a step is being committed, so that
+  /// the next step can batch them. A larger response is admitted once the buffer is empty.
   private static final int BUFFER_BYTES = 4 << 20;
 
-  /// What a decoded response or event takes even if it is empty.
+  /// The memory that is charged for each response and each event, besides its encoded size. Without
+  /// it, any number of empty responses would fit in the buffer.
   private static final int MESSAGE_OVERHEAD_BYTES = 64;
 
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
   private final Semaphore capacity = new Semaphore(BUFFER_BYTES);
+
+  /// Completes when the first response arrives, or when the stream ends without one.
   private final CompletableFuture<Boolean> created = new CompletableFuture<>();
+
   private final CompletableFuture<WatchResponse> stream;
   private final SourceCluster source;
   private final WatchPolicy policy;
 
-  /// Returns once the source has created the watch, or throws.
+  /// Opens the watch, and waits until the source has created it.
   SourceWatch(SourceCluster source, long fromRevision, WatchPolicy policy) {
     this.source = source;
     this.policy = policy;
@@ -61,7 +71,7 @@ final class SourceWatch implements AutoCloseable {
     }
   }
 
-  /// Runs on a thread of the client.
+  /// Buffers a response, and blocks while the buffer is full. Runs on a thread of the client.
   private void add(WatchResponse response) {
     created.complete(true);
     capacity.acquireUninterruptibly(cost(response));
@@ -91,7 +101,9 @@ final class SourceWatch implements AutoCloseable {
     return taken;
   }
 
-  /// Throws if the stream has ended.
+  /// Throws if the stream has ended. If the cause was a response that was too large, this throws
+  /// [CancellationException], so that a new session starts without reporting a problem, and asks
+  /// for fragments.
   void checkOpen() {
     if (!stream.isDone()) {
       return;
@@ -100,8 +112,9 @@ final class SourceWatch implements AutoCloseable {
       var unused = source.call(stream);
     } catch (RpcException e) {
       if (String.valueOf(e.getMessage()).endsWith("context canceled")) {
-        // The proxy ends a half-closed stream. It would otherwise resume the watch across a
-        // restore.
+        // The client half-closes the stream after its only request. A member keeps serving such a
+        // stream, but etcd's gRPC proxy ends it. The proxy is unsafe here anyway, because it would
+        // hide a restore of the source by resuming the watch.
         throw new StallException(
             "the source has canceled the watch, as etcd's gRPC proxy does; --standby-of must lead to the members themselves");
       }
@@ -117,6 +130,6 @@ final class SourceWatch implements AutoCloseable {
   @Override
   public void close() {
     stream.cancel(false);
-    capacity.release(BUFFER_BYTES); // for a response that is being added
+    capacity.release(BUFFER_BYTES); // unblocks a thread that is waiting in add()
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.standby;
 
-/// Ends a [FollowSession] for a reason that can pass. The message tells the operator what it is.
+/// Ends a [FollowSession] because of a problem that may be temporary, or that an operator can fix.
+/// The standby reports the message in its status, and retries with a new session.
 final class StallException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -26,8 +26,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// A member's part in a standby. On any other cluster, it does nothing. Thread-safe.
+/// Connects the standby feature to a member. At startup, it turns a new cluster with `--standby-of`
+/// into a standby, and starts the [StandbyAgent]. It also provides the status for RPCs, metrics,
+/// and health reports. On a cluster that is not a standby, it starts nothing. Thread-safe.
 final class Standby implements MemberExtension {
+  /// The minimum time between two downloads of a snapshot for the same purpose. A snapshot has the
+  /// source's whole store, so a standby that keeps failing must not request them back to back. A
+  /// much longer pause would delay changes to users, which also arrive in snapshots.
   private static final Duration MIN_DOWNLOAD_PAUSE = Duration.ofSeconds(5);
 
   private final MemberContext context;
@@ -36,12 +41,13 @@ final class Standby implements MemberExtension {
   private final boolean isConfigured;
   private final StandbyLimits limits;
 
-  // These outlive a failure of the agent, which must neither hide the lag nor speed up downloads.
+  // These are kept here so that they survive a restart of the agent. Otherwise, an agent that keeps
+  // failing would reset the reported lag, and skip the pauses between downloads.
   private final LagTracker lag;
   private final DutyCycle keyDownloads;
   private final DutyCycle authDownloads;
 
-  /// The parts of a member through which a standby writes.
+  /// The parts of a member that the standby uses to propose steps, and to read their results.
   ///
   /// @param cluster supplies the cluster state as of the last applied batch
   record Replication(
@@ -152,13 +158,15 @@ final class Standby implements MemberExtension {
   }
 
   /// Returns whether the cluster is a standby, or about to become one, that has not copied its
-  /// source's users yet. It cannot authorize anyone until then.
+  /// source's users yet. It cannot authorize anyone until then. A snapshot is entered in the record
+  /// only after its users have been copied.
   boolean lacksUsers() {
     Optional<StandbyRecord> record = replication.cluster().get().standby();
     return record.isPresent() ? !record.get().hasSnapshot() : isConfigured;
   }
 
-  /// Returns the status as this member knows it.
+  /// Returns the status as this member knows it. Only the leader's includes the lag, and any
+  /// problem with the source.
   StandbyStatus status() {
     Optional<StandbyRecord> record = replication.cluster().get().standby();
     long revision = context.storage().store().currentRevision();
@@ -172,6 +180,8 @@ final class Standby implements MemberExtension {
     return status.build();
   }
 
+  /// Converts the record to the status that clients see. The phase `COPYING` exists only in the
+  /// status: it stands for `FOLLOWING` without a complete copy.
   static StandbyStatus.Builder toStatus(StandbyRecord record, long revision) {
     boolean isCopying =
         record.getPhase() == StandbyStatus.Phase.FOLLOWING

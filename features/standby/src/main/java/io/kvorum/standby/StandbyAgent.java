@@ -30,7 +30,11 @@ import org.slf4j.LoggerFactory;
 /// standby has been promoted, or the thread is interrupted.
 final class StandbyAgent implements Runnable {
   private static final Logger log = LoggerFactory.getLogger(StandbyAgent.class);
+
+  /// The pause after a failed session, which doubles up to [#MAX_BACKOFF] while sessions keep
+  /// failing. The maximum is low, because any pause after the source has recovered adds to the lag.
   private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
+
   private static final Duration MAX_BACKOFF = MIN_BACKOFF.multipliedBy(16);
 
   private final Standby.Replication replication;
@@ -42,10 +46,11 @@ final class StandbyAgent implements Runnable {
 
   /// The dependencies and state that all sessions share.
   ///
-  /// @param clusterId the standby's own
-  /// @param autoResync whether a snapshot may replace a complete copy
-  /// @param keyDownloads limits how often a snapshot is requested for its keys
-  /// @param authDownloads limits how often one is requested for its users
+  /// @param clusterId the standby's own cluster ID
+  /// @param autoResync whether a snapshot may replace a complete copy (`--standby-auto-resync`)
+  /// @param keyDownloads limits how often a snapshot is downloaded to copy the keys
+  /// @param authDownloads limits how often a snapshot is downloaded to copy only the users and
+  ///   roles
   record Environment(
       MvccStore store,
       long clusterId,
@@ -95,6 +100,7 @@ final class StandbyAgent implements Runnable {
       try {
         SnapshotCopier.finishLoad(steps, environment.limits());
         StandbyRecord record = steps.record();
+        // A stopped standby contacts its source only if it still has a fence to lift there.
         if (record.getPhase() == StandbyStatus.Phase.STOPPED && !record.getSourceFenced()) {
           return MIN_BACKOFF;
         }
@@ -113,7 +119,9 @@ final class StandbyAgent implements Runnable {
           .log("the standby has stopped following its source, and keeps its data");
       return MAX_BACKOFF;
     } catch (CancellationException | RevisionOutOfRangeException e) {
-      return StepProposer.POLL_INTERVAL; // the session was overtaken
+      // Nothing is wrong with the source. The leader or the attempt has changed, the watch has to
+      // be reopened, or a local read has lost its revision to a compaction.
+      return StepProposer.POLL_INTERVAL;
     } catch (RpcException e) {
       environment
           .lag()
@@ -125,6 +133,8 @@ final class StandbyAgent implements Runnable {
     }
   }
 
+  /// Reports why a session has failed, and returns the backoff. Only the first of a series of
+  /// failures is logged.
   private Duration onProblem(String description) {
     if (environment.lag().onProblem(description)) {
       log.atWarn().addKeyValue("reason", description).log("cannot follow the source; retrying");

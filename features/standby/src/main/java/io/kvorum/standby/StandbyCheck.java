@@ -13,12 +13,13 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
 
-/// Checks that a standby keeps up with its source. Any other cluster gets no finding.
+/// The `standby` check of `doctor`: whether a standby keeps up with its source, matches it, and
+/// could be promoted. Any other cluster gets no finding.
 final class StandbyCheck {
-  /// The same thresholds as those of the `KvorumStandbyLagging` and `KvorumStandbyUnverified`
-  /// alerts.
+  /// The same threshold as that of the `KvorumStandbyLagging` alert.
   private static final Duration MAX_LAG = Duration.ofSeconds(30);
 
+  /// The same threshold as that of the `KvorumStandbyUnverified` alert.
   private static final Duration MAX_VERIFICATION_AGE = Duration.ofHours(1);
 
   private StandbyCheck() {}

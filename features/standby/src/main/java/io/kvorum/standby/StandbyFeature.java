@@ -30,9 +30,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Lets a new cluster follow another one, until it is promoted.
+/// Lets a new cluster follow another one, until it is promoted. This class declares the
+/// `--standby-*` flags and the RPCs, and gives each member a [Standby].
 ///
-/// @param limits asked once for each member
+/// @param limits called once for each member. Tests use it to supply smaller limits
 public record StandbyFeature(Supplier<StandbyLimits> limits) implements Feature {
   private static final Setting<List<String>> STANDBY_OF =
       Settings.forFeature(

@@ -23,10 +23,17 @@ import io.kvorum.server.pipeline.api.MethodAuthPolicy;
 import io.kvorum.server.pipeline.api.RpcTable;
 import java.util.Optional;
 
-/// Serves `kvorum.v1.Standby`, and rejects the calls that a standby cannot serve although they do
-/// not go through its log. Runs on the call's event loop.
+/// Serves `kvorum.v1.Standby`, and intercepts the calls to other services that a standby cannot
+/// serve. Runs on the call's event loop.
+///
+/// `Promote` only writes the operator's request to the log. The state machine handles the requests
+/// that do not involve the source, and the leader's [FollowSession] carries out the others.
+///
+/// Writes need no interceptor, because the state machine rejects them. This one is for the calls
+/// that never reach the log, such as reads and keep-alives.
 record StandbyService(ServiceContext context, Standby standby)
     implements StandbyGrpc.AsyncService, ServerInterceptor {
+  /// The largest revision bump that is accepted, which leaves the revision far from overflowing.
   private static final long MAX_REVISION_BUMP = 1L << 60;
 
   @Override
@@ -92,6 +99,12 @@ record StandbyService(ServiceContext context, Standby standby)
     return new ServerCall.Listener<>() {};
   }
 
+  /// Returns why a standby must reject a call, if it must. There are three reasons:
+  ///
+  /// - It has not copied the source's users yet, and so cannot authorize the call.
+  /// - The call renews a lease or asks for its remaining TTL. A standby tracks no deadlines,
+  ///   because leases expire on the source.
+  /// - The call reads keys, and the copy is incomplete.
   private Optional<StandbyError> check(RpcTable.Row row, ClusterState cluster) {
     if (cluster.standby().filter(StandbyRecord::hasSnapshot).isEmpty()) {
       return row.is(RpcTable.Trait.WITHOUT_USERS)

@@ -9,17 +9,33 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /// Decides when the standby compares its keys with the source's, and records each complete pass.
-/// Routine passes are spaced out and throttled. One that an operator has requested starts over and
-/// runs at full speed.
+/// Confined to the `standby` thread. There are three kinds of pass:
+///
+/// - Each session [begins with one][#verifyNow], before it applies any event.
+/// - Routine passes run a page at a time between events. They are throttled, and are suspended
+///   during a promotion.
+/// - An operator can request one, as `kvorum promote` does. It runs at full speed. A pass that is
+///   in progress starts over, because its earlier pages were compared before the request.
+///
+/// The standby's record counts the requests that have been made, and those that have been
+/// completed. A request is pending while the two differ.
 final class VerificationSchedule {
   private final MvccStore store;
   private final StandbyLimits limits;
+
+  /// Spaces out the routine passes.
   private final DutyCycle passes;
+
+  /// Throttles the pages within a routine pass.
   private final DutyCycle pages;
+
   private Optional<Pass> pass = Optional.empty();
 
+  /// A pass in progress.
+  ///
   /// @param requests the number of requests that had been made when the pass began
-  /// @param sourceRevision the source's revision at that time, which the standby must reach
+  /// @param sourceRevision the source's revision at that time. The pass is not complete until the
+  ///   standby has reached it, so a completed request also shows that the standby keeps up
   private record Pass(
       CopyVerifier keys, MemberComparison members, long requests, long sourceRevision) {}
 
@@ -30,6 +46,7 @@ final class VerificationSchedule {
     this.pages = new DutyCycle(Duration.ZERO, nanoClock);
   }
 
+  /// Returns whether [#advance] has work to do now.
   boolean isDue(StandbyRecord record) {
     if (!record.getHasCopy()
         || (StandbyCommands.isPromoting(record.getPhase()) && !isRequested(record))) {
@@ -47,7 +64,11 @@ final class VerificationSchedule {
     return record.getRequestedVerifications() > record.getCompletedVerifications();
   }
 
-  /// Does a little work, which must be [due][#isDue].
+  /// Compares the next page, or records the pass if it is complete. Call it only if [#isDue].
+  ///
+  /// A requested pass is recorded in two steps. The first stores the result of the comparison,
+  /// which `promotionCheck` reads. The second completes the request, with the outcome of that
+  /// check.
   ///
   /// @param promotionCheck runs after a requested pass, and throws [StallException] to fail the
   ///   request
@@ -68,8 +89,8 @@ final class VerificationSchedule {
     }
   }
 
-  /// Compares all keys at the standby's current revision. Each session starts with this, so no pass
-  /// outlives the clients of its session.
+  /// Makes a whole pass at the standby's current revision. It also discards any pass that the
+  /// previous session left unfinished, whose clients have been closed.
   void verifyNow(SourceCluster source, SourceMembers members) {
     Pass current = begin(source, members);
     while (!current.keys().isDone()) {
@@ -89,7 +110,7 @@ final class VerificationSchedule {
     return new Pass(keys, comparison, requests, source.readHeader().getRevision());
   }
 
-  /// Records a complete pass, and returns what it has recorded.
+  /// Proposes the result of a complete pass, and returns it. Any request stays pending.
   private StandbyStep.Verification.Builder finish(Pass complete, StepProposer steps) {
     StandbyRecord record = steps.record();
     pass = Optional.empty();

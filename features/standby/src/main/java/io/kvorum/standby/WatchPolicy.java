@@ -2,12 +2,20 @@ package io.kvorum.standby;
 
 import java.time.Duration;
 
-/// Adapts the next watch to what has ended the last one.
+/// Chooses the options of the next watch, based on how the last one ended. Confined to the
+/// `standby` thread.
 ///
-/// etcd takes quadratic time to split a response with many events, so fragments are requested only
-/// after a response has been too large. A watch that has stalled may have been waiting for such a
-/// split, so the next one gets twice as long.
+/// A watch that is far behind can get a response that is larger than the standby accepts. The
+/// source can split responses into *fragments*, but etcd takes quadratic time to split one with
+/// many events. Fragments are therefore requested only after a response has been too large, and
+/// only until the standby has caught up.
+///
+/// A watch that stays silent may be broken, or may be waiting for such a split. It is replaced
+/// after a timeout, which doubles each time, so that even a slow split eventually gets to finish.
 final class WatchPolicy {
+  /// The initial timeout. A much shorter one would abandon a source that is merely busy, and each
+  /// new watch costs a comparison of all keys. A much longer one would let a broken watch add that
+  /// much lag.
   private static final Duration MIN_TIMEOUT = Duration.ofSeconds(20);
 
   private boolean isFragmented;
@@ -30,7 +38,8 @@ final class WatchPolicy {
     timeout = timeout.multipliedBy(2);
   }
 
-  /// Returns whether the current watch should be replaced.
+  /// Returns to the initial options. Returns true if the current watch uses fragments, and so
+  /// should be replaced with one that does not.
   boolean onCaughtUp() {
     boolean wasFragmented = isFragmented;
     isFragmented = false;

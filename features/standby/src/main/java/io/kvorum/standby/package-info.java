@@ -1,13 +1,27 @@
-/// Follows another cluster with identical revisions, and takes over from it (decision 28). Start at
-/// [StandbyFeature]. On the leader, the `standby` thread runs one [FollowSession] after another. It
-/// changes the store only by proposing steps, which every member applies in
-/// `io.kvorum.replica.standby`.
+/// Lets a cluster follow another one with identical revisions, and take over from it (decision 28).
+/// Start at [StandbyFeature], and then read [FollowSession], which explains both.
+///
+/// The code uses these terms:
+///
+/// - The *source* is the cluster that is followed. It can be etcd, so only the client API is used.
+/// - The *copy* is the source's data in the standby's own store.
+/// - A *step* is a command in the standby's own Raft log, such as "apply these revisions". The
+///   leader's `standby` thread reads from the source and proposes steps, and every member applies
+///   them in `io.kvorum.replica.standby`. Nothing in this package writes to the store directly.
+/// - The *record* is the standby's replicated state: its phase, and the progress of copying,
+///   verifying, and promoting. A new leader continues from it.
+/// - A *verification*, or *pass*, compares all keys with the source's.
+/// - The *fence* is an alarm that makes the source reject writes during a promotion.
+/// - To *stall* is to fail and keep retrying ([StallException]). To *stop* is to give up following
+///   for good, and keep the copy ([SourceMismatchException]).
+///
+/// There are three main paths:
 ///
 /// - Following: [SourceWatch] → [RevisionBatcher] → [StepProposer]. [SnapshotCopier] makes the
-///   first copy, [CopyVerifier] compares it with the source, and [MemberComparison] with each of
-///   the source's members.
-/// - Promotion: [StandbyService] proposes each step. The session then raises the [SourceFence], and
-///   drains the source.
+///   first copy, and [LeaseReconciler] keeps its leases up to date.
+/// - Verifying: [VerificationSchedule] → [CopyVerifier] → [MemberComparison].
+/// - Promoting: [StandbyService] writes the operator's requests to the log. [FollowSession] sees
+///   them in the record, raises the [SourceFence], and copies the source's last writes.
 @NullMarked
 package io.kvorum.standby;
 
