@@ -26,22 +26,28 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// A member's part in a standby. On any other cluster, it does nothing. Thread-safe.
+/// Connects the standby feature to a member. At startup, it turns a new cluster with `--standby-of`
+/// into a standby, and starts the [StandbyAgent]. It also provides the status for RPCs, metrics,
+/// and health reports. On a cluster that is not a standby, it starts nothing. Thread-safe.
 final class Standby implements MemberExtension {
+  /// The minimum time between two downloads of a snapshot for the same purpose. A snapshot has the
+  /// source's whole store, so a standby that keeps failing must not request them back to back. A
+  /// much longer pause would delay changes to users, which also arrive in snapshots.
   private static final Duration MIN_DOWNLOAD_PAUSE = Duration.ofSeconds(5);
 
   private final MemberContext context;
-  private final Replication member;
+  private final Replication replication;
   private final Optional<ClientConfig> source;
   private final boolean isConfigured;
   private final StandbyLimits limits;
 
-  // These outlive a failure of the agent, which must neither hide the lag nor speed up downloads.
+  // These are kept here so that they survive a restart of the agent. Otherwise, an agent that keeps
+  // failing would reset the reported lag, and skip the pauses between downloads.
   private final LagTracker lag;
-  private final DutyCycle copies;
-  private final DutyCycle authCopies;
+  private final DutyCycle keyDownloads;
+  private final DutyCycle authDownloads;
 
-  /// The parts of a member through which a standby writes.
+  /// The parts of a member that the standby uses to propose steps, and to read their results.
   ///
   /// @param cluster supplies the cluster state as of the last applied batch
   record Replication(
@@ -54,14 +60,14 @@ final class Standby implements MemberExtension {
     MemberContext.ReplicatedLog log = context.log();
     LongSupplier nanoClock = context.pipeline().nanoClock();
     this.context = context;
-    this.member =
+    this.replication =
         new Replication(log.proposals(), log::clusterState, log::isLeader, context::lacksDiskSpace);
     this.isConfigured = source.isPresent();
     this.source = source;
     this.limits = limits;
     this.lag = new LagTracker(nanoClock);
-    this.copies = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
-    this.authCopies = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
+    this.keyDownloads = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
+    this.authDownloads = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
   }
 
   private void startAgent(TaskScope scope) {
@@ -77,14 +83,14 @@ final class Standby implements MemberExtension {
             limits,
             Capacity.of(config),
             lag,
-            copies,
-            authCopies,
+            keyDownloads,
+            authDownloads,
             new WatchPolicy(),
             new VerificationSchedule(storage.store(), limits, nanoClock),
             nanoClock);
     scope
         .executor()
-        .execute(new StandbyAgent(member, source, environment, scope.threads("source")));
+        .execute(new StandbyAgent(replication, source, environment, scope.threads("source")));
   }
 
   @Override
@@ -127,16 +133,16 @@ final class Standby implements MemberExtension {
   ///
   /// @return false if the cluster has data of its own
   private boolean begin() throws InterruptedException {
-    while (isConfigured && member.cluster().get().standby().isEmpty()) {
+    while (isConfigured && replication.cluster().get().standby().isEmpty()) {
       var begin = StandbyStep.newBuilder().setBegin(true);
       try {
         var command = LogCommand.newBuilder().setStandbyStep(begin);
-        if (member.proposals().propose("become a standby", command).get()
+        if (replication.proposals().propose("become a standby", command).get()
             instanceof ApplyResult.Rejected) {
           return false;
         }
       } catch (ExecutionException e) {
-        Thread.sleep(StepLog.POLL_INTERVAL); // the tracker has logged why
+        Thread.sleep(StepProposer.POLL_INTERVAL); // the tracker has logged why
       }
     }
     return true;
@@ -145,33 +151,37 @@ final class Standby implements MemberExtension {
   /// Starts following the source whenever this member leads.
   @Override
   public void start() {
-    if (member.cluster().get().isStandby()) {
+    if (replication.cluster().get().isStandby()) {
       StandbyMetrics.register(context.meters(), this);
       context.supervisor().start(this::startAgent);
     }
   }
 
   /// Returns whether the cluster is a standby, or about to become one, that has not copied its
-  /// source's users yet. It cannot authorize anyone until then.
+  /// source's users yet. It cannot authorize anyone until then. A snapshot is entered in the record
+  /// only after its users have been copied.
   boolean lacksUsers() {
-    Optional<StandbyRecord> record = member.cluster().get().standby();
+    Optional<StandbyRecord> record = replication.cluster().get().standby();
     return record.isPresent() ? !record.get().hasSnapshot() : isConfigured;
   }
 
-  /// Returns the status as this member knows it.
+  /// Returns the status as this member knows it. Only the leader's includes the lag, and any
+  /// problem with the source.
   StandbyStatus status() {
-    Optional<StandbyRecord> record = member.cluster().get().standby();
+    Optional<StandbyRecord> record = replication.cluster().get().standby();
     long revision = context.storage().store().currentRevision();
     if (record.isEmpty()) {
       return StandbyStatus.getDefaultInstance();
     }
     StandbyStatus.Builder status = toStatus(record.get(), revision);
-    if (member.cluster().get().isStandby() && member.isLeader().getAsBoolean()) {
+    if (replication.cluster().get().isStandby() && replication.isLeader().getAsBoolean()) {
       status.setProgress(lag.progress(revision));
     }
     return status.build();
   }
 
+  /// Converts the record to the status that clients see. The phase `COPYING` exists only in the
+  /// status: it stands for `FOLLOWING` without a complete copy.
   static StandbyStatus.Builder toStatus(StandbyRecord record, long revision) {
     boolean isCopying =
         record.getPhase() == StandbyStatus.Phase.FOLLOWING
