@@ -300,7 +300,7 @@ final class ArchiveWriter {
     if (isRestorable && !newest.equals(current.base)) {
       // The new base may be one whose upload was reported as failed, although it arrived.
       bases.onSuccess(now(), Duration.ZERO);
-      current.segments.onNewBase();
+      newest.ifPresent(current.segments::onNewBase);
     }
     current.base = newest;
     current.index = recent.lastIndex();
@@ -453,7 +453,7 @@ final class ArchiveWriter {
     current.needsRepair = false;
     current.base = Optional.of(base);
     current.index = Math.max(current.index, base.position().index());
-    current.segments.onNewBase();
+    current.segments.onNewBase(base);
     listings.expedite();
   }
 

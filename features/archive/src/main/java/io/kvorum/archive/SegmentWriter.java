@@ -1,5 +1,6 @@
 package io.kvorum.archive;
 
+import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.archive.ArchiveObject.Segment;
 import io.kvorum.archive.ArchiveObject.Start;
 import io.kvorum.mvcc.MvccStore;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Extends a timeline's chain of segments. Each call of [#write] reads the changes since the last
 /// segment from the store's history, encodes them into a temporary file, and uploads that. Not
@@ -19,8 +21,9 @@ final class SegmentWriter implements AutoCloseable {
   private final MvccStore store;
   private final InstantSource clock;
 
-  /// Whether the next state record must list all leases and users. See [#onNewBase].
-  private boolean needsFullState;
+  /// The log index of a base that no full list of leases and users has followed yet. See
+  /// [#onNewBase].
+  private OptionalLong newBaseIndex = OptionalLong.empty();
 
   /// The wall-clock time at which the last call of [#write] began, if that call left the chain with
   /// all of the cluster's writes, and otherwise 0. It becomes the next segment's
@@ -58,9 +61,10 @@ final class SegmentWriter implements AutoCloseable {
   ///
   /// Suppose that a lease is granted, a base is taken, and the lease is revoked, all between two
   /// segments. The differences between those segments never mention the lease, so a restore from
-  /// that base would keep it. A full list removes it.
-  void onNewBase() {
-    needsFullState = true;
+  /// that base would keep it. A full list removes it. For the same reason, any log entry after
+  /// the base calls for a segment, even if the store seems not to have changed since the last one.
+  void onNewBase(Base base) {
+    newBaseIndex = OptionalLong.of(base.position().index());
   }
 
   /// Uploads one segment, unless nothing has changed. If the store has already dropped the history
@@ -109,6 +113,9 @@ final class SegmentWriter implements AutoCloseable {
     if (last.isEmpty() || last.get().revision() < txn.currentRevision()) {
       return true;
     }
+    if (newBaseIndex.isPresent() && newBaseIndex.getAsLong() < txn.appliedIndex()) {
+      return true;
+    }
     if (metadata.isEmpty()) {
       return last.get().position().index() < txn.appliedIndex();
     }
@@ -123,8 +130,8 @@ final class SegmentWriter implements AutoCloseable {
   private Upload encode(ReadTxn txn) throws IOException {
     Optional<Segment> parent = last.filter(segment -> segment.revision() >= txn.retainedRevision());
     long after = parent.map(Segment::revision).orElse(txn.currentRevision());
-    if (needsFullState) {
-      needsFullState = false;
+    if (newBaseIndex.isPresent()) {
+      newBaseIndex = OptionalLong.empty();
       metadata = Optional.empty();
     }
     ObjectOutput file = timeline.newSegmentFile();

@@ -315,6 +315,30 @@ class ArchiveIT implements ArchiveReader.Listener {
     assertThat(users(timeline().endOf(last))).isEmpty();
   }
 
+  @Test
+  void leaseAndUserCaughtOnlyByABase_nothingElseChanges_areGoneAtTheLatestPoint()
+      throws IOException {
+    ArchivedStore member = open(1, Duration.ofMinutes(10), 24);
+    member.apply(
+        batch -> {
+          batch.putLease(new LeaseRecord(7, 100, 0, 1));
+          batch.putAuth(bytes("alice"), bytes("user"));
+        });
+    member.run(70);
+    member.apply(
+        batch -> {
+          batch.removeLease(7);
+          batch.removeAuth(bytes("alice"));
+        });
+    var unused = member.archiver.stop();
+    member.run(1);
+
+    long last = timeline().lastRevision();
+    assertThat(timeline().bases()).hasSize(2);
+    assertThat(restore(last, ReadTxn::leases)).isEmpty();
+    assertThat(users(timeline().endOf(last))).isEmpty();
+  }
+
   private Set<ByteString> users(Timeline.Point point) throws IOException {
     return restore(point, txn -> txn.authRecords().keySet());
   }
