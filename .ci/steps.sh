@@ -10,6 +10,7 @@ limit() { [[ -n ${CI_HAS_TIMEOUT:-} ]] || CI_HAS_TIMEOUT=yes exec timeout --verb
 # Begins the tier or part named $1.
 begin() {
   tier=$1
+  export -n MAVEN_ARGS # every run of Maven would read it, but it is meant only for the one that has the tests
   rm -rf "$work" ./{*,*/*,*/*/*}/target/{surefire,failsafe,playwright}-reports e2e/consumers/target/build
   mkdir -p "$work"
   trap 'exit 124' TERM

@@ -26,7 +26,7 @@ install_from_conda() {
 }
 
 install_gate_tools() {
-  install_packages mvn:maven curl:curl openssl:openssl gcc:gcc ip:iproute2 dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
+  install_packages unzip:unzip curl:curl openssl:openssl gcc:gcc ip:iproute2 dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
   # Debian's Node.js can be too old for the console's tools.
   if ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null || ! command -v npm >/dev/null; then
     install_from_conda node nodejs=22

@@ -36,6 +36,9 @@ find_jdk() {
   fail "install one (Debian/Ubuntu: a package such as temurin-$JAVA_FEATURE-jdk or openjdk-$JAVA_FEATURE-jdk-headless), or point KVORUM_JAVA_HOME at it"
 }
 
+# Runs the Maven wrapper on the JDK in $jdk. The first run downloads Maven.
+maven() { JAVA_HOME=$jdk PATH=$PATH:$root/.mvn/fallback "$root/mvnw" "$@"; }
+
 # Whether any file below the given paths, which are relative to $root, is newer than the stamp file $1.
 needs_build() {
   [ -e "$1" ] || return 0
@@ -78,7 +81,6 @@ ensure_built() {
 # Runs Maven. If an earlier build was killed, deletes its output first, because truncated files can look up to date. Also deletes
 # the dist directory rather than overwriting it: running members keep the unlinked files open, and would crash if they changed.
 build() {
-  command -v mvn >/dev/null 2>&1 || fail "needs Maven for the first build: install it (Debian/Ubuntu: maven)"
   module=$1
   stamp=$2
   shift 3
@@ -98,12 +100,13 @@ build() {
     *GC* | *-Xm*) ;;
     *) maven_options="$maven_options -XX:+UseParallelGC -Xms512m" ;;
   esac
-  { (cd "$root" && JAVA_HOME=$jdk MAVEN_OPTS=$maven_options mvn -B -T1C -pl "$module" -am "$@" 2>&1) && echo done >"$log.status" || echo failed >"$log.status"; } |
+  { (cd "$root" && export MAVEN_OPTS="$maven_options" && maven -B -T1C -pl "$module" -am "$@" 2>&1) && echo done >"$log.status" || echo failed >"$log.status"; } |
     tee "$log" |
     awk '/Building Kvorum/ { sub(/^\[INFO\] /, ""); sub(/ 0\..*/, ""); print "  " $0; downloads = 0; fflush() }
          /^Downloaded/ { downloads++; if (downloads % 50 == 0) { print "    " downloads " files downloaded"; fflush() } }' >&2
   if [ "$(cat "$log.status")" != "done" ]; then
-    grep -E '^\[ERROR\]' "$log" | head -n 20 >&2
+    # If Maven has reported no error, the wrapper could not download or start it.
+    grep -m 20 '^\[ERROR\]' "$log" >&2 || tail -n 5 "$log" >&2
     fail "the build failed; its output is in $log"
   fi
   # The stamp records the build's start time, because the build may have missed later changes.

@@ -7,9 +7,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.opentest4j.TestAbortedException;
 
-/// A program that some tests need, and that a machine with only a JDK and Maven lacks. The only way
-/// to obtain its path is [#require], so a test cannot use the program without being skipped in its
-/// absence.
+/// A program that some tests need, and that a machine with only a JDK lacks. The only way to obtain
+/// its path is [#require], so a test cannot use the program without being skipped in its absence.
 public final class OptionalProgram {
   /// The etcd release that Kvorum is compared against, as pinned in `e2e/etcd/go.mod`.
   public static final OptionalProgram ETCD = ofEtcdRelease("etcd");

@@ -94,7 +94,7 @@ class LauncherIT {
         jdk.resolve("release"), "JAVA_VERSION=\"25.0.1\"\nJAVA_RUNTIME_VERSION=\"25.0.1+8\"\n");
     script(jdk.resolve("bin").resolve("java"), JAVA);
     script(jdk.resolve("bin").resolve("jar"), "#!/bin/sh\ntouch \"$3\"\n");
-    script(tools.resolve("mvn"), MAVEN);
+    script(checkout.resolve("mvnw"), MAVEN);
     for (String tool : TOOLS) {
       exposeTool(tool);
     }
