@@ -26,7 +26,7 @@ install_from_conda() {
 }
 
 install_gate_tools() {
-  install_packages unzip:unzip curl:curl openssl:openssl gcc:gcc ip:iproute2 dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
+  install_packages shellcheck:shellcheck unzip:unzip curl:curl openssl:openssl gcc:gcc ip:iproute2 dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
   # Debian's Node.js can be too old for the console's tools.
   if ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null || ! command -v npm >/dev/null; then
     install_from_conda node nodejs=22
@@ -70,6 +70,7 @@ jdk_home() (
 )
 
 # Starts a container engine unless one is running, and gives it the base image. The engine stops when the script exits.
+# shellcheck disable=SC2154 # steps.sh sets $work
 start_docker() {
   if ! docker info >/dev/null 2>&1; then
     dockerd --pidfile "$work/dockerd.pid" >"$work/dockerd.log" 2>&1 &

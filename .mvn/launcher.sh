@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+# shellcheck disable=SC2034,SC2154 # the sourcing script sets some variables, and reads others
 # Helpers shared by ./kvorum and the test scripts: JDK discovery, a lock that serializes builds, and mutants. Set $program and $root
 # before sourcing this file. Environment: KVORUM_JAVA_HOME, the JDK to use.
 
@@ -100,7 +101,7 @@ build() {
     *GC* | *-Xm*) ;;
     *) maven_options="$maven_options -XX:+UseParallelGC -Xms512m" ;;
   esac
-  { (cd "$root" && export MAVEN_OPTS="$maven_options" && maven -B -T1C -pl "$module" -am "$@" 2>&1) && echo done >"$log.status" || echo failed >"$log.status"; } |
+  { (cd "$root" && MAVEN_OPTS=$maven_options maven -B -T1C -pl "$module" -am "$@" 2>&1) && echo "done" >"$log.status" || echo failed >"$log.status"; } |
     tee "$log" |
     awk '/Building Kvorum/ { sub(/^\[INFO\] /, ""); sub(/ 0\..*/, ""); print "  " $0; downloads = 0; fflush() }
          /^Downloaded/ { downloads++; if (downloads % 50 == 0) { print "    " downloads " files downloaded"; fflush() } }' >&2
@@ -122,7 +123,7 @@ compile_mutant() {
     cp "$root/$file" "$2/src/$file"
     echo "$2/src/$file"
   done >"$2/sources"
-  patch -s -p1 -d "$2/src" <"$1" &&
-    "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 --release "$JAVA_FEATURE" -nowarn -proc:none -cp "$3" -d "$2/classes" "@$2/sources" ||
-    fail "$1 does not apply"
+  patch -s -p1 -d "$2/src" <"$1" || fail "$1 does not apply"
+  "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 --release "$JAVA_FEATURE" -nowarn -proc:none -cp "$3" -d "$2/classes" "@$2/sources" ||
+    fail "$1 does not compile"
 }
