@@ -104,7 +104,7 @@ build() {
   { (cd "$root" && MAVEN_OPTS=$maven_options maven -B -T1C -pl "$module" -am "$@" 2>&1) && echo "done" >"$log.status" || echo failed >"$log.status"; } |
     tee "$log" |
     awk '/Building Kvorum/ { sub(/^\[INFO\] /, ""); sub(/ 0\..*/, ""); print "  " $0; downloads = 0; fflush() }
-         /^Downloaded/ { downloads++; if (downloads % 50 == 0) { print "    " downloads " files downloaded"; fflush() } }' >&2
+         /Downloaded from/ { downloads++; if (downloads % 50 == 0) { print "    " downloads " files downloaded"; fflush() } }' >&2
   if [ "$(cat "$log.status")" != "done" ]; then
     # If Maven has reported no error, the wrapper could not download or start it.
     grep -m 20 '^\[ERROR\]' "$log" >&2 || tail -n 5 "$log" >&2
