@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Installs the programs that the checks of .ci/run need, unless the machine has them.
+# Installs the programs that the checks of .ci/run need, unless the machine has them. A clean Debian 13 needs only JDK 25, Git,
+# and micromamba, which Debian does not package.
 
 # Installs Debian packages. Each argument is PROGRAM:PACKAGE.
 install_packages() {
@@ -26,7 +27,9 @@ install_from_conda() {
 }
 
 install_gate_tools() {
-  install_packages shellcheck:shellcheck unzip:unzip curl:curl openssl:openssl gcc:gcc ip:iproute2 dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
+  # Unlike the package gcc, build-essential includes the C library's headers.
+  install_packages shellcheck:shellcheck unzip:unzip curl:curl openssl:openssl gcc:build-essential patch:patch ip:iproute2 \
+    dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
   # Debian's Node.js can be too old for the console's tools.
   if ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null || ! command -v npm >/dev/null; then
     install_from_conda node nodejs=22
@@ -38,6 +41,7 @@ install_gate_tools() {
 install_full_tools() {
   install_gate_tools
   install_packages dockerd:docker.io docker-compose:docker-compose mmdebstrap:mmdebstrap promtool:prometheus mkfs.ext4:e2fsprogs
+  install_packages docker:docker-cli # a separate package only since Debian 13
   local program
   for program in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2 \
     github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3; do

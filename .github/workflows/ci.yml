@@ -60,6 +60,10 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 22
+      # .ci/tools.sh installs some programs from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       # Root is required to install packages and to mount the file systems of the fault tests.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ matrix.tier }}
       - uses: actions/upload-artifact@v4
