@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+# shellcheck disable=SC2034,SC2154 # the sourcing script sets some variables, and reads others
 # Helpers shared by ./kvorum and the test scripts: JDK discovery, a lock that serializes builds, and mutants. Set $program and $root
 # before sourcing this file. Environment: KVORUM_JAVA_HOME, the JDK to use.
 
@@ -35,6 +36,9 @@ find_jdk() {
   say "needs a JDK $JAVA_FEATURE, found:${found:- none}"
   fail "install one (Debian/Ubuntu: a package such as temurin-$JAVA_FEATURE-jdk or openjdk-$JAVA_FEATURE-jdk-headless), or point KVORUM_JAVA_HOME at it"
 }
+
+# Runs the Maven wrapper on the JDK in $jdk. The first run downloads Maven.
+maven() { JAVA_HOME=$jdk PATH=$PATH:$root/.mvn/fallback "$root/mvnw" "$@"; }
 
 # Whether any file below the given paths, which are relative to $root, is newer than the stamp file $1.
 needs_build() {
@@ -78,7 +82,6 @@ ensure_built() {
 # Runs Maven. If an earlier build was killed, deletes its output first, because truncated files can look up to date. Also deletes
 # the dist directory rather than overwriting it: running members keep the unlinked files open, and would crash if they changed.
 build() {
-  command -v mvn >/dev/null 2>&1 || fail "needs Maven for the first build: install it (Debian/Ubuntu: maven)"
   module=$1
   stamp=$2
   shift 3
@@ -98,12 +101,13 @@ build() {
     *GC* | *-Xm*) ;;
     *) maven_options="$maven_options -XX:+UseParallelGC -Xms512m" ;;
   esac
-  { (cd "$root" && JAVA_HOME=$jdk MAVEN_OPTS=$maven_options mvn -B -T1C -pl "$module" -am "$@" 2>&1) && echo done >"$log.status" || echo failed >"$log.status"; } |
+  { (cd "$root" && MAVEN_OPTS=$maven_options maven -B -T1C -pl "$module" -am "$@" 2>&1) && echo "done" >"$log.status" || echo failed >"$log.status"; } |
     tee "$log" |
     awk '/Building Kvorum/ { sub(/^\[INFO\] /, ""); sub(/ 0\..*/, ""); print "  " $0; downloads = 0; fflush() }
-         /^Downloaded/ { downloads++; if (downloads % 50 == 0) { print "    " downloads " files downloaded"; fflush() } }' >&2
+         /Downloaded from/ { downloads++; if (downloads % 50 == 0) { print "    " downloads " files downloaded"; fflush() } }' >&2
   if [ "$(cat "$log.status")" != "done" ]; then
-    grep -E '^\[ERROR\]' "$log" | head -n 20 >&2
+    # If Maven has reported no error, the wrapper could not download or start it.
+    grep -m 20 '^\[ERROR\]' "$log" >&2 || tail -n 5 "$log" >&2
     fail "the build failed; its output is in $log"
   fi
   # The stamp records the build's start time, because the build may have missed later changes.
@@ -119,7 +123,7 @@ compile_mutant() {
     cp "$root/$file" "$2/src/$file"
     echo "$2/src/$file"
   done >"$2/sources"
-  patch -s -p1 -d "$2/src" <"$1" &&
-    "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 --release "$JAVA_FEATURE" -nowarn -proc:none -cp "$3" -d "$2/classes" "@$2/sources" ||
-    fail "$1 does not apply"
+  patch -s -p1 -d "$2/src" <"$1" || fail "$1 does not apply"
+  "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 --release "$JAVA_FEATURE" -nowarn -proc:none -cp "$3" -d "$2/classes" "@$2/sources" ||
+    fail "$1 does not compile"
 }
