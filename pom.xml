@@ -989,7 +989,7 @@
             </executions>
           </plugin>
           <!-- google-java-format over all sources, run once from the root on the toolchain JDK.
-               `./mvnw -q -N initialize -Pformat` rewrites the files. -->
+               `mvn -q -N initialize -Pformat` rewrites the files. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>

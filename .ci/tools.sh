@@ -28,7 +28,7 @@ install_from_conda() {
 
 install_gate_tools() {
   # Unlike the package gcc, build-essential includes the C library's headers.
-  install_packages shellcheck:shellcheck unzip:unzip curl:curl openssl:openssl gcc:build-essential patch:patch ip:iproute2 \
+  install_packages mvn:maven shellcheck:shellcheck unzip:unzip curl:curl openssl:openssl gcc:build-essential patch:patch ip:iproute2 \
     dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
   # Debian's Node.js can be too old for the console's tools.
   if ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null || ! command -v npm >/dev/null; then

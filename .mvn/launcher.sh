@@ -37,8 +37,14 @@ find_jdk() {
   fail "install one (Debian/Ubuntu: a package such as temurin-$JAVA_FEATURE-jdk or openjdk-$JAVA_FEATURE-jdk-headless), or point KVORUM_JAVA_HOME at it"
 }
 
-# Runs the Maven wrapper on the JDK in $jdk. The first run downloads Maven.
-maven() { JAVA_HOME=$jdk PATH=$PATH:$root/.mvn/fallback "$root/mvnw" "$@"; }
+# Runs Maven on the JDK in $jdk. If Maven is not installed, the wrapper downloads it on the first run.
+maven() {
+  if command -v mvn >/dev/null 2>&1; then
+    JAVA_HOME=$jdk mvn "$@"
+  else
+    JAVA_HOME=$jdk PATH=$PATH:$root/.mvn/fallback "$root/mvnw" "$@"
+  fi
+}
 
 # Whether any file below the given paths, which are relative to $root, is newer than the stamp file $1.
 needs_build() {

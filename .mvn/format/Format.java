@@ -26,7 +26,7 @@ public final class Format {
       }
     }
     if (!wrong.isEmpty() && !write) {
-      System.out.println("run: ./mvnw -q -N initialize -Pformat");
+      System.out.println("run: mvn -q -N initialize -Pformat");
       System.exit(1);
     }
   }
