@@ -146,11 +146,16 @@ public final class ServerFlags {
     }
   }
 
+  /// Returns the path of the configuration file, or "" if there is none.
+  static String configFile(Map<String, String> values, Map<String, String> environment) {
+    String flag = values.getOrDefault("config-file", "");
+    return flag.isEmpty() ? environment.getOrDefault("ETCD_CONFIG_FILE", "") : flag;
+  }
+
   private static SettingValues loadSettings(
       Map<String, String> values, Map<String, String> environment, List<Notice> notices)
       throws InvalidFlagException {
-    String flag = values.getOrDefault("config-file", "");
-    String file = flag.isEmpty() ? environment.getOrDefault("ETCD_CONFIG_FILE", "") : flag;
+    String file = configFile(values, environment);
     if (file.isEmpty()) {
       SettingValues settings = new SettingValues(ProgramSettings.TABLE);
       values.forEach(settings::set);
