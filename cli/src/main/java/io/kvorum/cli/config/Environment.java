@@ -15,7 +15,7 @@ import java.util.TreeMap;
 /// Kvorum's own, so that a variable that means nothing to etcd cannot change or stop a member.
 /// Empty variables are treated as unset. Unrecognized ones only produce a warning, because
 /// deployments often set other variables with these prefixes.
-final class Environment {
+public final class Environment {
   private static final String ETCD_PREFIX = "ETCD_";
   private static final String KVORUM_PREFIX = "KVORUM_";
   private static final Set<String> LAUNCHER_VARIABLES =
@@ -24,7 +24,7 @@ final class Environment {
   private Environment() {}
 
   /// Returns whether `variable` sets a flag.
-  static boolean isSetting(String variable) {
+  public static boolean isSetting(String variable) {
     return (variable.startsWith(ETCD_PREFIX) || variable.startsWith(KVORUM_PREFIX))
         && flagsByVariable().containsKey(variable);
   }

@@ -15,6 +15,7 @@ import io.kvorum.server.member.config.ConfigException;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.config.SettingValues;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,15 +31,15 @@ public final class ServerCommand {
   private ServerCommand() {}
 
   public static void main(String[] args) {
-    start(args);
+    start(args, System.getenv());
     // The server has only daemon threads. A signal, a fatal error, or its removal ends the process.
     new Semaphore(0).acquireUninterruptibly();
   }
 
   /// Returns once the member is serving clients. Exits the process if it cannot start.
-  static void start(String[] args) {
+  static void start(String[] args, Map<String, String> environment) {
     DnsCache.disable();
-    switch (ServerFlags.parse(List.of(args), System.getenv(), ServerFlags::defaultHost)) {
+    switch (ServerFlags.parse(List.of(args), environment, ServerFlags::defaultHost)) {
       case CommandLine.Print(var out, var err, var status) -> {
         System.out.print(out);
         System.err.print(err);
@@ -55,8 +56,10 @@ public final class ServerCommand {
         log.atInfo().addKeyValue("args", ServerFlags.redactSecrets(List.of(args))).log("Running: ");
         notices.forEach(ServerCommand::logNotice);
         ShutdownHook hook = ShutdownHook.install();
+        SupervisorPipe.watch(environment, () -> hook.exit(0));
         try {
           run(settings, hook);
+          SystemdNotifier.notifyReady(environment);
         } catch (RuntimeException | Error e) {
           hook.keepExitStatus();
           throw e;
@@ -85,7 +88,6 @@ public final class ServerCommand {
               .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
               .features(Features.ALL)
               .start());
-      SystemdNotifier.notifyReady(System.getenv());
     } catch (ConfigException e) {
       logNotice(Notice.invalidFlags(ErrorMessages.of(e)));
       hook.exit(1);

@@ -35,7 +35,7 @@ public final class StartupTraining {
     List<String> flags = new ArrayList<>(first.flags("new", first.initialClusterEntry()));
     flags.add("--listen-client-urls=" + first.url() + "," + httpsUrl);
     flags.add("--auto-tls");
-    ServerCommand.start(flags.toArray(String[]::new));
+    ServerCommand.start(flags.toArray(String[]::new), System.getenv());
     var _ = ServerFlags.defaultHost(); // also called when a member is started without flags
     if (args.length > 1) {
       run(List.of(args).subList(1, args.length), first.url());

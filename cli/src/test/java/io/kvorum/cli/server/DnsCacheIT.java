@@ -53,7 +53,7 @@ class DnsCacheIT {
 
     public static void main(String[] flags) throws IOException {
       Thread.currentThread().setUncaughtExceptionHandler(FatalErrorHandler.forProcess());
-      ServerCommand.start(flags);
+      ServerCommand.start(flags, System.getenv());
 
       assertThatThrownBy(() -> InetAddress.getAllByName("peer"))
           .isInstanceOf(UnknownHostException.class);

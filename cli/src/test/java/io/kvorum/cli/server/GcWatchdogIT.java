@@ -67,7 +67,7 @@ class GcWatchdogIT {
     private Leak() {}
 
     public static void main(String[] flags) {
-      ServerCommand.start(flags);
+      ServerCommand.start(flags, System.getenv());
       Runtime heap = Runtime.getRuntime();
       Queue<Object> live = new ConcurrentLinkedQueue<>();
       do {
