@@ -99,6 +99,10 @@
       <artifactId>grpc-stub</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
@@ -177,11 +181,7 @@
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Used directly only by tests, but test scope would remove them from the program. -->
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty</artifactId>
-    </dependency>
+    <!-- Used directly only by tests, but test scope would remove it from the program. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-services</artifactId>
@@ -232,6 +232,7 @@
                   <directory>${project.build.directory}/dist</directory>
                   <includes>
                     <include>lib/*.aot</include>
+                    <include>.training*/**</include>
                     <include>*.trained</include>
                   </includes>
                 </fileset>

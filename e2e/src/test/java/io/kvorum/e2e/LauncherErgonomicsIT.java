@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -47,24 +49,27 @@ class LauncherErgonomicsIT {
   @ParameterizedTest
   @CsvSource({
     "ETCD_NAME=n1, --max-request-bytes=104857600",
-    "ETCD_MAX_REQUEST_BYTES=104857600, --name=n1"
+    "ETCD_MAX_REQUEST_BYTES=104857600, --name=n1",
+    "ETCD_CONFIG_FILE=FILE, --name=n1",
+    "ETCD_NAME=n1, --config-file=FILE"
   })
-  void ampleMemory_largeRequestsAllowed_raisesTheHeap(String variable, String flag)
-      throws Exception {
+  void ampleMemory_largeRequestsAllowed_raisesTheHeap(
+      String variable, String flag, @TempDir Path directory) throws Exception {
     long memoryBytes =
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
     assumeTrue(memoryBytes >= 2L << 30);
+    Path file = Files.writeString(directory.resolve("member.yaml"), "max-request-bytes: 0x6400000");
 
     String flags =
         Processes.run(
             "env",
-            variable,
+            variable.replace("=FILE", "=" + file),
             "KVORUM_HOME=" + ROOT.resolve("cli/target/dist"),
             "KVORUM_JAVA_HOME=" + System.getProperty("java.home"),
             "KVORUM_JAVA_OPTS=-XX:ActiveProcessorCount=2 -XX:+PrintCommandLineFlags --version",
             ROOT.resolve("deploy/distribution/kvorum").toString(),
             "server",
-            flag);
+            flag.replace("=FILE", "=" + file));
 
     assertThat(flags.split("\\s+")).contains("-XX:MaxHeapSize=" + (909L << 20));
   }

@@ -52,6 +52,7 @@ class LauncherIT {
           "uname",
           "perl",
           "env",
+          "date",
           "sed");
   private static final String MAVEN =
       """
@@ -64,7 +65,11 @@ class LauncherIT {
   private static final String JAVA =
       """
       #!/bin/sh
-      case "$*" in *io.kvorum.cli.server.ServerCommand*) echo "served, LC_ALL=$LC_ALL: $*" ;; esac
+      case "$*" in
+        *io.kvorum.cli.server.ServerCommand*) echo "served, LC_ALL=$LC_ALL: $*" ;;
+        *io.kvorum.cli.help.HelpCommand*--help) ;;
+        *io.kvorum.cli.help.HelpCommand*) echo "unknown command" ;;
+      esac
       """;
 
   /// Matches the commands in the launcher's help.
@@ -219,11 +224,7 @@ class LauncherIT {
   /// script because the test JVM may itself have no locale and be unable to pass them.
   @Test
   void serverWithoutLocale_nonAsciiNames_arePreserved() throws Exception {
-    Path built = Path.of("cli", "target", "dist");
-    Path target = Files.createDirectories(checkout.resolve(built));
-    Files.createSymbolicLink(
-        target.resolve("lib"), ROOT.resolve(built).resolve("lib").toRealPath());
-    stamp(target.resolve("built"), 1);
+    linkBuild();
     Path start = directory.resolve("start");
     script(
         start,
@@ -249,16 +250,24 @@ class LauncherIT {
     Processes.run(start.toString());
   }
 
-  /// Creates a launcher stamp file that is newer than all sources.
-  private static void stamp(Path file, int minutesFromNow) throws IOException {
-    Files.createFile(file);
+  /// Gives the checkout the real jar and libraries, and a stamp that is newer than all sources.
+  private void linkBuild() throws IOException {
+    Path lib = Path.of("cli", "target", "dist", "lib");
+    Path target = Files.createDirectories(checkout.resolve(lib));
+    for (String name : List.of("kvorum.jar", "native")) {
+      Files.createSymbolicLink(target.resolve(name), ROOT.resolve(lib).resolve(name).toRealPath());
+    }
     Files.setLastModifiedTime(
-        file, FileTime.from(Instant.now().plus(Duration.ofMinutes(minutesFromNow))));
+        Files.createFile(target.resolveSibling("built")),
+        FileTime.from(Instant.now().plus(Duration.ofMinutes(1))));
   }
 
   @Test
   void commandsListedInHelp_exist() throws Exception {
     exposeTool("flock");
+    linkBuild();
+    Path jdk = Path.of(System.getProperty("java.home"));
+    Process help = launch(jdk, checkout.resolve("kvorum").toString(), "--help");
     Process serverHelp =
         new ProcessBuilder(
                 Stream.concat(ServerKind.KVORUM.command().stream(), Stream.of("--help")).toList())
@@ -267,7 +276,7 @@ class LauncherIT {
     started.add(serverHelp);
     Set<String> commands =
         Stream.concat(
-                COMMAND.matcher(readRemaining(launch("--help").inputReader())).results(),
+                COMMAND.matcher(readRemaining(help.inputReader())).results(),
                 EXAMPLE.matcher(readRemaining(serverHelp.inputReader())).results())
             .map(found -> found.group(1))
             .collect(Collectors.toSet());
@@ -275,7 +284,7 @@ class LauncherIT {
     assertThat(commands).contains("server", "cluster", "bench", "--version");
     for (String command : commands) {
       BufferedReader output = launch(command, "--help").inputReader();
-      assertThat(output.readLine()).as(command).doesNotContain("unknown command");
+      assertThat(output.readLine()).as(command).isNotEqualTo("unknown command");
     }
   }
 }

@@ -31,6 +31,7 @@ class LauncherNamesIT {
     Files.setPosixFilePermissions(
         bin.resolve("java"), PosixFilePermissions.fromString("rwx------"));
     Files.writeString(Files.createDirectory(home.resolve("lib")).resolve("version"), "4.5.6\n");
+    Files.createFile(home.resolve("lib/kvorum-cli-unknown-25.aot")); // so that nothing trains it
   }
 
   private String run(String commandLine) throws IOException {
@@ -47,9 +48,10 @@ class LauncherNamesIT {
     "etcd --help, ServerCommand --help",
     "etcd snapshot, ServerCommand snapshot",
     "kvorum --name=n1, ServerCommand --name=n1",
-    "etcdctl member list, Ctl member list"
+    "etcdctl member list, Ctl member list",
+    "kvorum doctor --endpoints=n1:2379, HelpCommand -- doctor"
   })
-  void launcher_calledLikeEtcd_runsTheMatchingProgram(String commandLine, String expected)
+  void launcher_calledByAnyName_runsTheMatchingProgram(String commandLine, String expected)
       throws IOException {
     assertThat(run(commandLine)).endsWith(expected);
   }

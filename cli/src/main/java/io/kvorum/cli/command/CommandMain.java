@@ -10,6 +10,7 @@ import java.io.BufferedOutputStream;
 import java.io.Console;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -29,27 +30,32 @@ public final class CommandMain {
     SignalTrap signals = new SignalTrap();
     int exitCode = ExitCode.ERROR;
     try {
-      exitCode = run(tree, SurrogateEscape.processArguments(arguments), signals::install);
+      exitCode =
+          run(tree, SurrogateEscape.processArguments(arguments), System.getenv(), signals::install);
     } finally {
       signals.release(exitCode);
     }
     System.exit(exitCode);
   }
 
-  /// Runs one command without trapping signals, and returns its exit code.
+  /// Runs one command, and returns its exit code. It does not trap signals, and ignores variables
+  /// such as `ETCDCTL_ENDPOINTS`.
   public static int run(CommandTree tree, List<String> arguments) {
-    return run(tree, arguments, CompletableFuture::new);
+    return run(tree, arguments, Map.of(), CompletableFuture::new);
   }
 
   private static int run(
-      CommandTree tree, List<String> arguments, Supplier<CompletableFuture<Void>> trapSignals) {
+      CommandTree tree,
+      List<String> arguments,
+      Map<String, String> environment,
+      Supplier<CompletableFuture<Void>> trapSignals) {
     EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     CommandHost host =
         new CommandHost(
             System.in,
             bufferedStdout(),
             new PrintStream(System.err, true, UTF_8),
-            System.getenv(),
+            environment,
             () -> Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent(),
             trapSignals,
             client -> client.eventLoops(eventLoop, NioSocketChannel.class));

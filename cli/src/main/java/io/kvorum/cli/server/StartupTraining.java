@@ -8,7 +8,6 @@ import io.kvorum.common.PortReservations;
 import io.kvorum.server.KvorumServer;
 import java.io.File;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +18,8 @@ import java.util.Optional;
 /// a cluster in the given directory and serves [TrainingLoad], then restores a backup, starts a
 /// learner, and sends it a snapshot. The JVM records the loaded classes and the hot methods.
 ///
-/// The first argument is the directory. The remaining ones are a client command line, run with
-/// `ETCDCTL_ENDPOINTS` set to the first member's address, so that `kvorum ctl` is trained as well.
+/// The only argument is the directory. Variables such as `ETCD_NAME` are ignored, because they
+/// configure the host's real member.
 public final class StartupTraining {
   private static final File DEV_NULL = new File("/dev/null");
   private static final int CATCH_UP_ENTRIES = 10; // small enough that the learner needs a snapshot
@@ -35,24 +34,19 @@ public final class StartupTraining {
     List<String> flags = new ArrayList<>(first.flags("new", first.initialClusterEntry()));
     flags.add("--listen-client-urls=" + first.url() + "," + httpsUrl);
     flags.add("--auto-tls");
-    ServerCommand.start(flags.toArray(String[]::new), System.getenv());
+    ServerCommand.start(flags.toArray(String[]::new), Map.of());
     var _ = ServerFlags.defaultHost(); // also called when a member is started without flags
-    if (args.length > 1) {
-      run(List.of(args).subList(1, args.length), first.url());
-    }
     Path backup = directory.resolve("backup.db");
     MemberSpec second = MemberSpec.create(directory, "second");
-    run(TrainingLoad.command(first.url(), httpsUrl, backup, second.peerUrl()), first.url());
+    run(TrainingLoad.command(first.url(), httpsUrl, backup, second.peerUrl()));
     restore(backup, directory);
     String members = first.initialClusterEntry() + "," + second.initialClusterEntry();
     start(second.flags("existing", members)).close();
     System.exit(0);
   }
 
-  private static void run(List<String> clientCommand, String url)
-      throws IOException, InterruptedException {
+  private static void run(List<String> clientCommand) throws IOException, InterruptedException {
     ProcessBuilder builder = new ProcessBuilder(clientCommand).inheritIO().redirectInput(DEV_NULL);
-    builder.environment().put("ETCDCTL_ENDPOINTS", URI.create(url).getAuthority());
     if (builder.start().waitFor() != 0) {
       throw new IllegalStateException("command failed: " + clientCommand);
     }
