@@ -38,8 +38,8 @@ final class ClusterSupervisor {
     announceConsole(members);
     exits.forEach(CompletableFuture::join);
     say("all members have exited");
-    Runtime.getRuntime()
-        .halt(isStopping ? 0 : 1); // exit() would run the hook, which reports success
+    // System.exit would run the shutdown hook, which reports success.
+    Runtime.getRuntime().halt(isStopping ? 0 : 1);
   }
 
   private void announce(List<MemberProcess> members) {
@@ -50,13 +50,21 @@ final class ClusterSupervisor {
     }
   }
 
-  /// Waits for all members to start first, so that their logs do not scroll the URL out of sight.
+  /// Prints the console's URL, and which members have failed to start. It waits for all of them
+  /// first, so that their logs do not scroll these lines out of sight.
   private void announceConsole(List<MemberProcess> members) {
     List<MemberProcess> serving = members.stream().filter(it -> it.servesConsole().join()).toList();
-    if (!serving.isEmpty()) {
-      String url = serving.getFirst().member().clientUrl() + "/ui/";
-      System.err.println("\nkvorum: the web console is at " + url + "\n");
+    if (serving.isEmpty() || isStopping) {
+      return;
     }
+    StringBuilder text = new StringBuilder("\n");
+    for (MemberProcess process : members) {
+      if (!serving.contains(process)) {
+        text.append("kvorum: " + process.member().name() + " did not start; see its log above\n");
+      }
+    }
+    text.append("kvorum: the web console is at " + serving.getFirst().member().clientUrl());
+    System.err.println(text.append("/ui/\n"));
   }
 
   private void reportExit(ClusterPlan.Member member, int code) {
