@@ -17,9 +17,13 @@ import java.util.TreeMap;
 /// The similarity of two names is the share of their characters that a diff leaves unchanged. For
 /// `histroy` and `history`, a diff deletes one character and inserts one, so it is 12 of 14.
 public final class Suggestions {
-  /// Just admits two swapped letters in a name of three, as in `gte`. Much lower, and names that
-  /// merely share some letters would be suggested.
-  private static final double MIN_SIMILARITY = 0.65;
+  /// People rarely get the first letter wrong. Without this, `delete` would suggest `elect` rather
+  /// than `del`.
+  private static final double SAME_INITIAL_BONUS = 0.1;
+
+  /// With the bonus, this just admits two swapped letters in a name of three, as in `gte`. Much
+  /// lower, and names that merely share some letters would be suggested.
+  private static final double MIN_SIMILARITY = 0.75;
 
   private Suggestions() {}
 
@@ -43,7 +47,9 @@ public final class Suggestions {
         DiffUtils.diff(source, target).getDeltas().stream()
             .mapToInt(delta -> delta.getSource().size() + delta.getTarget().size())
             .sum();
-    return 1 - (double) changed / (source.size() + target.size());
+    double unchangedShare = 1 - (double) changed / (source.size() + target.size());
+    boolean hasSameInitial = !source.isEmpty() && source.getFirst().equals(target.getFirst());
+    return unchangedShare + (hasSameInitial ? SAME_INITIAL_BONUS : 0);
   }
 
   private static List<Integer> characters(String name) {
