@@ -8,21 +8,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.ApplicationArguments;
-import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.context.ApplicationEventPublisher;
-import org.springframework.core.Ordered;
-import org.springframework.core.annotation.Order;
 import org.springframework.core.log.LogAccessor;
 import org.springframework.util.Assert;
 
 /// The member that this instance runs. The bean exists only if the instance is listed in
 /// `kvorum.embedded.members`. It is closed after the client, which can therefore still release its
 /// locks. Thread-safe.
-@Order(Ordered.HIGHEST_PRECEDENCE)
-final class InstanceMember implements ApplicationRunner {
+final class InstanceMember {
   private static final LogAccessor log = new LogAccessor(InstanceMember.class);
 
   private final MemberAddress address;
@@ -110,9 +105,7 @@ final class InstanceMember implements ApplicationRunner {
   }
 
   /// Waits until the member is a voter, so that a rollout does not stop the next one too early.
-  /// While its runners run, Spring Boot reports an application as live, but not as ready.
-  @Override
-  public void run(ApplicationArguments unused) throws InterruptedException {
+  void awaitVoter() throws InterruptedException {
     starter.join();
     checkNotFailed();
     Assert.state(!isClosed, "the application was stopped before its member had started");

@@ -2,32 +2,38 @@ package io.kvorum.spring;
 
 import io.kvorum.client.CallListener;
 import io.kvorum.client.ClientBuilder;
-import io.kvorum.client.ClientException;
 import io.kvorum.client.KvorumClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
+import org.springframework.util.Assert;
 
 /// Creates a [KvorumClient] from the `kvorum.*` properties, unless the application defines its own.
 /// The client connects in the background, so the application starts even if the cluster is down. It
 /// reports to the application's [CallListener] bean, if there is one.
 ///
 /// Depending on the properties, it also creates an embedded member and the [LeaderElection].
+///
+/// No bean has a condition on a property. Spring's ahead-of-time (AOT) processing evaluates
+/// conditions during the build, when properties such as the instance's name are not known yet. A
+/// bean that the properties do not call for is therefore always defined, and its method returns
+/// null, which Spring injects as an absent bean.
 @AutoConfiguration
 @EnableConfigurationProperties(KvorumProperties.class)
 @Import({IntegrationConfiguration.class, MetricsConfiguration.class})
@@ -38,20 +44,45 @@ public final class KvorumAutoConfiguration {
   @Bean(initMethod = "start", destroyMethod = "close")
   @Lazy(false)
   @ConditionalOnMissingBean(KvorumConnectionDetails.class)
-  @Conditional(OnLocalMemberCondition.class)
-  InstanceMember kvorumLocalMember(KvorumProperties properties, ApplicationEventPublisher events) {
-    return new InstanceMember(
-        properties.localMember().orElseThrow(), properties.embedded(), events);
+  @ConditionalOnClass(name = "io.kvorum.embedded.DurableMember")
+  @Nullable InstanceMember kvorumLocalMember(
+      KvorumProperties properties, ApplicationEventPublisher events) {
+    String password = properties.embedded().rootPassword();
+    Assert.state(
+        !properties.usesEmbeddedCluster() || password == null || !password.matches("\\$\\{.*}"),
+        "kvorum.embedded.root-password is an unresolved placeholder");
+    Optional<MemberAddress> address = properties.localMember();
+    return address.isEmpty()
+        ? null
+        : new InstanceMember(address.get(), properties.embedded(), events);
   }
 
-  /// @param unusedMember makes Spring start the member before the client, and close it afterward
+  /// @param member makes Spring start the member before the client, and close it afterward
   @Bean
-  @ConditionalOnMissingBean
-  KvorumConnectionDetails kvorumConnectionDetails(
+  @Lazy(false)
+  @ConditionalOnMissingBean(KvorumConnectionDetails.class)
+  PropertiesConnectionDetails kvorumConnectionDetails(
       KvorumProperties properties,
       ObjectProvider<SslBundles> sslBundles,
-      Optional<InstanceMember> unusedMember) {
+      Optional<InstanceMember> member) {
+    if (properties.usesEmbeddedCluster() && member.isEmpty()) {
+      checkIsOnlyAClient(properties);
+    }
     return new PropertiesConnectionDetails(properties, sslBundles);
+  }
+
+  /// An instance without a member becomes ready, so the cluster must not be counting on its vote.
+  private static void checkIsOnlyAClient(KvorumProperties properties) {
+    Assert.state(
+        properties.localMember().isEmpty(),
+        "an instance in kvorum.embedded.members requires the dependency io.kvorum:kvorum-embedded");
+    String directory = properties.embedded().dataDirectory();
+    Assert.state(
+        directory == null || !Files.exists(Path.of(directory, "member")),
+        properties.effectiveInstanceName()
+            + " is not in kvorum.embedded.members, but has a member's data; list it, or remove"
+            + " the member from the cluster and then delete "
+            + directory);
   }
 
   @Bean
@@ -73,46 +104,30 @@ public final class KvorumAutoConfiguration {
     return builder.build();
   }
 
-  /// Stops the rollout of a wrong password, which would leave every instance ready and none able to
-  /// lead. Other users are not checked, because they can be created only once the members run.
   @Bean
-  @ConditionalOnProperty("kvorum.embedded.root-password")
-  ApplicationRunner kvorumRootPasswordCheck(
-      ObjectProvider<KvorumClient> client, KvorumProperties properties) {
-    return arguments -> {
-      if (properties.usesEmbeddedCluster()
-          && properties.username() == null
-          && properties.token() == null) {
-        client.ifUnique(KvorumAutoConfiguration::checkRootPassword);
-      }
-    };
+  StartupCheck kvorumStartupCheck(
+      KvorumProperties properties,
+      Optional<InstanceMember> member,
+      ObjectProvider<KvorumClient> client) {
+    return new StartupCheck(properties, member, client);
   }
 
-  private static void checkRootPassword(KvorumClient client) {
-    try {
-      client.get("health");
-    } catch (ClientException e) {
-      // An outage must not keep the application from starting.
-      if (e.reason() == ClientException.Reason.UNAUTHENTICATED) {
-        throw new IllegalStateException("the cluster rejects kvorum.embedded.root-password", e);
-      }
-    }
-  }
-
+  /// @param client looked up only for an election, because an application without one may have
+  ///   several clients
   @Bean
-  @ConditionalOnProperty("kvorum.election")
-  LeaderElection kvorumLeaderElection(
-      KvorumClient client,
+  @Nullable LeaderElection kvorumLeaderElection(
+      ObjectProvider<KvorumClient> client,
       KvorumProperties properties,
       ObjectProvider<LeaderElection.Observer> observers) {
-    return new LeaderElection(client, properties, observers.stream().toList());
+    return properties.election() == null
+        ? null
+        : new LeaderElection(client.getObject(), properties, observers.stream().toList());
   }
 
   @Bean
-  @ConditionalOnProperty("kvorum.election")
   SmartInitializingSingleton kvorumTransactionGuard(
-      LeaderElection election, ApplicationContext beans) {
-    return () -> election.guardTransactions(beans);
+      Optional<LeaderElection> election, ApplicationContext beans) {
+    return () -> election.ifPresent(present -> present.guardTransactions(beans));
   }
 
   @Bean

@@ -107,7 +107,7 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
         method.getReturnType() == void.class && method.getParameterCount() == 0,
         "a @LeaderOnly method must return void and have no parameters: " + method);
     Assert.state(
-        beans.getBeanNamesForType(LeaderElection.class, true, false).length > 0,
+        beans.getBean(KvorumProperties.class).election() != null,
         "@LeaderOnly requires the property kvorum.election: " + method);
   }
 

@@ -85,7 +85,7 @@ class KvorumAutoConfigurationIT {
             "kvorum.embedded.members=a=localhost:1")
         .run(
             context -> {
-              assertThat(context).doesNotHaveBean(InstanceMember.class);
+              assertThat(context.getBeansOfType(InstanceMember.class)).isEmpty();
               assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue();
             });
   }
