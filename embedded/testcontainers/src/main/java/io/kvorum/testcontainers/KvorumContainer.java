@@ -25,7 +25,7 @@ import org.testcontainers.utility.DockerImageName;
 /// }
 /// ```
 ///
-/// To test failover, use [#cluster].
+/// To test failover, use [#cluster(Network, List)].
 public class KvorumContainer extends GenericContainer<KvorumContainer> {
   /// The default image, which `deploy/image/build` creates.
   public static final DockerImageName IMAGE = DockerImageName.parse("kvorum");
@@ -60,12 +60,18 @@ public class KvorumContainer extends GenericContainer<KvorumContainer> {
   /// @param names the member names, which are also their host names on `network`
   /// @return one container per name, in the same order; the caller must stop them
   public static List<KvorumContainer> cluster(Network network, List<String> names) {
+    return cluster(IMAGE, network, names);
+  }
+
+  /// Like [#cluster(Network, List)], from the given image.
+  public static List<KvorumContainer> cluster(
+      DockerImageName image, Network network, List<String> names) {
     String initialCluster =
         names.stream()
             .map(name -> name + "=" + url(name, PEER_PORT))
             .collect(Collectors.joining(",", "--initial-cluster=", ""));
     return names.stream()
-        .map(name -> new KvorumContainer().asMember(network, name, initialCluster))
+        .map(name -> new KvorumContainer(image).asMember(network, name, initialCluster))
         .toList();
   }
 
