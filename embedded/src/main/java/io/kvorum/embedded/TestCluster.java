@@ -137,7 +137,7 @@ public interface TestCluster extends AutoCloseable {
     /// the name, the URL, and TLS if [TestMember] is to report them. The flags for logging and
     /// `config-file` concern the process, and are rejected.
     ///
-    /// @param name the flag's name, without dashes in front
+    /// @param name the flag's name. Case, dashes, dots, and underscores are ignored
     /// @param value the value, written as on the command line
     /// @throws IllegalArgumentException if the name is unknown or the value is malformed. [#start]
     ///   reports a value that is out of range or conflicts with another

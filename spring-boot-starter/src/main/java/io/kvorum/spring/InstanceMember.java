@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toMap;
 import io.kvorum.embedded.DurableMember;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +83,12 @@ final class InstanceMember {
     if (properties.allowInsecure()) {
       builder.allowInsecure();
     }
-    properties.settings().forEach(builder::set);
+    // Two property sources can spell one flag differently, and then both are in the map. Spring
+    // Boot lists the one that takes precedence first, whereas the builder keeps the last.
+    var settings = new ArrayDeque<>(properties.settings().entrySet());
+    settings
+        .descendingIterator()
+        .forEachRemaining(setting -> builder.set(setting.getKey(), setting.getValue()));
     return builder;
   }
 

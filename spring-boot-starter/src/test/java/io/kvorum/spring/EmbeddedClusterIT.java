@@ -289,6 +289,25 @@ class EmbeddedClusterIT {
   }
 
   @Test
+  void settingsInEnvironmentVariables_started_overrideTheProperties() {
+    properties.add("kvorum.embedded.members=a=127.0.0.1:" + freePorts());
+    properties.add("kvorum.embedded.startup-timeout=2m");
+    properties.add("kvorum.embedded.settings.max-key-bytes=1000");
+    Map<String, Object> variables =
+        Map.of(
+            "KVORUM_EMBEDDED_SETTINGS_MAXKEYBYTES", "5",
+            "KVORUM_EMBEDDED_SETTINGS_MAX_REQUEST_BYTES", "2000");
+
+    KvorumClient client =
+        instances.start("a", propertiesOf("a"), variables).getBean(KvorumClient.class);
+
+    client.put("short", "value");
+    assertThatThrownBy(() -> client.put("longer", "value")).hasMessageContaining("key");
+    assertThatThrownBy(() -> client.put("short", "v".repeat(2000)))
+        .hasMessageContaining("too large");
+  }
+
+  @Test
   void portInUse_started_fails() throws IOException {
     int port = freePorts();
     properties.add("kvorum.embedded.members=a=127.0.0.1:" + port);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -16,6 +17,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /// Instances of an application, as contexts in the test's JVM. Thread-safe.
 final class Instances implements AutoCloseable {
@@ -23,11 +25,21 @@ final class Instances implements AutoCloseable {
 
   AnnotationConfigApplicationContext start(
       String name, List<String> properties, Class<?>... beans) {
+    return start(name, properties, Map.of(), beans);
+  }
+
+  /// @param variables environment variables, which take precedence over `properties`
+  AnnotationConfigApplicationContext start(
+      String name, List<String> properties, Map<String, Object> variables, Class<?>... beans) {
     var context = new AnnotationConfigApplicationContext();
     contexts.addFirst(context);
     TestPropertyValues.of("kvorum.instance-name=" + name, "kvorum.timeout=1m")
         .and(properties)
         .applyTo(context);
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new SystemEnvironmentPropertySource("test-systemEnvironment", variables));
     for (Class<?> bean : beans) {
       context.register(bean);
     }

@@ -5,11 +5,14 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.replica.auth.PasswordHasher;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.KvorumServer;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.Settings;
 import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /// The settings that both builders have, and the checks that they share. The builders validate all
 /// settings themselves, because the server's messages refer to command-line flags.
@@ -38,8 +41,26 @@ final class MemberSettings {
   }
 
   void setFlag(String name, String value) {
-    KvorumServer.builder().features(MemberSpec.FEATURES).set(name, value); // validates them
-    flags.put(name, value);
+    String flag = flagName(name);
+    KvorumServer.builder().features(MemberSpec.FEATURES).set(flag, value); // validates them
+    flags.put(flag, value);
+  }
+
+  /// Returns the server's spelling of a flag's name, or `name` itself if there is no such flag.
+  /// Configuration frameworks cannot preserve the dashes: from an environment variable, Spring Boot
+  /// derives `quota.backend.bytes` or `quotabackendbytes`.
+  private static String flagName(String name) {
+    return Stream.concat(
+            Settings.table().all().stream(),
+            MemberSpec.FEATURES.stream().flatMap(feature -> feature.settings().stream()))
+        .map(Setting::name)
+        .filter(flag -> withoutSeparators(flag).equalsIgnoreCase(withoutSeparators(name)))
+        .findFirst()
+        .orElse(name);
+  }
+
+  private static String withoutSeparators(String name) {
+    return name.replaceAll("[-._]", "");
   }
 
   void setFailureListener(Consumer<Throwable> listener) {
