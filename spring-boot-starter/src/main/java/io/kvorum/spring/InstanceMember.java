@@ -53,14 +53,10 @@ final class InstanceMember {
   }
 
   private DurableMember.Builder newBuilder() {
-    if (properties.dataDirectory() == null || properties.dataDirectory().isBlank()) {
-      throw new IllegalStateException(
-          address.name() + " is a member, so it requires kvorum.embedded.data-directory");
-    }
     DurableMember.Builder builder =
         DurableMember.builder()
             .name(address.name())
-            .dataDirectory(Path.of(properties.dataDirectory()))
+            .dataDirectory(dataDirectory())
             .clientUrl(address.clientUrl())
             .initialMembers(
                 properties.addresses().stream()
@@ -69,6 +65,8 @@ final class InstanceMember {
             .onFailure(this::fail);
     String host = properties.listenAddress();
     if (host != null) {
+      // The JDK would take an empty host to mean loopback.
+      Assert.state(!host.isEmpty(), "kvorum.embedded.listen-address must not be empty");
       builder
           .clientListenAddress(new InetSocketAddress(host, address.clientUrl().getPort()))
           .peerListenAddress(new InetSocketAddress(host, address.peerUrl().getPort()));
@@ -90,6 +88,20 @@ final class InstanceMember {
         .descendingIterator()
         .forEachRemaining(setting -> builder.set(setting.getKey(), setting.getValue()));
     return builder;
+  }
+
+  private Path dataDirectory() {
+    String directory = properties.dataDirectory();
+    if (directory == null || directory.isEmpty()) {
+      throw new IllegalStateException(
+          address.name() + " is a member, so it requires kvorum.embedded.data-directory");
+    }
+    // Each of these would be created literally, in the working directory.
+    Assert.state(
+        !directory.matches("(~|file:|classpath:).*"),
+        "kvorum.embedded.data-directory must be a plain path, such as ${user.home}/data, but is "
+            + directory);
+    return Path.of(directory);
   }
 
   /// Starts the member, and waits for it until the startup timeout.

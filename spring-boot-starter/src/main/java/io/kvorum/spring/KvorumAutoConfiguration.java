@@ -22,6 +22,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
 /// Creates a [KvorumClient] from the `kvorum.*` properties, unless the application defines its own.
@@ -47,10 +48,6 @@ public final class KvorumAutoConfiguration {
   @ConditionalOnClass(name = "io.kvorum.embedded.DurableMember")
   @Nullable InstanceMember kvorumLocalMember(
       KvorumProperties properties, ApplicationEventPublisher events) {
-    String password = properties.embedded().rootPassword();
-    Assert.state(
-        !properties.usesEmbeddedCluster() || password == null || !password.matches("\\$\\{.*}"),
-        "kvorum.embedded.root-password is an unresolved placeholder");
     Optional<MemberAddress> address = properties.localMember();
     return address.isEmpty()
         ? null
@@ -128,6 +125,13 @@ public final class KvorumAutoConfiguration {
   SmartInitializingSingleton kvorumTransactionGuard(
       Optional<LeaderElection> election, ApplicationContext beans) {
     return () -> election.ifPresent(present -> present.guardTransactions(beans));
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static PropertyValueCheck kvorumPropertyValueCheck(
+      Environment environment, ConfigurableListableBeanFactory beans) {
+    return new PropertyValueCheck(environment, beans);
   }
 
   @Bean

@@ -57,6 +57,21 @@ record KvorumProperties(
     @DefaultValue("10s") Duration shutdownTimeout,
     @DefaultValue Embedded embedded) {
 
+  KvorumProperties {
+    Assert.isTrue(!timeout.isZero(), "kvorum.timeout must be positive");
+    Assert.isTrue(!healthTimeout.isZero(), "kvorum.health-timeout must be positive");
+    Assert.isTrue(
+        sessionTtl.toSeconds() >= 1,
+        "kvorum.session-ttl must be at least 1s, because leases last whole seconds");
+    Assert.isTrue(
+        maxResponseSize.toBytes() > 0 && maxResponseSize.toBytes() <= Integer.MAX_VALUE,
+        "kvorum.max-response-size must be positive, and less than 2GB");
+    Assert.isTrue(!"".equals(instanceName), "kvorum.instance-name must not be empty");
+    Assert.isTrue(
+        election == null || !election.matches("(?i)|true|false"),
+        "kvorum.election must be the name of an election, such as scheduler");
+  }
+
   /// @param members Instances that run a member, each as host, host:port, or either of them after
   ///   "name=". The name defaults to the host up to its first dot, and the client port to 2379. The
   ///   peer port is the next one.
@@ -83,7 +98,7 @@ record KvorumProperties(
       boolean allowInsecure,
       @DefaultValue Map<String, String> settings) {
 
-    /// @throws IllegalArgumentException if an entry is malformed, or two have the same name
+    /// @throws IllegalArgumentException if an entry is malformed, or two share a name or a port
     List<MemberAddress> addresses() {
       return MemberAddress.parseAll(members, tls == null ? "http" : "https");
     }

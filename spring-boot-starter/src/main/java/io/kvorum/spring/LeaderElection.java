@@ -1,5 +1,7 @@
 package io.kvorum.spring;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.client.ClientException;
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.KvorumClient;
@@ -50,11 +52,8 @@ public final class LeaderElection implements SmartLifecycle {
   }
 
   LeaderElection(KvorumClient client, KvorumProperties properties, List<Observer> observers) {
-    if (properties.election() == null || properties.election().isBlank()) {
-      throw new IllegalArgumentException("kvorum.election must not be blank");
-    }
     this.client = client;
-    this.name = properties.election();
+    this.name = requireNonNull(properties.election());
     this.instance = properties.effectiveInstanceName();
     this.shutdownTimeout = properties.shutdownTimeout();
     this.observers = observers;

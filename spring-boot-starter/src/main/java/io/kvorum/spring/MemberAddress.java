@@ -1,7 +1,9 @@
 package io.kvorum.spring;
 
 import java.net.URI;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.springframework.util.Assert;
@@ -13,12 +15,20 @@ record MemberAddress(String name, URI clientUrl, URI peerUrl) {
       Pattern.compile(
           "(?:(?<name>[^=\\s]+)=)?(?<host>[\\p{Alnum}.-]+|\\[[\\p{XDigit}:.]+])(?::(?<port>\\d{1,5}))?");
 
-  /// @throws IllegalArgumentException if an entry is malformed, or two have the same name
+  /// @throws IllegalArgumentException if an entry is malformed, or two share a name or a port
   static List<MemberAddress> parseAll(List<String> entries, String scheme) {
     List<MemberAddress> members = entries.stream().map(entry -> parse(entry, scheme)).toList();
     Assert.isTrue(
         members.stream().map(MemberAddress::name).distinct().count() == members.size(),
         "the names in kvorum.embedded.members must differ: " + entries);
+    Set<URI> urls = new HashSet<>();
+    for (MemberAddress member : members) {
+      Assert.isTrue(
+          urls.add(member.clientUrl()) && urls.add(member.peerUrl()),
+          "each member also uses the port after its own, so the ports on one host in"
+              + " kvorum.embedded.members must be at least 2 apart: "
+              + entries);
+    }
     return members;
   }
 

@@ -43,7 +43,8 @@ final class PropertiesConnectionDetails implements KvorumConnectionDetails {
     if (properties.localMember().isEmpty()) {
       log.info(
           properties.effectiveInstanceName()
-              + " is not in kvorum.embedded.members, so it is only a client");
+              + " is only a client; to run a member, kvorum.instance-name must be one of "
+              + properties.embedded().addresses().stream().map(MemberAddress::name).toList());
     }
     ClientBuilder builder =
         KvorumClient.builder(

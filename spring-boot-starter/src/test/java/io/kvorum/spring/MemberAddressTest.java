@@ -22,7 +22,12 @@ class MemberAddressTest {
   @Test
   void malformedOrAmbiguousEntries_parsed_areRejected() {
     for (List<String> entries :
-        List.of(List.of("10.0.0.1"), List.of("a=http://a:2380"), List.of("a.east", "a.west"))) {
+        List.of(
+            List.of("10.0.0.1"),
+            List.of("a=http://a:2380"),
+            List.of("a.east", "a.west"),
+            List.of("a=localhost", "b=localhost"),
+            List.of("a=localhost:2379", "b=localhost:2380"))) {
       assertThatIllegalArgumentException()
           .isThrownBy(() -> MemberAddress.parseAll(entries, "http"))
           .withMessageContaining("kvorum.embedded.members");

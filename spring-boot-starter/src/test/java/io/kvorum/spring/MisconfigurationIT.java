@@ -39,15 +39,6 @@ class MisconfigurationIT {
         .hasStackTraceContaining(message);
   }
 
-  @Test
-  void passwordFromAnUnsetVariable_started_fails() {
-    var properties =
-        List.of("kvorum.embedded.members=b=localhost:1", "kvorum.embedded.root-password=${UNSET}");
-
-    assertThatThrownBy(() -> instances.start("a", properties))
-        .hasStackTraceContaining("unresolved placeholder");
-  }
-
   @ParameterizedTest
   @ValueSource(
       classes = {
