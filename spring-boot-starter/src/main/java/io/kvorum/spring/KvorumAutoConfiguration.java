@@ -37,7 +37,11 @@ import org.springframework.util.Assert;
 /// null, which Spring injects as an absent bean.
 @AutoConfiguration
 @EnableConfigurationProperties(KvorumProperties.class)
-@Import({IntegrationConfiguration.class, MetricsConfiguration.class})
+@Import({
+  CachedContextConfiguration.class,
+  IntegrationConfiguration.class,
+  MetricsConfiguration.class
+})
 public final class KvorumAutoConfiguration {
   KvorumAutoConfiguration() {}
 

@@ -1,0 +1,6 @@
+package com.example;
+
+import org.springframework.boot.test.context.SpringBootTest;
+
+@SpringBootTest(properties = "kvorum.instance-name=b")
+class CachedContextBTest extends CachedContextContract {}
