@@ -16,9 +16,10 @@ import java.lang.annotation.Target;
 /// on the method's thread rolls back if the term has ended by the time it would commit.
 ///
 /// The method must return `void`, have no parameters, and be overridable in the bean's package. It
-/// must not be a listener, a request handler, or a lifecycle callback. Otherwise, or if
-/// `kvorum.election` is not set, the application fails to start. As with `@Transactional`, the
-/// annotation has no effect on calls from within the same bean.
+/// must not be a listener, a request handler, or a lifecycle callback. As with `@Transactional`, a
+/// call on `this`, including `this::method`, would bypass the annotation, so only the bean's other
+/// `@LeaderOnly` methods may make one. Otherwise, or if `kvorum.election` is not set, the
+/// application fails to start.
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})

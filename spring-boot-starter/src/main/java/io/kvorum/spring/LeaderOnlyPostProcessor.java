@@ -2,7 +2,12 @@ package io.kvorum.spring;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
@@ -45,6 +50,9 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
 
   private final ConfigurableListableBeanFactory beans;
 
+  /// Cached, because the search reads class files, and a prototype is checked for every instance.
+  private final Map<Class<?>, Optional<String>> selfInvocations = new ConcurrentHashMap<>();
+
   LeaderOnlyPostProcessor(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
     // Looked up late, so that the client is not created before the other post-processors.
@@ -82,10 +90,28 @@ final class LeaderOnlyPostProcessor extends AbstractBeanFactoryAwareAdvisingPost
   private void checkMethods(Object bean, String name) {
     Class<?> type = AopUtils.getTargetClass(bean);
     if (isEligible(type)) {
+      Class<?> userClass = ClassUtils.getUserClass(type);
+      Set<String> names = new HashSet<>();
       ReflectionUtils.doWithMethods(
           type,
-          method -> check(method, ClassUtils.getUserClass(type), name),
+          method -> {
+            check(method, userClass, name);
+            names.add(method.getName());
+          },
           method -> AnnotatedElementUtils.hasAnnotation(method, LeaderOnly.class));
+      checkCallers(userClass, names);
+    }
+  }
+
+  private void checkCallers(Class<?> type, Set<String> methodNames) {
+    Optional<String> call =
+        selfInvocations.computeIfAbsent(type, unused -> SelfInvocations.find(type, methodNames));
+    if (call.isPresent()) {
+      throw new IllegalStateException(
+          "a @LeaderOnly method must not be called on `this`, which would run it on every"
+              + " instance, but "
+              + call.get()
+              + " that way; move the method to another bean, and call it there");
     }
   }
 

@@ -17,6 +17,8 @@ import org.springframework.aop.target.EmptyTargetSource;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.messaging.handler.annotation.MessageMapping;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /// Starts applications that would otherwise run, and silently do the wrong thing.
@@ -48,7 +50,8 @@ class MisconfigurationIT {
         InitMethod.class,
         Closed.class,
         AnnotatedListener.class,
-        Listener.class
+        Listener.class,
+        Configurer.class
       })
   void leaderOnlyMethodThatCannotWork_started_failsBeforeItRuns(Class<?> bean) {
     assertThatThrownBy(() -> instances.start("a", CANDIDATE, bean))
@@ -100,6 +103,16 @@ class MisconfigurationIT {
     @Override
     @LeaderOnly
     public void accept(String message) {}
+  }
+
+  static class Configurer implements SchedulingConfigurer {
+    @Override
+    public void configureTasks(ScheduledTaskRegistrar registrar) {
+      registrar.addCronTask(this::job, "0 * * * * *");
+    }
+
+    @LeaderOnly
+    void job() {}
   }
 
   static class CustomTransactions {
