@@ -36,6 +36,9 @@ final class PropertiesConnectionDetails implements KvorumConnectionDetails {
   private ClientBuilder externalCluster() {
     List<String> endpoints = properties.endpoints();
     Assert.state(!endpoints.isEmpty(), "set kvorum.endpoints or kvorum.embedded.members");
+    Assert.state(
+        endpoints.stream().noneMatch(endpoint -> endpoint.contains("=")),
+        "unlike kvorum.embedded.members, kvorum.endpoints takes no names: " + endpoints);
     return KvorumClient.builder(String.join(",", endpoints));
   }
 

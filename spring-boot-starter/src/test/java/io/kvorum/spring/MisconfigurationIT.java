@@ -34,6 +34,7 @@ class MisconfigurationIT {
     "kvorum.embedded.member=a, [kvorum.embedded.member] were left unbound",
     "kvorum.embedded.ssl.certificate=a.pem, [kvorum.embedded.ssl.certificate] were left unbound",
     "kvorum.name-spaces=billing/, [kvorum.name-spaces] were left unbound",
+    "kvorum.endpoints=a=localhost:1, kvorum.endpoints takes no names",
     "quorum.endpoints=n1, set kvorum.endpoints or kvorum.embedded.members"
   })
   void misspelledProperty_started_fails(String property, String message) {
