@@ -5,24 +5,20 @@ import static java.util.stream.Collectors.toMap;
 import io.kvorum.embedded.DurableMember;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.ApplicationArguments;
-import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.context.ApplicationEventPublisher;
-import org.springframework.core.Ordered;
-import org.springframework.core.annotation.Order;
 import org.springframework.core.log.LogAccessor;
 import org.springframework.util.Assert;
 
 /// The member that this instance runs. The bean exists only if the instance is listed in
 /// `kvorum.embedded.members`. It is closed after the client, which can therefore still release its
 /// locks. Thread-safe.
-@Order(Ordered.HIGHEST_PRECEDENCE)
-final class InstanceMember implements ApplicationRunner {
+final class InstanceMember {
   private static final LogAccessor log = new LogAccessor(InstanceMember.class);
 
   private final MemberAddress address;
@@ -57,14 +53,10 @@ final class InstanceMember implements ApplicationRunner {
   }
 
   private DurableMember.Builder newBuilder() {
-    if (properties.dataDirectory() == null || properties.dataDirectory().isBlank()) {
-      throw new IllegalStateException(
-          address.name() + " is a member, so it requires kvorum.embedded.data-directory");
-    }
     DurableMember.Builder builder =
         DurableMember.builder()
             .name(address.name())
-            .dataDirectory(Path.of(properties.dataDirectory()))
+            .dataDirectory(dataDirectory())
             .clientUrl(address.clientUrl())
             .initialMembers(
                 properties.addresses().stream()
@@ -73,6 +65,8 @@ final class InstanceMember implements ApplicationRunner {
             .onFailure(this::fail);
     String host = properties.listenAddress();
     if (host != null) {
+      // The JDK would take an empty host to mean loopback.
+      Assert.state(!host.isEmpty(), "kvorum.embedded.listen-address must not be empty");
       builder
           .clientListenAddress(new InetSocketAddress(host, address.clientUrl().getPort()))
           .peerListenAddress(new InetSocketAddress(host, address.peerUrl().getPort()));
@@ -87,8 +81,27 @@ final class InstanceMember implements ApplicationRunner {
     if (properties.allowInsecure()) {
       builder.allowInsecure();
     }
-    properties.settings().forEach(builder::set);
+    // Two property sources can spell one flag differently, and then both are in the map. Spring
+    // Boot lists the one that takes precedence first, whereas the builder keeps the last.
+    var settings = new ArrayDeque<>(properties.settings().entrySet());
+    settings
+        .descendingIterator()
+        .forEachRemaining(setting -> builder.set(setting.getKey(), setting.getValue()));
     return builder;
+  }
+
+  private Path dataDirectory() {
+    String directory = properties.dataDirectory();
+    if (directory == null || directory.isEmpty()) {
+      throw new IllegalStateException(
+          address.name() + " is a member, so it requires kvorum.embedded.data-directory");
+    }
+    // Each of these would be created literally, in the working directory.
+    Assert.state(
+        !directory.matches("(~|file:|classpath:).*"),
+        "kvorum.embedded.data-directory must be a plain path, such as ${user.home}/data, but is "
+            + directory);
+    return Path.of(directory);
   }
 
   /// Starts the member, and waits for it until the startup timeout.
@@ -110,9 +123,7 @@ final class InstanceMember implements ApplicationRunner {
   }
 
   /// Waits until the member is a voter, so that a rollout does not stop the next one too early.
-  /// While its runners run, Spring Boot reports an application as live, but not as ready.
-  @Override
-  public void run(ApplicationArguments unused) throws InterruptedException {
+  void awaitVoter() throws InterruptedException {
     starter.join();
     checkNotFailed();
     Assert.state(!isClosed, "the application was stopped before its member had started");

@@ -36,6 +36,9 @@ final class PropertiesConnectionDetails implements KvorumConnectionDetails {
   private ClientBuilder externalCluster() {
     List<String> endpoints = properties.endpoints();
     Assert.state(!endpoints.isEmpty(), "set kvorum.endpoints or kvorum.embedded.members");
+    Assert.state(
+        endpoints.stream().noneMatch(endpoint -> endpoint.contains("=")),
+        "unlike kvorum.embedded.members, kvorum.endpoints takes no names: " + endpoints);
     return KvorumClient.builder(String.join(",", endpoints));
   }
 
@@ -43,7 +46,8 @@ final class PropertiesConnectionDetails implements KvorumConnectionDetails {
     if (properties.localMember().isEmpty()) {
       log.info(
           properties.effectiveInstanceName()
-              + " is not in kvorum.embedded.members, so it is only a client");
+              + " is only a client; to run a member, kvorum.instance-name must be one of "
+              + properties.embedded().addresses().stream().map(MemberAddress::name).toList());
     }
     ClientBuilder builder =
         KvorumClient.builder(

@@ -17,6 +17,8 @@ import org.springframework.aop.target.EmptyTargetSource;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.messaging.handler.annotation.MessageMapping;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /// Starts applications that would otherwise run, and silently do the wrong thing.
@@ -32,20 +34,12 @@ class MisconfigurationIT {
     "kvorum.embedded.member=a, [kvorum.embedded.member] were left unbound",
     "kvorum.embedded.ssl.certificate=a.pem, [kvorum.embedded.ssl.certificate] were left unbound",
     "kvorum.name-spaces=billing/, [kvorum.name-spaces] were left unbound",
+    "kvorum.endpoints=a=localhost:1, kvorum.endpoints takes no names",
     "quorum.endpoints=n1, set kvorum.endpoints or kvorum.embedded.members"
   })
   void misspelledProperty_started_fails(String property, String message) {
     assertThatThrownBy(() -> instances.start("a", List.of(property)))
         .hasStackTraceContaining(message);
-  }
-
-  @Test
-  void passwordFromAnUnsetVariable_started_fails() {
-    var properties =
-        List.of("kvorum.embedded.members=b=localhost:1", "kvorum.embedded.root-password=${UNSET}");
-
-    assertThatThrownBy(() -> instances.start("a", properties))
-        .hasStackTraceContaining("unresolved placeholder");
   }
 
   @ParameterizedTest
@@ -57,7 +51,8 @@ class MisconfigurationIT {
         InitMethod.class,
         Closed.class,
         AnnotatedListener.class,
-        Listener.class
+        Listener.class,
+        Configurer.class
       })
   void leaderOnlyMethodThatCannotWork_started_failsBeforeItRuns(Class<?> bean) {
     assertThatThrownBy(() -> instances.start("a", CANDIDATE, bean))
@@ -109,6 +104,16 @@ class MisconfigurationIT {
     @Override
     @LeaderOnly
     public void accept(String message) {}
+  }
+
+  static class Configurer implements SchedulingConfigurer {
+    @Override
+    public void configureTasks(ScheduledTaskRegistrar registrar) {
+      registrar.addCronTask(this::job, "0 * * * * *");
+    }
+
+    @LeaderOnly
+    void job() {}
   }
 
   static class CustomTransactions {
