@@ -15,7 +15,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(name = "diff", description = "Compare the keys and values at two revisions.")
 final class DiffCommand implements Runnable {
@@ -23,17 +22,18 @@ final class DiffCommand implements Runnable {
 
   private final CommandContext context;
 
-  @Parameters(
-      index = "0",
-      arity = "0..1",
+  @Option(
+      names = "--since",
+      paramLabel = "<when>",
       description =
-          "A revision, a time (14:05 or RFC 3339) or an age (10m). With --backup, the default is its end.")
+          "Compare from this revision, time (14:05 or RFC 3339) or age (10m). With --backup, the default is its end.")
   private RevisionArgument from = RevisionArgument.none();
 
-  @Parameters(
-      index = "1",
-      arity = "0..1",
-      description = "Likewise (default: the cluster's current revision).")
+  @Option(
+      names = "--until",
+      paramLabel = "<when>",
+      description =
+          "Compare to this revision, time or age (default: the cluster's current revision).")
   private RevisionArgument to = RevisionArgument.none();
 
   @Mixin private SelectorOptions selector = new SelectorOptions();
@@ -58,7 +58,8 @@ final class DiffCommand implements Runnable {
   @Override
   public void run() {
     if (from.equals(RevisionArgument.none()) && backup.location().isEmpty()) {
-      throw CommandException.badArguments("give a revision to compare from, or --backup");
+      throw CommandException.badArguments(
+          "give the revision to compare from with --since, or --backup");
     }
     DiffRequest request =
         DiffRequest.newBuilder()

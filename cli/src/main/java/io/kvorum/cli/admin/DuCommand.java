@@ -27,8 +27,8 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(name = "du", description = "Show what takes up the space under a prefix, largest first.")
 final class DuCommand implements Runnable {
@@ -41,8 +41,7 @@ final class DuCommand implements Runnable {
 
   private final CommandContext context;
 
-  @Parameters(arity = "0..1")
-  private ByteString prefix = ByteString.EMPTY;
+  @Mixin private PrefixArgument prefix = new PrefixArgument();
 
   @Option(
       names = "--separator",
@@ -62,7 +61,7 @@ final class DuCommand implements Runnable {
       throw CommandException.badArguments("--limit must be between 1 and " + MAX_LIMIT);
     }
     AdminSession session = new AdminSession(context);
-    ByteString parent = prefix;
+    ByteString parent = prefix.value();
     HistoryUsageResponse history = history(session, parent);
     ListResponse outermost = largestChildren(session, parent, history);
     ListResponse listing = outermost;

@@ -2,7 +2,6 @@ package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.admin.Humanize.size;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.proto.admin.HistoryRequest;
@@ -10,22 +9,16 @@ import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.KeyChange;
 import io.kvorum.proto.admin.RevisionInfo;
 import io.kvorum.proto.admin.Value;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(name = "history", description = "Show who changed which keys and when, newest first.")
 final class HistoryCommand implements Runnable {
   private static final int PREVIEW_BYTES = 48;
 
   private final CommandContext context;
-
-  @Parameters(arity = "0..*", paramLabel = "<key>", description = "The same as --exact.")
-  private List<ByteString> keys = new ArrayList<>();
 
   @Mixin private SelectorOptions selector = new SelectorOptions();
   @Mixin private BackupOption backup = new BackupOption();
@@ -55,7 +48,6 @@ final class HistoryCommand implements Runnable {
 
   @Override
   public void run() {
-    selector.addKeys(keys);
     AdminSession session = new AdminSession(context);
     int valueBytes = session.printer().isJson() ? SecretsOption.MAX_VALUE_BYTES : PREVIEW_BYTES;
     HistoryRequest request =
@@ -80,7 +72,10 @@ final class HistoryCommand implements Runnable {
     }
 
     if (table.isEmpty() && !session.printer().isJson()) {
-      context.warn(keys.isEmpty() ? "No changes." : "No changes. For a prefix, use --prefix.");
+      context.warn(
+          selector.singleKey().isEmpty()
+              ? "No changes."
+              : "No changes. For a prefix, add --prefix.");
     }
     if (last.getMore()) {
       context.warn("There are older changes. Use --limit 0 to see them all.");

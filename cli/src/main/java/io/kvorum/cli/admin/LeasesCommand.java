@@ -1,6 +1,5 @@
 package io.kvorum.cli.admin;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.output.Formatting;
@@ -10,15 +9,14 @@ import io.kvorum.proto.admin.LeasesResponse;
 import java.time.Duration;
 import java.util.StringJoiner;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(name = "leases", description = "List leases, with their TTLs and keys.")
 final class LeasesCommand implements Runnable {
   private final CommandContext context;
 
-  @Parameters(arity = "0..1")
-  private ByteString prefix = ByteString.EMPTY;
+  @Mixin private PrefixArgument prefix = new PrefixArgument();
 
   @Option(names = "--limit", description = "Show this many leases, or 0 for all (default: 100).")
   private long limit = 100;
@@ -33,7 +31,11 @@ final class LeasesCommand implements Runnable {
   @Override
   public void run() {
     LeasesRequest request =
-        LeasesRequest.newBuilder().setPrefix(prefix).setLimit(limit).setKeyLimit(keyLimit).build();
+        LeasesRequest.newBuilder()
+            .setPrefix(prefix.value())
+            .setLimit(limit)
+            .setKeyLimit(keyLimit)
+            .build();
     AdminSession session = new AdminSession(context);
     TextTable table =
         new TextTable(context::println, "LEASE", "HOLDER", ">GRANTED TTL", ">COUNT", "KEYS");

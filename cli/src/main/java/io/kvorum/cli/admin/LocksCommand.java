@@ -18,16 +18,15 @@ import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /// The admin API returns only the names of locks, so this command reads each queue with a range.
 @Command(name = "locks", description = "List locks and elections, with their holders and queues.")
 final class LocksCommand implements Runnable {
   private final CommandContext context;
 
-  @Parameters(arity = "0..1")
-  private ByteString prefix = ByteString.EMPTY;
+  @Mixin private PrefixArgument prefix = new PrefixArgument();
 
   @Option(names = "--limit", description = "Show this many locks, or 0 for all (default: 100).")
   private long limit = 100;
@@ -47,7 +46,8 @@ final class LocksCommand implements Runnable {
     AdminSession session = new AdminSession(context);
     TextTable table =
         new TextTable(context::println, "LOCK", "POSITION", ">REVISION", "KEY", "USER");
-    LocksRequest.Builder request = LocksRequest.newBuilder().setPrefix(prefix).setFindOrphans(true);
+    LocksRequest.Builder request =
+        LocksRequest.newBuilder().setPrefix(prefix.value()).setFindOrphans(true);
     long listed = 0;
     do {
       request.setLimit(limit == 0 ? 0 : limit - listed);

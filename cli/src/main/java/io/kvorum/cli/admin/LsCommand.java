@@ -10,15 +10,14 @@ import io.kvorum.proto.admin.Child;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(name = "ls", description = "List the children of a prefix, with key counts and sizes.")
 final class LsCommand implements Runnable {
   private final CommandContext context;
 
-  @Parameters(arity = "0..1")
-  private ByteString prefix = ByteString.EMPTY;
+  @Mixin private PrefixArgument prefix = new PrefixArgument();
 
   @Option(
       names = "--separator",
@@ -39,7 +38,7 @@ final class LsCommand implements Runnable {
   public void run() {
     ListRequest request =
         ListRequest.newBuilder()
-            .setPrefix(prefix)
+            .setPrefix(prefix.value())
             .setSeparator(separator)
             .setAt(revision.selector())
             .setLimit(limit)

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Consecutive revisions, written as `17` or `17..23`. Both ends are included.
 record RevisionSpan(long first, long last) {
@@ -37,6 +38,11 @@ record RevisionSpan(long first, long last) {
       spans.add(span);
     }
     return spans;
+  }
+
+  /// Returns whether `text` has the syntax that [#parseList] expects.
+  static boolean resemblesList(String text) {
+    return Stream.of(text.split(",", -1)).allMatch(SYNTAX.asMatchPredicate());
   }
 
   /// Formats ascending revisions for [#parseList].

@@ -1,6 +1,5 @@
 package io.kvorum.cli.admin;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
@@ -11,7 +10,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
     name = "rollback",
@@ -20,9 +18,6 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
   private static final long FIRST_CHANGE = 2;
 
   private final CommandContext context;
-
-  @Parameters(arity = "0..*", paramLabel = "<key>", description = "The same as --exact.")
-  private List<ByteString> keys = new ArrayList<>();
 
   @Option(
       names = "--to",
@@ -41,13 +36,12 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
 
   @Override
   public void run() {
-    options.selector().addKeys(keys);
     if (target.equals(RevisionArgument.none()) && backup.location().isEmpty()) {
       throw CommandException.badArguments("give the revision to return to with --to, or --backup");
     }
     if (!options.selector().isRestricted()) {
       throw CommandException.badArguments(
-          "name a key, or use --prefix, --glob, --namespace, or --author; --prefix '' selects all");
+          "name a key, or use --glob, --namespace, or --author; --prefix '' selects all");
     }
     AdminSession session = new AdminSession(context);
     RevisionArgument revision = backup.location().isPresent() ? target : withinHistory(session);

@@ -2,6 +2,7 @@ package io.kvorum.cli.admin;
 
 import static java.util.stream.Collectors.joining;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
@@ -80,9 +81,20 @@ final class RollbackOptions {
         HistoryRequest.newBuilder().setSelector(selector.selector()).setLimit(1).build(),
         response -> latest.addAll(response.getChangesList()));
     if (latest.isEmpty()) {
-      throw new CommandException("the history has no change to " + selector.describe());
+      throw new CommandException(
+          "the history has no change to "
+              + selector.describe()
+              + selector.singleKey().map(this::otherMeaning).orElse(""));
     }
     return latest.getFirst().getRevision().getRevision();
+  }
+
+  /// Returns advice for an argument that may not have been meant as a single key.
+  private String otherMeaning(ByteString key) {
+    String text = key.toStringUtf8();
+    return spec.findOption("--rev") != null && RevisionSpan.resemblesList(text)
+        ? "; for a revision, use --rev " + text
+        : "; for a prefix, add --prefix";
   }
 
   /// @param request has the revisions
@@ -170,7 +182,8 @@ final class RollbackOptions {
     if (!written.isEmpty()) {
       printer.printCommand(
           purpose,
-          commandLine(List.of("undo", RevisionSpan.formatList(written)), selector.keyArguments()));
+          commandLine(
+              List.of("undo", "--rev", RevisionSpan.formatList(written)), selector.keyArguments()));
     }
   }
 
@@ -195,10 +208,10 @@ final class RollbackOptions {
       }
     }
     words.addAll(command);
-    words.addAll(selection);
     if (includeLeased) {
       words.add("--include-leased");
     }
+    words.addAll(selection);
     return words.stream().map(Escaping::shellWord).collect(joining(" "));
   }
 

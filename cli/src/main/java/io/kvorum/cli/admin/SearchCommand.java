@@ -1,6 +1,5 @@
 package io.kvorum.cli.admin;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
@@ -18,10 +17,10 @@ import picocli.CommandLine.Parameters;
 final class SearchCommand implements Runnable {
   private final CommandContext context;
 
-  @Parameters private String text = "";
+  @Parameters(index = "0")
+  private String text = "";
 
-  @Option(names = "--prefix", description = "Search only the keys with this prefix.")
-  private ByteString prefix = ByteString.EMPTY;
+  @Mixin private KeyArguments keys = new KeyArguments();
 
   @Option(
       names = {"-E", "--regex"},
@@ -53,23 +52,22 @@ final class SearchCommand implements Runnable {
 
   @Override
   public void run() {
-    SearchRequest request =
+    SearchRequest.Builder request =
         SearchRequest.newBuilder()
             .setPattern(text)
             .setRegex(regex)
             .setIgnoreCase(ignoreCase)
             .setScope(scope())
-            .setPrefix(prefix)
             .setAt(revision.selector())
             .setLimit(limit)
-            .setRevealSecrets(secrets.reveals())
-            .build();
+            .setRevealSecrets(secrets.reveals());
+    keys.span().ifPresent(request::setSpan);
     AdminSession session = new AdminSession(context);
     TextTable table = new TextTable(context::println, ">REVISION", "KEY", "MATCH IN VALUE");
     SearchResponse last =
         session.printStream(
             AdminClient::search,
-            request,
+            request.build(),
             response -> {
               response.getMatchesList().forEach(match -> add(table, match));
               table.flush();
@@ -77,7 +75,8 @@ final class SearchCommand implements Runnable {
     if (last.getMore()) {
       context.warn("There are more matches. Use --limit 0 to see them all.");
     } else if (table.isEmpty() && !session.printer().isJson()) {
-      context.warn("No matches.");
+      context.warn(
+          keys.singleKey().isEmpty() ? "No matches." : "No matches. For a prefix, add --prefix.");
     }
   }
 

@@ -9,26 +9,16 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// The options with which `history`, `diff`, `rollback`, and `undo` select keys and changes.
+/// The arguments with which `history`, `diff`, `rollback`, and `undo` select keys and changes.
 /// `--key` and `--user` are taken by etcdctl's options for TLS and authentication.
 final class SelectorOptions {
   private static final Pattern NAMESPACE_NAME = Pattern.compile("[a-z0-9-]{1,63}");
 
-  @Option(
-      names = "--exact",
-      paramLabel = "<key>",
-      description = "Select this key. Can be repeated.")
-  private List<ByteString> keys = new ArrayList<>();
-
-  @Option(
-      names = "--prefix",
-      paramLabel = "<prefix>",
-      description = "Select the keys with this prefix. Can be repeated.")
-  private List<ByteString> prefixes = new ArrayList<>();
+  @Mixin private KeyArguments keys = new KeyArguments();
 
   @Option(
       names = "--glob",
@@ -51,13 +41,13 @@ final class SelectorOptions {
   @Option(names = "--only-deleted", description = "Select only deletes and deleted keys.")
   private boolean onlyDeleted;
 
-  /// Adds the keys that a command takes as its arguments.
-  void addKeys(List<ByteString> arguments) {
-    keys.addAll(arguments);
+  /// Returns the key argument, unless other arguments widen it to a range.
+  Optional<ByteString> singleKey() {
+    return keys.singleKey();
   }
 
-  boolean namesKeys() {
-    return !keys.isEmpty() || !prefixes.isEmpty() || !globs.isEmpty() || namespace != null;
+  private boolean namesKeys() {
+    return keys.range().isPresent() || !globs.isEmpty() || namespace != null;
   }
 
   /// Returns whether the options select less than every change.
@@ -81,11 +71,13 @@ final class SelectorOptions {
     }
     KeySelector.Builder selector =
         KeySelector.newBuilder()
-            .addAllKeys(keys)
-            .addAllPrefixes(namesKeys() ? prefixes : List.of(ByteString.EMPTY))
             .addAllGlobs(globs)
             .setAuthor(Objects.requireNonNullElse(author, ""))
             .setOnlyDeleted(onlyDeleted);
+    if (!namesKeys()) {
+      selector.addPrefixes(ByteString.EMPTY);
+    }
+    keys.addTo(selector);
     if (namespaceKey().isPresent()) {
       selector.addNamespaces(Objects.requireNonNull(namespace));
     }
@@ -95,34 +87,33 @@ final class SelectorOptions {
   /// Describes the keys for use in a sentence.
   String describe() {
     List<String> names = new ArrayList<>();
-    Stream.of(keys, prefixes, globs)
-        .flatMap(List::stream)
-        .forEach(name -> names.add(Escaping.key(name)));
+    keys.describe().ifPresent(names::add);
+    globs.forEach(glob -> names.add(Escaping.key(glob)));
     Optional.ofNullable(namespace).ifPresent(name -> names.add("the namespace " + name));
-    boolean isAll = !namesKeys() || prefixes.contains(ByteString.EMPTY);
+    boolean isAll = !namesKeys() || keys.selectsAll();
     return (onlyDeleted ? "the deleted keys of " : "")
         + (author == null ? "" : Escaping.text(author) + "'s changes to ")
         + (isAll ? "the whole store" : String.join(", ", names));
   }
 
-  /// Returns the arguments that select the same keys, whoever has changed them and how.
+  /// Returns the arguments that select the same keys, whoever has changed them and how. They must
+  /// end the command line.
   List<String> keyArguments() {
     List<String> words = new ArrayList<>();
-    keys.forEach(key -> words.addAll(List.of("--exact", SurrogateEscape.decode(key))));
-    (namesKeys() ? prefixes : List.of(ByteString.EMPTY))
-        .forEach(prefix -> words.addAll(List.of("--prefix", SurrogateEscape.decode(prefix))));
     globs.forEach(glob -> words.addAll(List.of("--glob", SurrogateEscape.decode(glob))));
     Optional.ofNullable(namespace).ifPresent(name -> words.addAll(List.of("--namespace", name)));
+    words.addAll(keys.arguments());
     return words;
   }
 
-  /// Returns the arguments that make the same selection.
+  /// Returns the arguments that make the same selection. They must end the command line.
   List<String> arguments() {
-    List<String> words = keyArguments();
+    List<String> words = new ArrayList<>();
     Optional.ofNullable(author).ifPresent(name -> words.addAll(List.of("--author", name)));
     if (onlyDeleted) {
       words.add("--only-deleted");
     }
+    words.addAll(keyArguments());
     return words;
   }
 }

@@ -23,12 +23,12 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Option;
 
 @Command(
     name = "undo",
     description =
-        "Revert some revisions, except for keys that have changed since. Shows a preview and asks first.")
+        "Revert the latest change to some keys, or given revisions, except for keys that have changed since. Shows a preview and asks first.")
 final class UndoCommand implements Runnable, RollbackOptions.Wording {
   /// Marks a Kubernetes object that is being deleted, in decoded Protobuf and in JSON.
   private static final Pattern TERMINATING =
@@ -38,8 +38,8 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
 
   private final CommandContext context;
 
-  @Parameters(
-      arity = "0..1",
+  @Option(
+      names = "--rev",
       paramLabel = "<revisions>",
       description =
           "A revision (17), a range (17..23), or a list of those (17,19..23). The default is the latest change to the selected keys or, with --namespace, its latest deletion.")
@@ -84,7 +84,7 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
   private RevisionSpan findLatestChange(AdminSession session) {
     if (!options.selector().isRestricted()) {
       throw CommandException.badArguments(
-          "give the revisions to undo, which 'kvorum ctl history' lists, or select keys");
+          "name a key, or use --rev with the revisions to undo, which 'kvorum ctl history' lists");
     }
     long revision = options.findLatestChange(session);
     return new RevisionSpan(revision, revision);
@@ -113,7 +113,7 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
     }
     if (deletion.isUnreadable || !isActive(session, key, deletion.first - 1)) {
       throw new CommandException(
-          "cannot tell where the deletion began, because the Namespace object is encrypted or its history is incomplete; find the update that marked it as terminating with 'kvorum ctl history %s', and give the range FIRST..%d"
+          "cannot tell where the deletion began, because the Namespace object is encrypted or its history is incomplete; find the update that marked it as terminating with 'kvorum ctl history %s', and use --rev FIRST..%d"
               .formatted(Escaping.key(key), deletion.last));
     }
     return new RevisionSpan(deletion.first, deletion.last);
@@ -165,7 +165,8 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
 
   @Override
   public List<String> command(RollbackResponse preview) {
-    return List.of("undo", Objects.requireNonNullElse(revisions, span(preview).toString()));
+    return List.of(
+        "undo", "--rev", Objects.requireNonNullElse(revisions, span(preview).toString()));
   }
 
   private static RevisionSpan span(RollbackResponse preview) {

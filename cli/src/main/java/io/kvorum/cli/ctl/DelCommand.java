@@ -4,6 +4,7 @@ import static io.kvorum.cli.output.Formatting.quote;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.KeyRangeOptions;
 import io.kvorum.client.core.Delete;
 import java.time.Duration;
 import java.util.concurrent.Callable;

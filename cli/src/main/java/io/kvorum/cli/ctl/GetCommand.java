@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
+import io.kvorum.cli.command.KeyRangeOptions;
 import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.output.OutputFormat;
 import io.kvorum.client.core.Get;

@@ -2,6 +2,7 @@ package io.kvorum.cli.ctl;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.KeyRangeOptions;
 import io.kvorum.client.core.AuthClient;
 import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.auth.Permission;

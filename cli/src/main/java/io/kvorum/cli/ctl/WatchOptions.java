@@ -1,7 +1,7 @@
 package io.kvorum.cli.ctl;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.KeyRangeOptions;
 import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.client.core.RequestRange;
@@ -10,6 +10,7 @@ import io.kvorum.client.core.WatchSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,8 +22,7 @@ final class WatchOptions {
   @Parameters(hidden = true)
   private List<String> positionals = new ArrayList<>();
 
-  @Option(names = "--prefix", description = "Watch all keys that start with <key>.")
-  private boolean prefix;
+  @Mixin private KeyRangeOptions rangeOptions = new KeyRangeOptions();
 
   @Option(names = "--rev", description = "Start at this revision, time or age.")
   private RevisionArgument start = RevisionArgument.none();
@@ -74,13 +74,11 @@ final class WatchOptions {
   }
 
   private RequestRange range(List<String> keys) {
-    if (keys.isEmpty() || keys.size() > (prefix ? 1 : 2)) {
-      throw CommandException.badArguments("expected <key> [<range_end>], or --prefix <key>");
+    if (keys.isEmpty() || keys.size() > 2) {
+      throw CommandException.badArguments("expected <key> [<range_end>]");
     }
-    ByteString key = SurrogateEscape.encode(keys.getFirst());
-    if (keys.size() == 2) {
-      return RequestRange.between(key, SurrogateEscape.encode(keys.getLast()));
-    }
-    return prefix ? RequestRange.prefix(key) : RequestRange.key(key);
+    return rangeOptions.toRange(
+        SurrogateEscape.encode(keys.getFirst()),
+        keys.size() == 2 ? SurrogateEscape.encode(keys.getLast()) : null);
   }
 }

@@ -86,7 +86,7 @@ class AdminCommandsIT {
 
     assertThat(output("history /config/web"))
         .containsSubsequence("update", "replicas: 5", "create", "replicas: 3");
-    assertThat(output("diff --prefix /config/ " + first))
+    assertThat(output("diff /config/ --prefix --since " + first))
         .contains("-replicas: 3\n+replicas: 5\n image: web\n");
     assertThat(output("show /config/web --rev " + first)).contains("Version:  1", "replicas: 3\n");
     assertThat(output("get /config/web --rev 0s")).contains("replicas: 5");
@@ -101,6 +101,7 @@ class AdminCommandsIT {
 
     assertThat(output("ls /tree/")).containsPattern("1 +8 B +/tree/a\n +2 +932 B +/tree/large/\n");
     assertThat(output("du /tree")).containsSubsequence("/tree/large/", "/tree/a", "940 B");
+    assertThat(output("ls /tree/ --prefix")).isEqualTo(output("ls /tree/"));
     assertThat(output("du")).contains("History:", "Quota:");
     assertThat(output("search -i NEEDLE")).contains("/tree/large/a").doesNotContain("/tree/a");
   }

@@ -58,7 +58,7 @@ class AdminCommandsTest {
   @ValueSource(
       strings = {
         "history k",
-        "diff 1",
+        "diff --since 1",
         "rollback --prefix p --to 1",
         "ls",
         "du",
@@ -125,7 +125,7 @@ class AdminCommandsTest {
         differences { key: "large" from { value { size: 9 format: TEXT content: "\\033" truncated: true } } }
         """);
 
-    CtlResult result = ctl.run("diff 3");
+    CtlResult result = ctl.run("diff --since 3");
 
     assertThat(result.output())
         .containsSubsequence(

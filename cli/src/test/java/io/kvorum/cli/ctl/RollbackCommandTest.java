@@ -89,7 +89,7 @@ class RollbackCommandTest {
             "298 more",
             "skip (leased)  /app/lock",
             "Rolled back 300 keys",
-            "kvorum ctl undo 24..26,30 --prefix /app/\n");
+            "kvorum ctl undo --rev 24..26,30 --prefix /app/\n");
     assertThat(runs())
         .extracting(run -> run.getTo().getRevision() + " from " + run.getBaseRevision())
         .containsExactly("17 from 23");
@@ -115,15 +115,26 @@ class RollbackCommandTest {
         "rollback --to 17",
         "rollback --prefix /app/",
         "rollback --to 17 --author \"\"",
+        "rollback --to 17 --prefix",
+        "rollback --to 17 --author bob --from-key",
+        "rollback --to 17 a b --prefix",
+        "rollback --to 17 a b c",
         "undo",
-        "undo 1",
-        "undo 9..8",
-        "undo 9,8",
-        "undo 2,4..999999999"
+        "undo --rev 1",
+        "undo --rev 9..8",
+        "undo --rev 9,8",
+        "undo --rev 2,4..999999999"
       })
   void vagueOrInvalidArguments_run_sendNoRollback(String commandLine) {
     assertThat(ctl.run(commandLine + " --yes").exitCode()).isEqualTo(ExitCode.BAD_ARGUMENTS);
     assertThat(ctl.server.requests(RollbackRequest.class)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "a c", "--from-key a", "--prefix ''", "--prefix -- -a", "-- + -a"})
+  void keysSelected_rolledBack_undoCommandSelectsTheSameKeys(String keys) {
+    assertThat(ctl.run("rollback --yes --to 17 " + keys).output())
+        .endsWith("kvorum ctl undo --rev 24..26,30 " + keys + "\n");
   }
 
   @Test
@@ -148,8 +159,8 @@ class RollbackCommandTest {
     assertThat(result.stdout().toStringUtf8())
         .contains(
             "at least 128 of 300 keys",
-            " undo 25 --prefix /app/",
-            "To resume:\n  kvorum ctl --endpoints=a:1,b:1 --user=ann rollback --to 17 --prefix /app/ --include-leased\n")
+            " undo --rev 25 --include-leased --prefix /app/",
+            "To resume:\n  kvorum ctl --endpoints=a:1,b:1 --user=ann rollback --to 17 --include-leased --prefix /app/\n")
         .doesNotContain("secret");
     assertThat(runs()).hasSize(1);
   }

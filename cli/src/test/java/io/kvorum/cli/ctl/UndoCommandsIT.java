@@ -87,7 +87,7 @@ class UndoCommandsIT {
     put("/app/d", "new");
     output("compaction 0s --physical");
 
-    assertThat(output("undo 5 --yes")).contains("It skips 2 keys with a later change.");
+    assertThat(output("undo --rev 5 --yes")).contains("It skips 2 keys with a later change.");
 
     assertThat(keyValues()).containsExactly("/app/a=old", "/app/b=new", "/app/d=new");
   }
@@ -121,7 +121,7 @@ class UndoCommandsIT {
     put("/app/c", "of another client");
     put("/app/c", "mistake");
 
-    output("undo 2,5 --yes");
+    output("undo --rev 2,5 --yes");
 
     assertThat(keyValues()).containsExactly("/app/b=of another client", "/app/c=of another client");
   }
@@ -143,7 +143,9 @@ class UndoCommandsIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "undo /app/a",
         "undo --prefix /app/",
+        "undo /app/ --prefix",
         "rollback --prefix /app/ --to 1h",
         "rollback /app/a --to 3"
       })
@@ -156,6 +158,48 @@ class UndoCommandsIT {
     output(commandLine + " --yes");
 
     assertThat(keyValues()).containsExactly("/app/a=1", "/other=2");
+  }
+
+  @Test
+  void etcdctlKeyArguments_givenToEachCommand_selectTheKeysThatGetDoes() {
+    List<String> keys = List.of("k1", "k2", "k2x", "k3", "k4");
+    keys.forEach(key -> put(key, "needle"));
+
+    for (String command :
+        List.of(
+            "history",
+            "diff --since 1",
+            "undo --rev 2..6 --dry-run",
+            "rollback --to 1 --dry-run",
+            "search needle")) {
+      for (String selection :
+          List.of(
+              "k2", "k2 k3z", "k2 --prefix", "--prefix k2", "k2x --from-key", "--from-key ''")) {
+        assertThat(keys.stream().filter(words(command + " " + selection)::contains))
+            .as("%s %s", command, selection)
+            .containsExactlyElementsOf(words("get --keys-only " + selection));
+      }
+    }
+  }
+
+  private List<String> words(String commandLine) {
+    return List.of(output(commandLine).split("\\s+"));
+  }
+
+  @Test
+  void rangeOverlapsAGlob_compared_listsEachKeyOnce() {
+    List.of("a", "b1", "b2", "b3", "c", "d").forEach(key -> put(key, "1"));
+
+    assertThat(output("diff --since 1 --keys-only b2 d --glob b*").lines())
+        .containsExactly("added    b1", "added    b2", "added    b3", "added    c");
+  }
+
+  @Test
+  void undoOfAnUnchangedKey_run_saysWhatElseTheArgumentCouldMean() {
+    put("/app/a", "1");
+
+    assertThat(ctl.run("undo 2").stderr()).contains("--rev 2");
+    assertThat(ctl.run("undo /app/").stderr()).contains("--prefix");
   }
 
   @Test
@@ -177,13 +221,14 @@ class UndoCommandsIT {
     put("/other", "new");
     assertThat(output("purge 0s --yes"))
         .contains("Rewrote the files", "Raft log", "member/repaired-");
-    assertThat(ctl.run("undo 203 --yes").stderr()).contains("has been compacted");
+    assertThat(ctl.run("undo --rev 203 --yes").stderr()).contains("has been compacted");
     String backup = " --backup " + file;
 
     assertThat(output("history /app/250" + backup)).contains("create", "old").doesNotContain("new");
     assertThat(ctl.run("diff --prefix /app/" + backup).stderr())
         .contains("70 added, 100 removed, 1 changed");
-    assertThat(ctl.run("diff 2 4" + backup).stderr()).contains("2 added, 0 removed");
+    assertThat(ctl.run("diff --since 2 --until 4" + backup).stderr())
+        .contains("2 added, 0 removed");
     assertThat(output("rollback --prefix /app/ --only-deleted --yes" + backup))
         .contains("100 restored, 0 overwritten, 0 deleted");
     assertThat(output("rollback --prefix /app/ --yes" + backup))

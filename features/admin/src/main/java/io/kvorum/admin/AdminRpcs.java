@@ -22,6 +22,7 @@ import io.kvorum.proto.admin.DisconnectRequest;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.KeySelector;
+import io.kvorum.proto.admin.KeySpan;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -65,7 +66,11 @@ final class AdminRpcs {
           read(key(Kind.READ, show.getKey()), show.getValues().getRevealSecrets());
       case ListRequest list -> read(prefix(Kind.READ, list.getPrefix()), false);
       case SearchRequest search ->
-          read(prefix(Kind.READ, search.getPrefix()), search.getRevealSecrets());
+          read(
+              search.hasSpan()
+                  ? span(Kind.READ, search.getSpan())
+                  : prefix(Kind.READ, search.getPrefix()),
+              search.getRevealSecrets());
       case HistoryRequest history ->
           read(selected(Kind.READ, history.getSelector()), history.getValues().getRevealSecrets());
       case DiffRequest diff ->
@@ -99,10 +104,16 @@ final class AdminRpcs {
     List<KeyOperation> operations = new ArrayList<>();
     selector.getKeysList().forEach(key -> operations.addAll(key(kind, key)));
     selector.getPrefixesList().forEach(prefix -> operations.addAll(prefix(kind, prefix)));
+    selector.getSpansList().forEach(span -> operations.addAll(span(kind, span)));
     selector.getGlobsList().forEach(glob -> operations.addAll(prefix(kind, glob)));
     for (String name : selector.getNamespacesList()) {
       operations.addAll(prefix(kind, ByteString.copyFromUtf8("/registry/*/" + name + "/")));
     }
     return operations;
+  }
+
+  private static List<KeyOperation> span(Kind kind, KeySpan span) {
+    return List.of(
+        new KeyOperation(kind, span.getKey(), span.getRangeEnd(), /* isPrefix= */ false));
   }
 }

@@ -28,6 +28,7 @@ final class SearchScan implements StoreScan<SearchResponse> {
       new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (128 << 20), 1, 1024), true);
 
   private final SearchRequest request;
+  private final KeyRange range;
   private final LongSupplier nanoClock;
   private final ValueFormatter formatter;
   private final ChangedKeys keys = new ChangedKeys();
@@ -44,6 +45,9 @@ final class SearchScan implements StoreScan<SearchResponse> {
     }
     StoreScan.checkLimit(request.getLimit());
     this.request = request;
+    this.range =
+        KeyRange.prefix(request.getPrefix())
+            .intersect(request.hasSpan() ? Selection.toRange(request.getSpan()) : KeyRange.all());
     this.nanoClock = nanoClock;
     this.formatter =
         new ValueFormatter(
@@ -52,7 +56,7 @@ final class SearchScan implements StoreScan<SearchResponse> {
 
   @Override
   public KeyRange range() {
-    return KeyRange.prefix(request.getPrefix());
+    return range;
   }
 
   @Override

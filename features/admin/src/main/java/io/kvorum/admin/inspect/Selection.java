@@ -8,6 +8,7 @@ import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.mvcc.VersionChain;
 import io.kvorum.proto.admin.KeySelector;
+import io.kvorum.proto.admin.KeySpan;
 import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.server.pipeline.GrpcErrors;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ final class Selection {
   private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
 
   private final KeySelector selector;
+  private final List<KeyRange> spans;
   private final List<Glob> globs;
   private final List<KeyRange> ranges;
   private final long globBytes;
@@ -44,11 +46,12 @@ final class Selection {
     int count =
         selector.getKeysCount()
             + selector.getPrefixesCount()
+            + selector.getSpansCount()
             + selector.getGlobsCount()
             + selector.getNamespacesCount();
     if (count < 1 || count > MAX_PATTERNS) {
       throw StoreScan.invalid(
-          "the selector must have 1 to %d keys, prefixes, globs, and namespaces"
+          "the selector must have 1 to %d keys, prefixes, spans, globs, and namespaces"
               .formatted(MAX_PATTERNS));
     }
     if (selector.getKeysList().contains(ByteString.EMPTY)) {
@@ -65,26 +68,38 @@ final class Selection {
     }
     this.selector = selector;
     this.globs = selector.getGlobsList().stream().map(Glob::new).toList();
-    List<KeyRange> all = new ArrayList<>();
+    this.spans = selector.getSpansList().stream().map(Selection::toRange).toList();
+    List<KeyRange> all = new ArrayList<>(spans);
     selector.getKeysList().forEach(key -> all.add(KeyRange.single(key)));
     selector.getPrefixesList().forEach(prefix -> all.add(KeyRange.prefix(prefix)));
     globs.forEach(glob -> all.add(glob.range()));
     if (selector.getNamespacesCount() > 0) {
       all.add(KeyRange.prefix(REGISTRY));
     }
-    this.ranges = outermost(all);
+    this.ranges = union(all);
   }
 
-  /// Two of these ranges are either disjoint or nested, because each is a key or a prefix.
-  private static List<KeyRange> outermost(List<KeyRange> all) {
-    all.sort(Comparator.comparing(KeyRange::start, KEY_ORDER).thenComparing(KeyRange::isSingleKey));
-    List<KeyRange> outermost = new ArrayList<>();
+  /// @throws io.grpc.StatusRuntimeException if the span cannot contain any key
+  static KeyRange toRange(KeySpan span) {
+    KeyRange range = KeyRange.of(span.getKey(), span.getRangeEnd());
+    if (range.isEmpty()) {
+      throw StoreScan.invalid("the range end must be greater than the key");
+    }
+    return range;
+  }
+
+  /// Sorts the ranges, and merges those that overlap.
+  private static List<KeyRange> union(List<KeyRange> all) {
+    all.sort(Comparator.comparing(KeyRange::start, KEY_ORDER));
+    List<KeyRange> union = new ArrayList<>();
     for (KeyRange range : all) {
-      if (outermost.isEmpty() || !outermost.getLast().contains(range.start())) {
-        outermost.add(range);
+      if (union.isEmpty() || !union.getLast().contains(range.start())) {
+        union.add(range);
+      } else if (union.getLast().end().filter(range::contains).isPresent()) {
+        union.add(new KeyRange(union.removeLast().start(), range.end()));
       }
     }
-    return List.copyOf(outermost);
+    return List.copyOf(union);
   }
 
   /// Returns disjoint ranges, in key order, that have all selected keys and possibly others.
@@ -112,6 +127,7 @@ final class Selection {
     stepCost += globBytes * key.size();
     return selector.getKeysList().contains(key)
         || selector.getPrefixesList().stream().anyMatch(key::startsWith)
+        || spans.stream().anyMatch(span -> span.contains(key))
         || globs.stream().anyMatch(glob -> glob.matches(key))
         || (selector.getNamespacesCount() > 0
             && namespaceOf(key).filter(selector.getNamespacesList()::contains).isPresent());

@@ -1,20 +1,28 @@
-package io.kvorum.cli.ctl;
+package io.kvorum.cli.command;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.cli.command.CommandException;
 import io.kvorum.client.core.RequestRange;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options that widen a `<key>` argument to a range.
-final class KeyRangeOptions {
+public final class KeyRangeOptions {
   @Option(names = "--prefix", description = "Select all keys that start with <key>.")
   private boolean prefix;
 
   @Option(names = "--from-key", description = "Select all keys greater than or equal to <key>.")
   private boolean fromKey;
 
-  RequestRange toRange(ByteString key, @Nullable ByteString end) {
+  public boolean isPrefix() {
+    return prefix;
+  }
+
+  public boolean isFromKey() {
+    return fromKey;
+  }
+
+  /// @throws CommandException if the options conflict with each other or with `end`
+  public RequestRange toRange(ByteString key, @Nullable ByteString end) {
     if ((prefix && fromKey) || (end != null && (prefix || fromKey))) {
       throw CommandException.badArguments(
           "<range_end>, --prefix and --from-key are mutually exclusive");
