@@ -3,6 +3,7 @@ package io.kvorum.cli.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.cli.output.Suggestions;
 import io.kvorum.cli.output.UnsupportedFormatException;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.common.ErrorMessages;
@@ -28,16 +29,18 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /// Runs a picocli command tree with etcdctl's conventions for syntax, environment variables and
 /// exit codes.
 public final class CommandRunner {
+  private final CommandTree tree;
   private final CommandContext context;
 
-  private CommandRunner(CommandContext context) {
+  private CommandRunner(CommandTree tree, CommandContext context) {
+    this.tree = tree;
     this.context = context;
   }
 
   /// Runs the command selected by `arguments` and returns its exit code.
   public static int run(CommandTree tree, CommandHost host, List<String> arguments) {
     try (CommandContext context = new CommandContext(host)) {
-      return new CommandRunner(context).run(tree.create(context, arguments), arguments);
+      return new CommandRunner(tree, context).run(tree.create(context, arguments), arguments);
     }
   }
 
@@ -51,7 +54,7 @@ public final class CommandRunner {
             option ->
                 environmentVariable(option).map(context.host().environment()::get).orElse(null))
         .setExecutionStrategy(this::execute)
-        .setParameterExceptionHandler((error, _) -> reportUsageError(error))
+        .setParameterExceptionHandler((error, _) -> reportUsageError(rootCause(error)))
         .setExecutionExceptionHandler((error, command, _) -> reportFailure(error, command))
         .execute(arguments.toArray(String[]::new));
   }
@@ -135,18 +138,28 @@ public final class CommandRunner {
     return new CommandLine.RunLast().execute(parsed);
   }
 
+  /// A misspelled option can leave a required one missing, and picocli then reports only that.
+  private static ParameterException rootCause(ParameterException error) {
+    CommandLine command = error.getCommandLine();
+    var unmatched = new UnmatchedArgumentException(command, command.getUnmatchedArguments());
+    return error instanceof MissingParameterException && unmatched.isUnknownOption()
+        ? unmatched
+        : error;
+  }
+
   private int reportUsageError(ParameterException error) {
     String command = error.getCommandLine().getCommandSpec().qualifiedName();
     String message =
         error instanceof UnmatchedArgumentException unmatched
             ? describe(unmatched)
+                + suggest(unmatched).map(System.lineSeparator()::concat).orElse("")
             : String.valueOf(error.getMessage()).replaceFirst("^Error: ", "");
     return report(exitCode(error), "%s%nRun '%s --help' for usage.".formatted(message, command));
   }
 
   /// Replaces picocli's message, which repeats the unmatched arguments and could reveal a password.
   private static String describe(UnmatchedArgumentException error) {
-    String name = error.getUnmatched().getFirst().split("=", 2)[0];
+    String name = unmatchedName(error);
     if (error.isUnknownOption()) {
       boolean isShort = name.length() > 2 && !name.startsWith("--");
       return "unknown option '" + (isShort ? name.substring(0, 2) : name) + "'";
@@ -154,6 +167,25 @@ public final class CommandRunner {
     return error.getCommandLine().getSubcommands().isEmpty()
         ? "too many arguments"
         : "unknown command '" + name + "'";
+  }
+
+  private static String unmatchedName(UnmatchedArgumentException error) {
+    return error.getUnmatched().getFirst().split("=", 2)[0];
+  }
+
+  private Optional<String> suggest(UnmatchedArgumentException error) {
+    CommandLine command = error.getCommandLine();
+    if (error.isUnknownOption()) {
+      return Suggestions.didYouMean(
+          unmatchedName(error),
+          command.getCommandSpec().options().stream()
+              .filter(option -> !option.hidden())
+              .map(OptionSpec::longestName)
+              .toList());
+    }
+    // The root that was parsed can lack some commands. A tree for no arguments has them all.
+    CommandLine parent = command.getParent() == null ? tree.create(context, List.of()) : command;
+    return Suggestions.didYouMean(unmatchedName(error), parent.getSubcommands().keySet());
   }
 
   /// Like etcdctl, distinguishes an invalid argument or ID from an unknown command or a malformed

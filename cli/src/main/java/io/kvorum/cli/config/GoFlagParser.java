@@ -1,6 +1,8 @@
 package io.kvorum.cli.config;
 
+import io.kvorum.cli.output.Suggestions;
 import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -77,9 +79,18 @@ final class GoFlagParser {
   }
 
   private static Result handleUndefinedFlag(String name) {
-    return name.equals("h") || name.equals("help")
-        ? new Result.HelpRequested()
-        : new Result.UsageError("flag provided but not defined: -" + name);
+    if (name.equals("h") || name.equals("help")) {
+      return new Result.HelpRequested();
+    }
+    List<String> flags =
+        ProgramSettings.TABLE.all().stream()
+            .filter(flag -> !Settings.isRemovedFromEtcd(flag))
+            .map(flag -> "--" + flag.name())
+            .toList();
+    return new Result.UsageError(
+        "flag provided but not defined: -"
+            + name
+            + Suggestions.didYouMean(name, flags).map("\n"::concat).orElse(""));
   }
 
   private static RawFlag split(String argument) {

@@ -168,6 +168,18 @@ class ServerFlagsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "--datadir=d, --data-dir",
+    "-listen-client-url, --listen-client-urls",
+    "--achive, --archive"
+  })
+  void misspelledFlag_parsed_suggestsTheRightOne(String flag, String suggestion) {
+    CommandLine.Print print = (CommandLine.Print) parse(Map.of(), flag);
+
+    assertThat(print.standardError()).contains("\nDid you mean '" + suggestion + "'?\n");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"--pre-vote false", "-- false", "false", "--name=n1 false --pre-vote"})
   void unexpectedArgument_parsed_isReportedAndExits1(String line) {
     assertThat(parse(Map.of(), line.split(" ")))

@@ -86,6 +86,38 @@ class CtlExitCodeTest {
   }
 
   @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+      histroy /app/                | 'history'
+      hist                         | 'history'
+      gte k                        | 'get'
+      delete k                     | 'del'
+      member lsit                  | 'list'
+      user grantrole alice reader  | 'grant-role'
+      --endpoint a:1 get k         | '--endpoints'
+      get k --endpoint=a:1         | '--endpoints'
+      get --prefx                  | '--prefix'
+      get k -prefix                | '--prefix'
+      put k --leese=1              | '--lease'
+      undo k --dryrun              | '--dry-run'
+      member add n --peer-url=u    | '--peer-urls'
+      """)
+  void misspelledName_reported_suggestsTheRightOne(String commandLine, String suggestion) {
+    assertThat(ctl.run(commandLine).stderr()).contains("\nDid you mean " + suggestion + "?\n");
+    assertThat(ctl.server.authorities()).isEmpty();
+  }
+
+  @Test
+  void nameUnlikeAnyOther_reported_suggestsNothing() {
+    assertThat(ctl.run("frobnicate").stderr().lines())
+        .containsExactly(
+            "Error: unknown command 'frobnicate'", "Run 'kvorum ctl --help' for usage.");
+  }
+
+  @ParameterizedTest
   @CsvSource({"1, get a", "2, lease list"})
   void serverError_received_isPrintedVerbatim(int exitCode, String commandLine) {
     String message = "etcdserver: permission denied";
