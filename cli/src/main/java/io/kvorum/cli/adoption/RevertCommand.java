@@ -63,7 +63,8 @@ public final class RevertCommand implements Callable<Integer> {
       } else {
         result = "at revision " + revert.toOwnState(LogOptions.defaults(System::nanoTime));
       }
-      context.println("etcd can start on " + dataDirectory + ", " + result);
+      context.println(
+          "Reverted %s. etcd can now start on it, %s.".formatted(dataDirectory, result));
       return 0;
     } catch (DataDirectoryException e) {
       throw new CommandException(e);

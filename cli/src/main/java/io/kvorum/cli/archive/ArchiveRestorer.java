@@ -45,11 +45,16 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
   void announce(Optional<Instant> wanted) throws IOException {
     Optional<Instant> time = archive.reader().timeOf(plan);
     context.warn(
-        "selected revision %s, %s"
+        "Selected the state at revision %d%s."
             .formatted(
-                plan.point(),
-                time.map(it -> describe(it, wanted))
-                    .orElse("whose time the archive does not record")));
+                plan.revision(),
+                time.map(it -> ", as of " + describe(it, wanted))
+                    .orElse(", whose time the archive does not record")));
+    if (plan.point().metadataSegments() > 0) {
+      context.warn(
+          "It includes later changes to leases or users, which do not create a revision. To select exactly this state again, use --to-revision %s."
+              .formatted(plan.point()));
+    }
     plan.timeline().truncated().stream()
         .filter(
             it ->
@@ -71,7 +76,7 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
   private static String describe(Instant time, Optional<Instant> wanted) {
     Duration distance =
         Duration.between(time, wanted.orElseGet(Instant::now)).truncatedTo(ChronoUnit.MILLIS);
-    return "of %s (%s local time), %s %s %s"
+    return "%s (%s local time), which is %s %s %s"
         .formatted(
             time,
             time.atZone(ZoneId.systemDefault())
@@ -91,12 +96,11 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
   public long restore(BackupRestore.Target target, long revisionBump)
       throws IOException, DataDirectoryException {
     context.warn(
-        "restoring revision %d of incarnation %s, from the base at revision %d and %d segments"
+        "Restoring the base backup at revision %d%s, from incarnation %s of the cluster."
             .formatted(
-                plan.revision(),
-                plan.timeline().fullName(),
                 plan.base().revision(),
-                plan.segments().size()));
+                plan.segments().isEmpty() ? "" : " and the changes that follow it",
+                plan.timeline().fullName()));
     return new ArchiveRestore(archive.reader(), plan, revisionBump, target)
         .run(LogOptions.defaults(System::nanoTime), this);
   }

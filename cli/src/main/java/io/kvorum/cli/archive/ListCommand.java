@@ -1,8 +1,11 @@
 package io.kvorum.cli.archive;
 
+import static io.kvorum.server.health.Phrases.count;
+
 import io.kvorum.archive.ArchiveObject;
 import io.kvorum.archive.Timeline;
 import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.output.Formatting;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -32,26 +35,30 @@ public final class ListCommand implements Callable<Integer> {
   private void print(Timeline timeline) {
     List<ArchiveObject> objects = timeline.objects();
     context.println(
-        "incarnation %s: bases %d, segments %d, %d MiB, %s"
+        "Incarnation %s has %s and %s of changes. They take %s, %s."
             .formatted(
                 timeline.fullName(),
-                timeline.bases().size(),
-                timeline.segments().size(),
-                Math.ceilDiv(objects.stream().mapToLong(it -> it.content().bytes()).sum(), 1 << 20),
+                count(timeline.bases().size(), "base backup"),
+                count(timeline.segments().size(), "segment"),
+                Formatting.size(objects.stream().mapToLong(it -> it.content().bytes()).sum()),
                 objects.stream()
                     .map(ListCommand::describeEncryption)
                     .distinct()
                     .collect(Collectors.joining(", then "))));
     if (!timeline.bases().isEmpty()) {
       ArchiveObject.Base base = timeline.bases().getLast();
-      context.println("  latest base: %s, taken on %s".formatted(describe(base), base.host()));
+      context.println(
+          "  The latest base backup is at revision %s, and was taken on %s."
+              .formatted(describe(base), base.host()));
     }
-    timeline.truncated().forEach(it -> context.println("  truncated: " + it.name()));
+    timeline
+        .truncated()
+        .forEach(it -> context.println("  The object " + it.name() + " is truncated."));
     for (Timeline.Span span : timeline.spans()) {
       String last = span.last().equals(span.first()) ? "" : " to " + describe(span.last());
-      context.println("  revision " + describe(span.first()) + last);
+      context.println("  You can restore revision " + describe(span.first()) + last + ".");
       if (span.last().revision() < timeline.lastRevision() && !timeline.segments().isEmpty()) {
-        context.println("  gap: " + timeline.explainGap(span.last().revision()));
+        context.println("  A gap follows: " + timeline.explainGap(span.last().revision()) + ".");
       }
     }
   }

@@ -41,11 +41,12 @@ public final class VerifyCommand implements Callable<Integer> {
     } catch (DataDirectoryException e) {
       throw new CommandException(e);
     }
-    String result = "revision %d can be restored".formatted(archive.plan().revision());
+    long revision = archive.plan().revision();
     if (archive.hasWarned()) {
-      throw new CommandException(result + ", but the archive is damaged");
+      throw new CommandException(
+          "revision %d can be restored, but the archive is damaged".formatted(revision));
     }
-    context.println(result);
+    context.println("Revision %d can be restored.".formatted(revision));
     return 0;
   }
 }

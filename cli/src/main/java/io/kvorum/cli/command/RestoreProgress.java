@@ -1,5 +1,6 @@
 package io.kvorum.cli.command;
 
+import io.kvorum.cli.output.Formatting;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -28,7 +29,9 @@ public final class RestoreProgress implements LongConsumer {
     long nowNanos = nanoClock.getAsLong();
     if (nowNanos - lastReportNanos >= INTERVAL_NANOS) {
       lastReportNanos = nowNanos;
-      output.printf("restored %d of at most %d MiB%n", bytes >> 20, totalBytes >> 20);
+      output.printf(
+          "Still restoring: %s done so far. The backup has %s.%n",
+          Formatting.size(bytes), Formatting.size(totalBytes));
     }
   }
 }

@@ -21,7 +21,7 @@ public final class Formatting {
   }
 
   /// Formats a size in SI units, with one decimal place below ten: `4.1 kB`, `12 MB`.
-  static String size(long bytes) {
+  public static String size(long bytes) {
     if (bytes < 10) {
       return bytes + " B";
     }

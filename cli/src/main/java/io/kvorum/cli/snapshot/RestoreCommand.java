@@ -148,7 +148,7 @@ final class RestoreCommand implements Callable<Integer> {
 
   private void export(Path file) throws IOException, DataDirectoryException {
     if (Files.exists(file)) {
-      throw new CommandException(file + " exists already");
+      throw new CommandException(file + " already exists");
     }
     ArchiveRestorer archive = point.open(source, context);
     try (var scratch =
@@ -157,7 +157,8 @@ final class RestoreCommand implements Callable<Integer> {
           .saveTo(file, LogOptions.defaults(System::nanoTime));
     }
     context.warn(
-        "saved revision %d of %s as %s".formatted(archive.plan().revision(), source, file));
+        "Saved revision %d of %s as the backup file %s."
+            .formatted(archive.plan().revision(), source, file));
   }
 
   private void report(BackupRestore.Target target, long revision, long bump) {
@@ -168,7 +169,13 @@ final class RestoreCommand implements Callable<Integer> {
               + " will silently miss changes. Restart those clients, or restore every member with"
               + " --bump-revision 1000000000 --mark-compacted.");
     }
+    context.warn("Restored %s into %s.".formatted(source, target.dataDirectory()));
     context.warn(
-        "restored " + source + " to " + target.dataDirectory() + ", at revision " + revision);
+        "The member will start at revision %d%s."
+            .formatted(
+                revision,
+                bump == 0
+                    ? ""
+                    : ", which was raised so that clients reload what they have cached"));
   }
 }

@@ -310,7 +310,7 @@ class BucketArchiveIT {
 
     assertThat(succeeded(snapshot("list", ARCHIVE)))
         .contains(", encrypted", " to " + revision + " (")
-        .containsOnlyOnce("  revision ");
+        .containsOnlyOnce("You can restore revision ");
     for (int i = Integer.getInteger("kvorum.restores", 10); i > 0; i--) {
       long point = random.nextLong(2, revision + 1);
       try (Cluster restored = Cluster.builder(directory.resolve("restored" + i)).size(1).build()) {
@@ -347,7 +347,7 @@ class BucketArchiveIT {
     cluster.stop();
 
     assertThat(succeeded(snapshot("verify", ARCHIVE, "--identity", identity)))
-        .contains("revision " + revision + " can be restored");
+        .contains("Revision " + revision + " can be restored");
   }
 
   @Test
@@ -512,7 +512,7 @@ class BucketArchiveIT {
     var _ = put(member, "key", ByteString.copyFrom(new byte[1 << 20]));
 
     await("a failure").until(() -> member.countLogLines("failed to write to the archive") > 0);
-    assertThat(succeeded(snapshot("list", archive))).contains("revision 1 (");
+    assertThat(succeeded(snapshot("list", archive))).contains("restore revision 1 (");
   }
 
   @Test
