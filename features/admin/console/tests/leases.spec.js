@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { Agent, request } from "node:http";
+import { json } from "node:stream/consumers";
 import { base64 } from "./support/cluster.js";
 import {
   expect,
@@ -15,14 +18,20 @@ import { HOSTILE_TEXT, hostileKey } from "./support/hostile.js";
 const rows = (page, name) => page.getByRole("table", { name }).locator("tbody tr");
 
 /**
- * Grants a lease with the given ID, and returns that ID in decimal.
+ * Grants a lease with the given ID, and returns that ID in decimal. By default, the connection is
+ * then closed, so that the lease has no client.
  *
  * @param {Cluster} cluster
  * @param {bigint} id
+ * @param {import("node:http").RequestOptions} options
  * @returns {Promise<string>}
  */
-const grant = async (cluster, id) =>
-  (await cluster.call("v3/lease/grant", { ID: String(id), TTL: 600 })).ID;
+async function grant(cluster, id, options = { agent: false }) {
+  const call = request(`${cluster.members[0].url}/v3/lease/grant`, { method: "POST", ...options });
+  const [response] = await once(call.end(JSON.stringify({ ID: String(id), TTL: 600 })), "response");
+  expect(response.statusCode).toBe(200);
+  return /** @type {{ ID: string }} */ (await json(response)).ID;
+}
 
 /** @param {Page} page */
 const confirmRevoke = (page) =>
@@ -60,6 +69,27 @@ test("revoking the holder of a lock passes it to the next in the queue", async (
 
   await expect(rows(page, "Contenders")).toHaveText([/Holder-3c/, /Waiting #11a/]);
   expect((await calls[1]).key).toBe(base64("jobs/nightly/-3c"));
+});
+
+test("a lock shows the client that holds it", async ({ page, ui, cluster }) => {
+  const agent = new Agent({ keepAlive: true });
+  const lease = await grant(cluster, 0x2an, { agent, headers: { "User-Agent": "<b>billing</b>" } });
+  await cluster.call("v3/lock/lock", { name: base64("jobs/nightly"), lease });
+  const client = /127\.0\.0\.1:\d+ <b>billing<\/b>/;
+
+  await ui.open("leases");
+
+  await expect(rows(page, "Queues by name")).toHaveText([client]);
+  await page.getByRole("link", { name: "jobs/nightly", exact: true }).click();
+  await expect(rows(page, "Contenders")).toHaveText([client]);
+  await expectAccessible(page);
+  await saveScreenshots(page, "lock-client");
+  await rows(page, "Contenders").getByRole("link", { name: "127.0.0.1" }).click();
+  await expect(page.getByRole("dialog")).toContainText("<b>billing</b>");
+  await ui.open("leases?lease=2a");
+  await expect(page.locator(".stats")).toContainText("<b>billing</b>");
+  await expectFitsPhone(page);
+  agent.destroy();
 });
 
 test("a question about a lease closes when the key moves to another", async ({
@@ -181,10 +211,11 @@ test("a lock names its holder, and an orphaned key can be found and deleted", as
   ui,
   cluster,
 }) => {
+  const lease = await grant(cluster, 1n);
   await cluster.addUser("alice", { "locks/": "READWRITE" });
   await cluster.enableAuth();
   const token = await cluster.authenticate("alice");
-  await cluster.put("locks/held/1", "", { lease: await grant(cluster, 1n), token });
+  await cluster.put("locks/held/1", "", { lease, token });
   await cluster.put("locks/stuck/694d8147df1dc4c8", "");
   await ui.open("leases", { user: "root" });
   await expect(rows(page, "Queues by name")).toHaveText([/locks\/heldLockalice · 1/]);

@@ -8,6 +8,7 @@ import { usePoll } from "../../lib/poll.js";
 import { href, updateParams } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
 import { Countdown } from "./countdown.js";
+import { clientLink, useLeaseClients } from "./lease-clients.js";
 import { loadLeases } from "./leases.js";
 import { BackLink, holderName, keyLink } from "./links.js";
 import { RevokeButton } from "./revoke.js";
@@ -45,12 +46,22 @@ function Details({ lease: { id, ttl, holder, keys, keyCount, hasOtherKeys }, pre
   const others = prefix
     ? "Not counting keys outside the prefix"
     : "Not counting keys that you may not read";
+  const client = useLeaseClients([id])(id);
   const stats = [
     { label: "Remaining TTL", value: html`<${Countdown} plain ttl=${ttl} />` },
     { label: "Granted TTL", value: formatDuration(ttl.granted) },
     { label: "Keys", value: formatCount(keyCount), note: hasOtherKeys && others },
     ...(holder
       ? [{ label: "Holder", value: holderName(holder), note: "Wrote its first key" }]
+      : []),
+    ...(client
+      ? [
+          {
+            label: "Client",
+            value: clientLink({ ...client, user_agent: undefined }),
+            note: client.user_agent,
+          },
+        ]
       : []),
   ];
   const queueLink = (/** @type {Bytes} */ key) =>

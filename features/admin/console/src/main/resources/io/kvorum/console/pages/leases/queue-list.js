@@ -9,12 +9,14 @@ import { formatCount, plural } from "../../lib/format.js";
 import { usePoll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
+import { clientLink, useLeaseClients } from "./lease-clients.js";
 import { SCAN_TIMEOUT_MILLIS } from "./leases.js";
 import { holderName, keyLink, leaseLink, Pager } from "./links.js";
 import { Orphans } from "./orphans.js";
 import { holderCount, isOrphan, previewQueue, queueName } from "./queues.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
+/** @import { ClientOf } from "./lease-clients.js" */
 /** @import { Queue } from "./queues.js" */
 
 /** @typedef {{ prefix: Bytes, queue?: Queue }} Row */
@@ -23,8 +25,8 @@ import { holderCount, isOrphan, previewQueue, queueName } from "./queues.js";
 const PAGE_SIZE = 10;
 const INTERVAL_MILLIS = 3000;
 
-/** @type {import("../../components/table.js").Column<Row>[]} */
-const COLUMNS = [
+/** @type {(clientOf: ClientOf) => import("../../components/table.js").Column<Row>[]} */
+const columnsOf = (clientOf) => [
   {
     title: "Name",
     fill: true,
@@ -38,7 +40,7 @@ const COLUMNS = [
     fill: true,
     width: "35%",
     secondary: true,
-    cell: ({ queue }) => queue && holderOf(queue),
+    cell: ({ queue }) => queue && holderOf(queue, clientOf),
   },
   {
     title: "Waiting",
@@ -58,6 +60,9 @@ export function QueueList({ prefix, start = "" }) {
       costly: true,
     },
   );
+  const clientOf = useLeaseClients(
+    query.data?.rows.map(({ queue }) => queue?.front[0]?.lease) ?? [],
+  );
   const [searches, setSearches] = useState(0);
   const actions = html`
     <${Button} small onClick=${() => setSearches(searches + 1)}>Find orphaned keys<//>
@@ -66,7 +71,7 @@ export function QueueList({ prefix, start = "" }) {
   return html`
     <${Card} flush title="Locks, elections, and semaphores" actions=${actions}>
       ${searches > 0 && html`<div class="card-body"><${Orphans} key=${searches} prefix=${prefix} /></div>`}
-      <${Async} query=${query}>${tableOf}<//>
+      <${Async} query=${query}>${(/** @type {QueuePage} */ page) => tableOf(page, clientOf)}<//>
     <//>
   `;
 }
@@ -93,15 +98,15 @@ async function loadPage(prefix, start, previous, signal) {
   };
 }
 
-/** @param {QueuePage} page */
-function tableOf({ rows }) {
+/** @type {(page: QueuePage, clientOf: ClientOf) => import("preact").ComponentChildren} */
+function tableOf({ rows }, clientOf) {
   return rows.length > 0
-    ? html`<${Table} label="Queues by name" columns=${COLUMNS} rows=${rows} rowKey=${(/** @type {Row} */ row) => row.prefix} />`
+    ? html`<${Table} label="Queues by name" columns=${columnsOf(clientOf)} rows=${rows} rowKey=${(/** @type {Row} */ row) => row.prefix} />`
     : html`<${Empty} icon="lock" title="No locks">Locks, elections, and semaphores appear here while a session holds them.<//>`;
 }
 
-/** @param {Queue} queue */
-function holderOf(queue) {
+/** @type {(queue: Queue, clientOf: ClientOf) => import("preact").ComponentChildren} */
+function holderOf(queue, clientOf) {
   const [first] = queue.front;
   if (queue.kind === "Semaphore") {
     return `${formatCount(holderCount(queue))} of ${plural(queue.permits, "permit")} taken`;
@@ -110,6 +115,11 @@ function holderOf(queue) {
     return first && html`<${Badge} tone="danger">Orphaned key<//>`;
   }
   const name = holderName(first.modified?.principal);
-  const session = first.lease ? leaseLink(first.lease) : keyLink(first.key);
+  const client = clientOf(first.lease);
+  const session = client
+    ? clientLink(client)
+    : first.lease
+      ? leaseLink(first.lease)
+      : keyLink(first.key);
   return html`${name}${name && " · "}${queue.kind === "Election" ? html`<${Key} value=${first.value} />` : session}`;
 }

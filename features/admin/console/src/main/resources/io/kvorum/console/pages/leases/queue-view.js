@@ -9,6 +9,7 @@ import { href } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
 import { DeleteButton } from "../keys/delete.js";
 import { Countdown } from "./countdown.js";
+import { clientLink, useLeaseClients } from "./lease-clients.js";
 import { readTtl } from "./leases.js";
 import { BackLink, leaseLink } from "./links.js";
 import { enclosingSemaphore, holderCount, isOrphan, loadQueue, queueName } from "./queues.js";
@@ -41,9 +42,10 @@ export function QueueView({ prefix }) {
     },
   );
   const queue = query.data?.length ? query.data : undefined;
+  const clientOf = useLeaseClients(queue?.rows.map(({ lease }) => lease) ?? []);
   const tableOf = (/** @type {TimedQueue} */ data) =>
     data.length > 0
-      ? html`<${Table} label="Contenders" columns=${columnsOf(data, query.refresh)} rows=${data.rows} rowKey=${(/** @type {Row} */ row) => row.key} />`
+      ? html`<${Table} label="Contenders" columns=${columnsOf(data, clientOf, query.refresh)} rows=${data.rows} rowKey=${(/** @type {Row} */ row) => row.key} />`
       : html`<${Empty} icon="lock" title="Nobody holds it or waits for it" />`;
   return html`
     <${PageHeader} title=${queue?.kind ?? "Queue"} description=${html`<${Key} value=${queueName(queue?.prefix ?? prefix)} />`}>
@@ -85,10 +87,11 @@ function summaryOf(queue) {
 
 /**
  * @param {Queue} queue
+ * @param {import("./lease-clients.js").ClientOf} clientOf
  * @param {() => void} onRevoked
  * @returns {import("../../components/table.js").Column<Row>[]}
  */
-function columnsOf({ prefix, kind, permits }, onRevoked) {
+function columnsOf({ prefix, kind, permits }, clientOf, onRevoked) {
   const holding = html`<${Badge} tone="ok">${kind === "Election" ? "Leader" : "Holder"}<//>`;
   return [
     {
@@ -110,6 +113,14 @@ function columnsOf({ prefix, kind, permits }, onRevoked) {
       secondary: true,
       cell: ({ modified }) =>
         modified && html`<div class="author truncate"><${Author} revision=${modified} /></div>`,
+    },
+    {
+      title: "Client",
+      secondary: true,
+      cell: ({ lease }) => {
+        const client = clientOf(lease);
+        return client && html`<div class="client">${clientLink(client)}</div>`;
+      },
     },
     {
       title: "Written",
