@@ -109,6 +109,6 @@ test("history is shown by prefix and by writer, however few keys cause it", asyn
   await expect(first("History by prefix")).toContainText("/cache/");
   await expect(first("History by writer")).toContainText("alice");
   await expect(rows(page).first()).toContainText("/jobs/");
-  await expect(page.locator(".stats")).toContainText("Undo window");
+  await expect(page.locator(".stats")).toContainText(/Undo reaches back(To the start|\d+[smh])/);
   await saveScreenshots(page, "space-history");
 });

@@ -1,6 +1,7 @@
 import { Stats } from "../../components/layout.js";
 import { call } from "../../lib/api.js";
 import { formatBytes, formatDuration, formatPercent, num, plural } from "../../lib/format.js";
+import { useHealth } from "../../lib/health.js";
 import { usePoll } from "../../lib/poll.js";
 import { html } from "../../vendor/preact.js";
 
@@ -11,6 +12,7 @@ export function StoreUsage() {
   const { data } = usePoll((signal) => call("List", { limit: 1 }, { signal }), [], {
     interval: INTERVAL_MILLIS,
   });
+  const undo = useUndoReach(data?.store);
   if (!data?.store) {
     return null;
   }
@@ -33,11 +35,37 @@ export function StoreUsage() {
           note: "At the recent rate of growth",
         }
       : { label: "Time until full", value: "–", note: "No estimate available" },
-    {
-      label: "Undo window",
-      value: formatBytes(data.store.undo_window_bytes),
-      note: "Compacted, outside the quota",
-    },
+    ...(undo ? [undo] : []),
   ];
   return html`<${Stats} items=${items} />`;
+}
+
+/**
+ * Says how far back undo reaches. The size of the undo window does not: it counts only compacted
+ * history, so it is zero until the first compaction.
+ *
+ * @param {import("../../lib/messages.js").StoreUsage | undefined} store
+ */
+function useUndoReach(store) {
+  const { data } = usePoll((signal) => call("Revisions", {}, { signal }), [], {
+    interval: INTERVAL_MILLIS,
+  });
+  const now = useHealth().data?.report.time_millis; // the browser's clock can differ
+  if (!data) {
+    return undefined;
+  }
+  const { revision, time_millis } = data.oldest;
+  const label = "Undo reaches back";
+  const bytes = store?.undo_window_bytes;
+  const size = num(bytes) > 0 ? `, with ${formatBytes(bytes)} outside the quota` : "";
+  if (num(revision) <= 1) {
+    return { label, value: "To the start", note: `All history is kept${size}` };
+  }
+  return time_millis && now
+    ? {
+        label,
+        value: formatDuration(num(now) - num(time_millis)),
+        note: `To revision ${revision}${size}`,
+      }
+    : { label, value: `To revision ${revision}`, note: `Of unknown age${size}` };
 }
