@@ -87,6 +87,24 @@ test("every page says that writes are rejected, or that a member is down", async
   await expect(page.locator(".sidebar .dot")).toHaveClass(/tone-warning/);
 });
 
+test("a member that misses a health check is slow, and not down", async ({ page, ui, cluster }) => {
+  const leader = await cluster.leader();
+  const [follower] = cluster.members.filter((member) => member !== leader);
+  const banner = page.locator(".banner");
+  await ui.open("overview", { member: leader });
+  await expect(card(page, follower)).toContainText("Follower");
+
+  follower.signal("SIGSTOP");
+  try {
+    await expect(banner).toContainText(`${follower.name} is slow.`);
+    await expect(card(page, follower)).toContainText("Slow");
+  } finally {
+    follower.signal("SIGCONT");
+  }
+
+  await expect(banner).toBeHidden();
+});
+
 test("when the leader is killed, another member's page shows the new one", async ({
   page,
   ui,

@@ -80,6 +80,11 @@ export class Member {
       .toBe(true);
   }
 
+  /** @param {"SIGSTOP" | "SIGCONT"} signal freezes or thaws the process */
+  signal(signal) {
+    this.#process?.kill(signal);
+  }
+
   async kill() {
     const process = this.#process;
     this.#process = undefined;

@@ -146,10 +146,9 @@ final class DoctorCommand implements Callable<Integer> {
     String id = Long.toHexString(member.getMember().getId());
     if (member.getRole() == MemberHealth.Role.UNREACHABLE) {
       String state = member.getState().replace('_', ' ');
+      String silence = member.getSlow() ? "slow" : "unreachable";
       table.add(
-          name,
-          id,
-          state.isEmpty() ? "unreachable" : "not connected (" + Humanize.name(state) + ")");
+          name, id, state.isEmpty() ? silence : "not connected (" + Humanize.name(state) + ")");
       return;
     }
     table.add(

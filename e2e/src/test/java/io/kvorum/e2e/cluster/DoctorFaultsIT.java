@@ -63,7 +63,7 @@ class DoctorFaultsIT {
 
       learner.pause();
       assertThat(messages(leader))
-          .anyMatch(text -> text.startsWith("Learner sick does not respond"));
+          .anyMatch(text -> text.startsWith("Learner sick is slow: it is connected"));
 
       learner.resume();
       syncs.heal();

@@ -19,15 +19,20 @@ import java.util.function.ToLongFunction;
 /// @param observer the name of that member
 /// @param members every member in its configuration
 /// @param statuses by member ID, what the members that sent no report have said at their peer URLs
+/// @param connected the IDs of the members that sent no report, but are connected to the observer
 public record ClusterReport(
-    String observer, List<MemberResponse<HealthReport>> members, Map<Long, ServerStatus> statuses) {
+    String observer,
+    List<MemberResponse<HealthReport>> members,
+    Map<Long, ServerStatus> statuses,
+    List<Long> connected) {
   public ClusterReport {
     members = List.copyOf(members);
     statuses = Collections.unmodifiableMap(new TreeMap<>(statuses));
+    connected = List.copyOf(connected);
   }
 
   public ClusterReport(String observer, List<MemberResponse<HealthReport>> members) {
-    this(observer, members, Map.of());
+    this(observer, members, Map.of(), List.of());
   }
 
   /// Returns the status of a member that is running, although it has sent no report.
@@ -54,12 +59,19 @@ public record ClusterReport(
         .anyMatch(report -> report.getRepairingPeersList().contains(member.getId()));
   }
 
+  /// Returns whether a member is still connected, and has only missed the deadline for its report.
+  /// If it has stopped for good, its connection will time out.
+  public boolean isSlow(Member member) {
+    return connected.contains(member.getId()) && !isRepairing(member);
+  }
+
   /// Returns the same report without the learners.
   public ClusterReport voters() {
     return new ClusterReport(
         observer,
         members.stream().filter(member -> !member.member().getLearner()).toList(),
-        statuses);
+        statuses,
+        connected);
   }
 
   /// Returns the settings of all members, including those that did not respond.

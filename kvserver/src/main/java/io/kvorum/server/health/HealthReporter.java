@@ -21,6 +21,7 @@ import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.HealthReportRequest;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.member.lifecycle.ServerState;
@@ -119,15 +120,20 @@ public final class HealthReporter {
         .thenApply(members -> new ClusterReport(config.identity().name(), members));
   }
 
-  /// A member that is connected but does not respond is frozen, and asking again would only delay
-  /// the result.
+  /// A member that is connected but does not respond is slow or frozen, and asking again would only
+  /// delay the result.
   private CompletableFuture<ClusterReport> addStatuses(ClusterReport cluster, StatusProber prober) {
+    List<Long> connected =
+        cluster.unreachable().stream()
+            .map(Member::getId)
+            .filter(id -> sources.connections().uptime(new MemberId(id)).isPresent())
+            .toList();
     return prober
         .probe(
-            cluster.unreachable().stream()
-                .filter(it -> sources.connections().uptime(new MemberId(it.getId())).isEmpty())
-                .toList())
-        .thenApply(statuses -> new ClusterReport(cluster.observer(), cluster.members(), statuses));
+            cluster.unreachable().stream().filter(it -> !connected.contains(it.getId())).toList())
+        .thenApply(
+            statuses ->
+                new ClusterReport(cluster.observer(), cluster.members(), statuses, connected));
   }
 
   private HealthReport briefReport() {

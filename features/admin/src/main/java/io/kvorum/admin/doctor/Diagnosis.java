@@ -99,7 +99,10 @@ final class Diagnosis {
   }
 
   private static MemberHealth.Builder absentHealth(ClusterReport cluster, Member member) {
-    MemberHealth.Builder health = MemberHealth.newBuilder().setMember(cluster.ref(member.getId()));
+    MemberHealth.Builder health =
+        MemberHealth.newBuilder()
+            .setMember(cluster.ref(member.getId()))
+            .setSlow(cluster.isSlow(member));
     cluster
         .statusOf(member)
         .ifPresent(it -> health.setState(it.getState()).setStateDescription(it.getDescription()));

@@ -48,6 +48,8 @@ final class PresenceCheck {
         check.repairing(member);
       } else if (status.isPresent()) {
         check.disconnected(member, status.get());
+      } else if (cluster.isSlow(member)) {
+        check.slow(member);
       } else {
         check.silent(member);
       }
@@ -107,6 +109,14 @@ final class PresenceCheck {
         status.getRejectionsCount() > 0 || DOUBTFUL_STATES.contains(status.getState())
             ? RESOLVE_CONFLICT
             : KEEP_DATA + " If this lasts, check its log, and the network between the two.");
+  }
+
+  private void slow(Member member) {
+    findings.add(
+        Severity.WARNING,
+        "%s is slow: it is connected to %s, but did not respond in time."
+            .formatted(subject(member), cluster.observer()),
+        "If this lasts, check its CPU load, its log, and the network between the two.");
   }
 
   private void silent(Member member) {

@@ -22,6 +22,7 @@ import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.DiagnosticCheck;
 import io.kvorum.server.pipeline.admission.Refusals;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,6 +57,7 @@ class DiagnosisTest {
   private final Map<Integer, HealthReport.Builder> reports = new TreeMap<>();
 
   private final Map<Long, ServerStatus> statuses = new TreeMap<>();
+  private final List<Long> connected = new ArrayList<>();
 
   DiagnosisTest() {
     add(1, 2, 3);
@@ -131,7 +133,8 @@ class DiagnosisTest {
                         Optional.ofNullable(reports.get(member.getKey()))
                             .map(HealthReport.Builder::build)))
             .toList(),
-        statuses);
+        statuses,
+        connected);
   }
 
   /// Returns the findings that are not OK, as `SEVERITY check`.
@@ -324,6 +327,22 @@ class DiagnosisTest {
     assertThat(response.getMembers(2).getRole()).isEqualTo(MemberHealth.Role.UNREACHABLE);
     assertThat(response.getMembers(2).getMember().getName()).isEqualTo("n3");
     assertThat(response.getMembers(2).getClientUrlsList()).containsExactly("https://10.0.0.3:2379");
+  }
+
+  @Test
+  void connectedMemberSendsNoReport_diagnosed_isSlowRatherThanDown() {
+    add(4, 5);
+    stop(3, 4);
+    connected.add(3L);
+
+    DoctorResponse response = diagnose();
+
+    assertThat(response.getMembersList())
+        .extracting(MemberHealth::getSlow)
+        .containsExactly(false, false, true, false, false);
+    assertThat(response.getFindingsList())
+        .extracting(Finding::getMessage)
+        .contains("Member n3 is slow: it is connected to n1, but did not respond in time.");
   }
 
   @Test

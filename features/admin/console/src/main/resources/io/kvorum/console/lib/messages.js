@@ -55,7 +55,7 @@
 
 /** @typedef {"INFO" | "WARNING" | "CRITICAL"} Severity */
 /** @typedef {{ check: string, severity?: Severity, message: string, remedy?: string }} Finding */
-/** @typedef {{ member: MemberRef, role?: "FOLLOWER" | "CANDIDATE" | "LEADER", learner?: boolean, client_urls?: string[], lag_entries?: Int64, disk_latency_micros?: Int64, size_bytes?: Int64, quota_bytes?: Int64, uptime_millis?: Int64, state?: string, state_description?: string, applied_index?: Int64 }} MemberHealth */
+/** @typedef {{ member: MemberRef, role?: "FOLLOWER" | "CANDIDATE" | "LEADER", learner?: boolean, client_urls?: string[], lag_entries?: Int64, disk_latency_micros?: Int64, size_bytes?: Int64, quota_bytes?: Int64, uptime_millis?: Int64, state?: string, state_description?: string, applied_index?: Int64, slow?: boolean }} MemberHealth */
 /** @typedef {{ time_millis: Int64, term?: Int64, leader?: MemberRef }} LeaderChange */
 /** @typedef {{ p50_micros?: Int64, p99_micros?: Int64 }} Latency */
 /** @typedef {{ time_millis: Int64, window_millis: Int64, requests?: Int64, reads?: Latency, writes?: Latency, size_bytes?: Int64 }} LoadSample */

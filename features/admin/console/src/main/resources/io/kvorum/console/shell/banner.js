@@ -6,7 +6,7 @@ import { session } from "../lib/session.js";
 import { useStore } from "../lib/store.js";
 import { html } from "../vendor/preact.js";
 
-/** @import { DoctorResponse } from "../lib/messages.js" */
+/** @import { DoctorResponse, MemberHealth } from "../lib/messages.js" */
 
 /**
  * @typedef {object} Problem
@@ -61,6 +61,22 @@ export function problemOf({ data, error }) {
 
 /** @type {(report: DoctorResponse) => Problem | undefined} */
 function clusterProblem(report) {
+  const absent = report.members.filter(({ role }) => !role);
+  const down = absent.filter(({ slow }) => !slow);
+  /** @type {Problem | undefined} */
+  const slowness =
+    absent.length > 0 && down.length === 0
+      ? {
+          tone: "warning",
+          title: `${subjects(absent)} slow.`,
+          detail: "The latest health check timed out, but the connection is still open.",
+        }
+      : undefined;
+  // A late report does not show that the quorum or the leader is lost, but an election does.
+  const isElecting = report.members.some(({ role }) => role === "CANDIDATE");
+  if (slowness && !isElecting && !(hasQuorum(report) && leaderOf(report))) {
+    return slowness;
+  }
   if (!hasQuorum(report)) {
     const detail = "It cannot read or write keys until a majority of the members is back.";
     return { tone: "danger", title: "This member has no quorum.", detail, local: true };
@@ -75,16 +91,18 @@ function clusterProblem(report) {
     const title = alarm ? "Writes are rejected." : "The cluster needs immediate attention.";
     return { tone: "danger", title, detail: (alarm ?? critical[0]).message };
   }
-  const down = report.members.filter(({ role }) => !role).map(({ member }) => memberName(member));
   if (down.length > 0) {
     const spare = report.failure_tolerance;
     return {
       tone: "warning",
-      title: `${down.join(", ")} ${down.length === 1 ? "is" : "are"} down.`,
+      title: `${subjects(down)} down.`,
       detail: spare
         ? `The cluster can tolerate ${plural(spare, "more failure")}.`
         : "The cluster stops serving requests if another voter fails.",
     };
+  }
+  if (slowness) {
+    return slowness;
   }
   if (report.standby?.phase && report.standby.phase !== "PROMOTED") {
     const detail = "It rejects writes until it is promoted.";
@@ -92,6 +110,14 @@ function clusterProblem(report) {
   }
   return undefined;
 }
+
+/**
+ * Returns "n2 is" or "n2, n3 are".
+ *
+ * @type {(members: MemberHealth[]) => string}
+ */
+const subjects = (members) =>
+  `${members.map(({ member }) => memberName(member)).join(", ")} ${members.length === 1 ? "is" : "are"}`;
 
 /**
  * Links to the current view on the other members.

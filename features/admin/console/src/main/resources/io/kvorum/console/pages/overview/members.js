@@ -11,6 +11,7 @@ const ROLES = /** @type {const} */ ({
   FOLLOWER: { tone: "neutral", label: "Follower" },
   LEARNER: { tone: "neutral", label: "Learner" },
   CANDIDATE: { tone: "warning", label: "Candidate" },
+  SLOW: { tone: "warning", label: "Slow" },
   UNREACHABLE: { tone: "danger", label: "Unreachable" },
   DISCONNECTED: { tone: "danger", label: "Not connected" },
 });
@@ -27,9 +28,10 @@ export function Members({ report }) {
     .sort((a, b) =>
       memberName(a.member).localeCompare(memberName(b.member), "en", { numeric: true }),
     );
+  const vacancy = others.some(({ slow }) => slow) ? "Leader unknown" : "No leader";
   return html`
     <div class="topology">
-      ${leader ? html`<${Member} health=${leader} />` : html`<p class="member vacant">No leader</p>`}
+      ${leader ? html`<${Member} health=${leader} />` : html`<p class="member vacant">${vacancy}</p>`}
       ${
         others.length > 0 &&
         html`
@@ -51,7 +53,7 @@ export function Members({ report }) {
 /** @param {{ health: MemberHealth }} props */
 function Member({ health }) {
   const name = memberName(health.member);
-  const absence = health.state ? "DISCONNECTED" : "UNREACHABLE";
+  const absence = health.slow ? "SLOW" : health.state ? "DISCONNECTED" : "UNREACHABLE";
   const role = health.role && health.learner ? "LEARNER" : (health.role ?? absence);
   const figures = {
     "Raft index": formatCount(health.applied_index),
