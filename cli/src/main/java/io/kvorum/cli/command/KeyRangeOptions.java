@@ -21,6 +21,8 @@ public final class KeyRangeOptions {
     return fromKey;
   }
 
+  /// Returns the range that the arguments select.
+  ///
   /// @throws CommandException if the options conflict with each other or with `end`
   public RequestRange toRange(ByteString key, @Nullable ByteString end) {
     if ((prefix && fromKey) || (end != null && (prefix || fromKey))) {
