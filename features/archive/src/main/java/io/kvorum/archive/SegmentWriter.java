@@ -61,8 +61,8 @@ final class SegmentWriter implements AutoCloseable {
   ///
   /// Suppose that a lease is granted, a base is taken, and the lease is revoked, all between two
   /// segments. The differences between those segments never mention the lease, so a restore from
-  /// that base would keep it. A full list removes it. For the same reason, any log entry after
-  /// the base calls for a segment, even if the store seems not to have changed since the last one.
+  /// that base would keep it. A full list removes it. For the same reason, any log entry after the
+  /// base calls for a segment, even if the store seems not to have changed since the last one.
   void onNewBase(Base base) {
     newBaseIndex = OptionalLong.of(base.position().index());
   }
