@@ -22,6 +22,7 @@ import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +62,8 @@ final class StubServer {
 
   /// Starts a server that runs until the process exits, and returns its endpoint.
   static String start() throws IOException {
-    NettyServerBuilder server = NettyServerBuilder.forAddress(new InetSocketAddress(HOST, 0));
+    NettyServerBuilder server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.ofLiteral(HOST), 0));
     for (ServiceDescriptor service : SERVICES) {
       ServerServiceDefinition.Builder definition = ServerServiceDefinition.builder(service);
       service.getMethods().forEach(method -> addStub(definition, method));
