@@ -12,6 +12,7 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RangeStreamResponse;
 import io.kvorum.replica.kv.TxnRequests;
 import io.kvorum.server.pipeline.ApiServerFixture;
+import io.kvorum.server.pipeline.Calls;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -83,7 +84,8 @@ class RangeResponseConsistencyIT {
           .as("round %d: %s", round, request)
           .isTrue();
     }
-    assertThat(fixture.budget.used().bytes()).isZero();
+    // The server releases a reservation after it has sent the response, so the client can be first.
+    Calls.await(() -> fixture.budget.used().bytes() == 0);
   }
 
   /// Case 73.
