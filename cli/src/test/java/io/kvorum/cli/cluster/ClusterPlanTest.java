@@ -49,7 +49,7 @@ class ClusterPlanTest {
         .allSatisfy(
             flag ->
                 assertThatThrownBy(() -> parse("3 " + flag))
-                    .hasMessageStartingWith(flag.split("=")[0] + " cannot be used here: "));
+                    .hasMessageStartingWith(flag.split("=", -1)[0] + " cannot be used here: "));
   }
 
   @ParameterizedTest
