@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/// Runs the user's command for `lock` and `watch`.
+/// Runs the user's command for `lock`, `watch`, and `promote`.
 public final class ChildProcess {
   private static final String SAVED_PREFIX = "_KVORUM_CALLER_";
 

@@ -25,6 +25,8 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -62,6 +64,13 @@ public final class PromoteCommand implements Callable<Integer> {
   private static final String IF_STOPPED =
       ". If the source has been stopped, --discard-late-changes commits without it. That makes"
           + " clients relist, loses writes if its alarm was ever disarmed, and must not be used if another standby was promoted";
+
+  /// Matches a shell command that starts with a plain name or path, which needs no expansion.
+  private static final Pattern PROGRAM = Pattern.compile("\\s*([\\w./-]+)(\\s|$)");
+
+  /// Succeeds if the shell can run `$0`. For a path, `command -v` may check only that it exists.
+  private static final String IS_RUNNABLE =
+      "case $0 in */*) [ -f \"$0\" ] && [ -x \"$0\" ] ;; *) command -v -- \"$0\" >/dev/null ;; esac";
 
   private final CommandContext context;
 
@@ -123,6 +132,9 @@ public final class PromoteCommand implements Callable<Integer> {
     }
     if (revisionBump < 1 || revisionBump > MAX_REVISION_BUMP) {
       throw CommandException.badArguments("--bump-revision is out of range: " + revisionBump);
+    }
+    if (cutover != null) {
+      checkCanRun(cutover);
     }
     StandbyStatus status = status();
     if (status.getPhase() == Phase.NONE) {
@@ -304,6 +316,20 @@ public final class PromoteCommand implements Callable<Integer> {
                 progress.getPromotionError() + ". The source is still fenced");
           }
         });
+  }
+
+  /// Catches a typing error in the cutover command now, rather than once the source's writes have
+  /// been paused. This checks the command's syntax and its first program, and runs none of it.
+  private static void checkCanRun(String command) {
+    if (command.isBlank() || ChildProcess.run(List.of("sh", "-n", "-c", command), Map.of()) != 0) {
+      throw CommandException.badArguments("--cutover is not a valid shell command");
+    }
+    Matcher program = PROGRAM.matcher(command);
+    if (program.lookingAt()
+        && ChildProcess.run(List.of("sh", "-c", IS_RUNNABLE, program.group(1)), Map.of()) != 0) {
+      throw CommandException.badArguments(
+          "--cutover cannot run " + program.group(1) + ": it does not exist, or is not executable");
+    }
   }
 
   private void cutOver() {

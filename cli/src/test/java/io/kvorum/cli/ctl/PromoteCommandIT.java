@@ -12,7 +12,9 @@ import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.standby.PromoteRequest;
 import io.kvorum.proto.standby.StandbyGrpc;
 import io.kvorum.server.RunningMember;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -56,6 +58,19 @@ class PromoteCommandIT {
     standby.stop();
     standby.launch(builder -> builder.set("standby-of", standbyOf));
     standby.server();
+  }
+
+  @Test
+  void cutoverThatCannotRun_promoted_isRefusedBeforeTheFence() throws Exception {
+    Path notExecutable = Files.createFile(directory.resolve("cutover"));
+
+    for (String command :
+        List.of("./missing", "no-such-program", notExecutable + "", "true(", "")) {
+      CtlResult result = ctl.run("promote --cutover=" + command);
+
+      assertThat(result.stderr()).as(command).contains("--cutover");
+      assertThat(primary.maintenance().alarms().join().getAlarmsList()).as(command).isEmpty();
+    }
   }
 
   @Test
