@@ -160,7 +160,7 @@ public final class ArchiveReader {
     if (timeline.bases().stream()
         .noneMatch(
             it -> it.revision() < found || (it.revision() == found && it.timeMillis() <= millis))) {
-      throw new ArchiveException("%s starts after %s".formatted(timeline.fullName(), time));
+      throw tooEarly(timeline, time);
     }
     if (firstLater.isPresent() && firstLater.get().afterRevision() > revision) {
       // The time falls in a gap, so the missing revisions could be on either side of it.
@@ -210,6 +210,20 @@ public final class ArchiveReader {
   private static boolean isBackdated(Segment segment, long revisionMillis, long millis) {
     return revisionMillis != 0
         && segment.start().timeMillis() > Math.max(millis, revisionMillis + MAX_COMMIT_MILLIS);
+  }
+
+  private static ArchiveException tooEarly(Timeline timeline, Instant time) {
+    if (timeline.bases().isEmpty()) {
+      return new ArchiveException(timeline.fullName() + " has no base backup");
+    }
+    Base oldest = timeline.bases().getFirst();
+    return new ArchiveException(
+        "the archive does not reach back to %s; the earliest time that can be restored is %s, when the oldest base backup of incarnation %s was taken at revision %d"
+            .formatted(
+                time,
+                Instant.ofEpochMilli(oldest.timeMillis()),
+                timeline.fullName(),
+                oldest.revision()));
   }
 
   private static ArchiveException ambiguous(Instant time, long first, long last) {

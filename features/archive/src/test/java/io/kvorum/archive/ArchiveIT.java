@@ -266,7 +266,7 @@ class ArchiveIT implements ArchiveReader.Listener {
         .contains(
             new RevisionMetadata(time.toEpochMilli(), "alice", RevisionMetadata.Cause.REQUEST));
     assertThatThrownBy(() -> reader().pointAt(timeline(), ArchivedStore.START))
-        .hasMessageContaining("starts after");
+        .hasMessageContaining("does not reach back to " + ArchivedStore.START);
   }
 
   @Test
