@@ -175,17 +175,32 @@ public final class CommandRunner {
 
   private Optional<String> suggest(UnmatchedArgumentException error) {
     CommandLine command = error.getCommandLine();
+    String name = unmatchedName(error);
+    if (command.getCommand() instanceof UsageHints advice && advice.hints().containsKey(name)) {
+      return Optional.of(advice.hints().get(name));
+    }
+    // The root that was parsed can lack some commands. A tree for no arguments has them all.
+    CommandLine parent = command.getParent() == null ? tree.create(context, List.of()) : command;
     if (error.isUnknownOption()) {
+      if (isOptionOfSubcommand(parent, name)) {
+        return Optional.of("Put " + name + " after the name of the command that it belongs to.");
+      }
       return Suggestions.didYouMean(
-          unmatchedName(error),
+          name,
           command.getCommandSpec().options().stream()
               .filter(option -> !option.hidden())
               .map(OptionSpec::longestName)
               .toList());
     }
-    // The root that was parsed can lack some commands. A tree for no arguments has them all.
-    CommandLine parent = command.getParent() == null ? tree.create(context, List.of()) : command;
-    return Suggestions.didYouMean(unmatchedName(error), parent.getSubcommands().keySet());
+    return Suggestions.didYouMean(name, parent.getSubcommands().keySet());
+  }
+
+  private static boolean isOptionOfSubcommand(CommandLine parent, String name) {
+    return parent.getSubcommands().values().stream()
+        .anyMatch(
+            it ->
+                it.getCommandSpec().optionsMap().containsKey(name)
+                    || isOptionOfSubcommand(it, name));
   }
 
   /// Like etcdctl, distinguishes an invalid argument or ID from an unknown command or a malformed

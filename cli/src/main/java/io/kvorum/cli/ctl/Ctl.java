@@ -1,11 +1,15 @@
 package io.kvorum.cli.ctl;
 
+import static java.util.stream.Collectors.toMap;
+
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
 import io.kvorum.cli.command.CommandRunner;
+import io.kvorum.cli.command.UsageHints;
 import io.kvorum.cli.features.Features;
 import io.kvorum.cli.snapshot.SaveCommand;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -21,11 +25,18 @@ import picocli.CommandLine.ScopeType;
     sortOptions = false,
     usageHelpWidth = 100,
     description = "A command-line client with etcdctl's commands, flags and output.")
-public final class Ctl {
+public final class Ctl implements UsageHints {
   private Ctl() {}
 
   public static void main(String[] arguments) {
     CommandMain.runAndExit(Ctl::commands, arguments);
+  }
+
+  @Override
+  public Map<String, String> hints() {
+    return Map.of(
+        "restore",
+        "To restore keys in a running cluster, use 'kvorum ctl rollback'. To create a new cluster from a backup, use 'kvorum snapshot restore'.");
   }
 
   /// Builds the command tree. Reflecting over every command takes longer than running one, so the
@@ -53,7 +64,8 @@ public final class Ctl {
             new UserCommand(context),
             new RoleCommand(context),
             new VersionCommand(context),
-            new CompletionCommand());
+            new CompletionCommand(),
+            new UsageCommand());
 
     CommandLine root = new CommandLine(new Ctl());
     for (Object command : candidates(context, allCommands, requestedName(arguments))) {
@@ -92,7 +104,7 @@ public final class Ctl {
   /// commands are loaded only if necessary, and cannot be abbreviated, because etcdctl lacks them.
   private static List<Object> candidates(
       CommandContext context, List<Object> commands, String name) {
-    if (name.isEmpty() || "completion".startsWith(name)) {
+    if (name.isEmpty() || "help".startsWith(name) || "completion".startsWith(name)) {
       return Stream.concat(commands.stream(), Features.Commands.create(context).stream()).toList();
     }
     for (Object command : commands) {
@@ -113,5 +125,11 @@ public final class Ctl {
   }
 
   @Command(name = "snapshot", description = "Save a snapshot. See also 'kvorum snapshot'.")
-  private static final class SnapshotGroup {}
+  private static final class SnapshotGroup implements UsageHints {
+    @Override
+    public Map<String, String> hints() {
+      return Stream.of("status", "restore", "list", "verify", "revert")
+          .collect(toMap(name -> name, "Did you mean 'kvorum snapshot %s'?"::formatted));
+    }
+  }
 }

@@ -224,6 +224,13 @@ class CtlArgumentsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"", "get", "undo", "member add"})
+  void helpCommand_run_printsWhatTheHelpOptionDoes(String command) {
+    assertThat(ctl.run("help " + command).output())
+        .isEqualTo(ctl.run(command + " --help").output());
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"bash", "zsh", "fish"})
   void completionScript_printed_coversNestedCommands(String shell) {
     assertThat(ctl.run("completion " + shell).output()).contains("grant-permission", "write-out");
