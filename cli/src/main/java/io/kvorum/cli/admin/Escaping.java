@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 
 /// Makes untrusted data safe to print. Control characters could otherwise drive the terminal or
 /// forge lines of output, and invisible characters could make one key look like another.
-final class Escaping {
+public final class Escaping {
   private static final String VISIBLE = "\\p{L}\\p{M}\\p{N}\\p{P}\\p{S}";
   private static final Pattern NEEDS_QUOTES = Pattern.compile("[^" + VISIBLE + "]|^\"|^$");
   private static final Pattern UNPRINTABLE = Pattern.compile("[^" + VISIBLE + " ]");
@@ -46,7 +46,7 @@ final class Escaping {
   }
 
   /// Quotes an argument so that it can be pasted into a shell.
-  static String shellWord(String argument) {
+  public static String shellWord(String argument) {
     if (SHELL_WORD.matcher(argument).matches()) {
       return argument;
     }

@@ -7,6 +7,8 @@ import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.membership.ListenUrl;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import picocli.CommandLine.Option;
@@ -47,7 +49,21 @@ public final class NewMemberOptions {
   private String peerUrls = "http://localhost:2380";
 
   public BackupRestore.Target target() {
-    return target(Path.of(dataDirectory.isEmpty() ? name + ".etcd" : dataDirectory));
+    return target(directory());
+  }
+
+  private Path directory() {
+    return Path.of(dataDirectory.isEmpty() ? name + ".etcd" : dataDirectory);
+  }
+
+  /// Returns the flags with which `kvorum server` finds the member's data.
+  public List<String> serverFlags() {
+    List<String> flags =
+        new ArrayList<>(List.of("--name", name, "--data-dir", directory().toString()));
+    if (!walDirectory.isEmpty()) {
+      flags.addAll(List.of("--wal-dir", walDirectory));
+    }
+    return flags;
   }
 
   public BackupRestore.Target target(Path directory) {

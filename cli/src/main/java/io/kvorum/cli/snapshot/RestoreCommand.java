@@ -1,11 +1,13 @@
 package io.kvorum.cli.snapshot;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
 
 import io.kvorum.archive.provider.FullArchiveProvider;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.OfflineBackup;
+import io.kvorum.cli.admin.Escaping;
 import io.kvorum.cli.archive.ArchiveRestorer;
 import io.kvorum.cli.archive.RestorePoint;
 import io.kvorum.cli.command.BackupFiles;
@@ -14,26 +16,36 @@ import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.NewMemberOptions;
 import io.kvorum.cli.command.RestoreProgress;
 import io.kvorum.cli.command.ScratchDirectory;
+import io.kvorum.cli.command.UsageHints;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 @Command(
     name = "restore",
-    description = "Create a new member's data directory from a backup or an archive.")
-final class RestoreCommand implements Callable<Integer> {
+    description =
+        "Create a new member's data directory from a backup or an archive. Changes no running cluster.")
+final class RestoreCommand implements Callable<Integer>, UsageHints {
   private static final long DEFAULT_ARCHIVE_BUMP = 1_000_000_000;
 
   private final CommandContext context;
+
+  @SuppressWarnings("NullAway.Init") // injected by picocli
+  @Spec
+  private CommandSpec spec;
 
   @Parameters(paramLabel = "<file|archive>")
   private String source = "";
@@ -77,7 +89,17 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   @Override
+  public Map<String, String> hints() {
+    String hint = "Did you mean '--to-revision' or '--to-time'?";
+    return Map.of("--to", hint, "--rev", hint);
+  }
+
+  @Override
   public Integer call() throws IOException {
+    if (isGiven("--endpoints")) {
+      context.warn(
+          "Warning: --endpoints is ignored. A restore only writes a new data directory, and changes no running cluster. To restore keys in one, use 'kvorum ctl rollback --backup'.");
+    }
     try {
       if (!FullArchiveProvider.isArchive(source)) {
         restoreFile(Path.of(source));
@@ -90,6 +112,12 @@ final class RestoreCommand implements Callable<Integer> {
     } catch (DataDirectoryException e) {
       throw new CommandException(e);
     }
+  }
+
+  /// Returns whether a global option is on the command line, before or after the command's name.
+  private boolean isGiven(String option) {
+    return Stream.of(spec.root(), spec)
+        .anyMatch(level -> level.commandLine().getParseResult().hasMatchedOption(option));
   }
 
   private long bumpOr(long defaultBump) {
@@ -177,5 +205,11 @@ final class RestoreCommand implements Callable<Integer> {
                 bump == 0
                     ? ""
                     : ", which was raised so that clients reload what they have cached"));
+    context.warn(
+        "To start it, add its usual flags, such as those for URLs and TLS, to this command:");
+    context.warn(
+        member.serverFlags().stream()
+            .map(Escaping::shellWord)
+            .collect(joining(" ", "  kvorum server ", "")));
   }
 }

@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -79,7 +81,31 @@ class SnapshotMessagesIT {
             "Restoring the base backup at revision ",
             "Restored " + archive() + " into " + restored + ".",
             "The member will start at revision 2000000000",
-            "so that clients reload");
+            "so that clients reload",
+            "\n  kvorum server --name default --data-dir " + restored + "\n");
+  }
+
+  @Test
+  void timeBeforeTheArchive_restored_namesATimeThatCanBeRestored() {
+    Path restored = directory.resolve("earliest");
+
+    Matcher earliest =
+        Pattern.compile("the earliest time that can be restored is (\\S+),")
+            .matcher(snapshot("restore", archive(), "--data-dir", restored, "--to-time=24h"));
+
+    assertThat(earliest.find()).isTrue();
+    assertThat(
+            snapshot("restore", archive(), "--data-dir", restored, "--to-time", earliest.group(1)))
+        .contains("Restored ");
+  }
+
+  @Test
+  void endpoints_givenToRestore_areSaidToBeIgnored() {
+    String warning = "Warning: --endpoints is ignored.";
+
+    assertThat(snapshot("restore", "missing.db", "--endpoints=a:1")).startsWith(warning);
+    assertThat(snapshot("--endpoints=a:1", "restore", "missing.db")).startsWith(warning);
+    assertThat(snapshot("restore", "missing.db")).startsWith("Error: ");
   }
 
   @Test
@@ -93,5 +119,6 @@ class SnapshotMessagesIT {
   void misspelledName_reported_suggestsTheRightOne() {
     assertThat(snapshot("restor3", "f")).contains("Did you mean 'restore'?");
     assertThat(snapshot("revert", "--datadir", "d")).contains("Did you mean '--data-dir'?");
+    assertThat(snapshot("restore", "f", "--to", "3")).contains("'--to-revision' or '--to-time'?");
   }
 }
