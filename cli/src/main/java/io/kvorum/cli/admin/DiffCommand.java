@@ -36,7 +36,7 @@ final class DiffCommand implements Runnable {
           "Compare to this revision, time or age (default: the cluster's current revision).")
   private RevisionArgument to = RevisionArgument.none();
 
-  @Mixin private SelectorOptions selector = new SelectorOptions();
+  @Mixin private SelectorOptions selector = new SelectorOptions("--since");
   @Mixin private BackupOption backup = new BackupOption();
 
   @Option(names = "--keys-only", description = "List the keys without comparing their lines.")

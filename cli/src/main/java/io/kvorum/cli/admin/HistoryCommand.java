@@ -20,7 +20,7 @@ final class HistoryCommand implements Runnable {
 
   private final CommandContext context;
 
-  @Mixin private SelectorOptions selector = new SelectorOptions();
+  @Mixin private SelectorOptions selector = new SelectorOptions("--since");
   @Mixin private BackupOption backup = new BackupOption();
 
   @Option(
@@ -72,10 +72,7 @@ final class HistoryCommand implements Runnable {
     }
 
     if (table.isEmpty() && !session.printer().isJson()) {
-      context.warn(
-          selector.singleKey().isEmpty()
-              ? "No changes."
-              : "No changes. For a prefix, add --prefix.");
+      context.warn("No changes" + selector.wideningHint().map("; "::concat).orElse("") + ".");
     }
     if (last.getMore()) {
       context.warn("There are older changes. Use --limit 0 to see them all.");

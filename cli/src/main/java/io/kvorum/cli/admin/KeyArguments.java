@@ -3,6 +3,7 @@ package io.kvorum.cli.admin;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.KeyRangeOptions;
+import io.kvorum.cli.command.RevisionArgument;
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.client.core.RequestRange;
 import io.kvorum.proto.admin.KeySelector;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /// The arguments with which `get` selects keys, for commands in which they are optional: a key,
 /// followed by a range end, or with `--prefix` or `--from-key`.
@@ -30,6 +32,13 @@ final class KeyArguments {
 
   @Mixin private KeyRangeOptions options = new KeyRangeOptions();
 
+  private final String revisionOption;
+
+  /// @param revisionOption the option with which the command takes a revision
+  KeyArguments(String revisionOption) {
+    this.revisionOption = revisionOption;
+  }
+
   /// Returns the selected range, or nothing if no key was given.
   ///
   /// @throws CommandException if the arguments conflict
@@ -39,7 +48,27 @@ final class KeyArguments {
       throw CommandException.badArguments(
           "--prefix and --from-key require a key; --prefix '' selects all keys");
     }
+    // Digits sort after the slash, so `/app/color 3` would select most of the store.
+    if (key != null && end != null && resemblesRevision(end) && !resemblesRevision(key)) {
+      throw CommandException.badArguments(
+          "a second argument ends a range of keys, but '%s' looks like a revision or a time; to select a revision, use %s"
+              .formatted(Escaping.key(end), revisionOption));
+    }
     return Optional.ofNullable(key).map(start -> options.toRange(start, end));
+  }
+
+  private static boolean resemblesRevision(ByteString argument) {
+    String text = argument.toStringUtf8();
+    try {
+      var _ = RevisionArgument.parse(text);
+      return true;
+    } catch (TypeConversionException _) {
+      return RevisionSpan.resemblesList(text);
+    }
+  }
+
+  boolean hasRangeEnd() {
+    return range().isPresent() && end != null;
   }
 
   Optional<KeySpan> span() {

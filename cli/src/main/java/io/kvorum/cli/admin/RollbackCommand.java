@@ -3,10 +3,12 @@ package io.kvorum.cli.admin;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.RevisionArgument;
+import io.kvorum.cli.command.UsageHints;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -14,7 +16,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "rollback",
     description = "Return keys to an earlier revision. Shows a preview and asks first.")
-final class RollbackCommand implements Runnable, RollbackOptions.Wording {
+final class RollbackCommand implements Runnable, RollbackOptions.Wording, UsageHints {
   private static final long FIRST_CHANGE = 2;
 
   private final CommandContext context;
@@ -31,11 +33,19 @@ final class RollbackCommand implements Runnable, RollbackOptions.Wording {
 
   RollbackCommand(CommandContext context) {
     this.context = context;
-    this.options = new RollbackOptions(context);
+    this.options = new RollbackOptions(context, "--to");
+  }
+
+  @Override
+  public Map<String, String> hints() {
+    return Map.of(
+        "--rev",
+        "To return to a revision, use --to. To revert given revisions, use 'kvorum ctl undo --rev'.");
   }
 
   @Override
   public void run() {
+    options.validate();
     if (target.equals(RevisionArgument.none()) && backup.location().isEmpty()) {
       throw CommandException.badArguments("give the revision to return to with --to, or --backup");
     }

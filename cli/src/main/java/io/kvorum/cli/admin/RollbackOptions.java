@@ -16,6 +16,7 @@ import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.proto.admin.RollbackSummary;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -37,14 +38,14 @@ final class RollbackOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
-  @Mixin private SelectorOptions selector = new SelectorOptions();
+  @Mixin private SelectorOptions selector;
 
   @Option(names = "--dry-run", description = "Only show the preview.")
   private boolean dryRun;
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Do not ask for confirmation.")
+      description = "Do not ask for confirmation. Not allowed with <range_end>.")
   private boolean confirmed;
 
   @Option(
@@ -66,8 +67,28 @@ final class RollbackOptions {
     List<String> command(RollbackResponse preview);
   }
 
-  RollbackOptions(CommandContext context) {
+  /// @param revisionOption the option with which the command takes a revision
+  RollbackOptions(CommandContext context, String revisionOption) {
     this.context = context;
+    this.selector = new SelectorOptions(revisionOption);
+  }
+
+  /// Rejects a command line that probably selects something other than what was meant.
+  void validate() {
+    // The parser keeps the last value, as etcdctl does.
+    for (OptionSpec option : spec.options()) {
+      if (!option.inherited()
+          && !option.isMultiValue()
+          && option.arity().min() > 0
+          && option.originalStringValues().size() > 1) {
+        throw CommandException.badArguments(option.longestName() + " can be given only once");
+      }
+    }
+    // Nothing but the preview tells a range from what was meant as two keys.
+    if (selector.hasRangeEnd() && confirmed && !dryRun) {
+      throw CommandException.badArguments(
+          "two keys select the whole range between them, so --yes is not allowed; omit it to confirm the preview, or run the command once for each key");
+    }
   }
 
   SelectorOptions selector() {
@@ -83,18 +104,21 @@ final class RollbackOptions {
     if (latest.isEmpty()) {
       throw new CommandException(
           "the history has no change to "
-              + selector.describe()
-              + selector.singleKey().map(this::otherMeaning).orElse(""));
+              + selector.describeKeys()
+              + selector.author().map(" by "::concat).orElse("")
+              + otherMeaning().map("; "::concat).orElse(""));
     }
     return latest.getFirst().getRevision().getRevision();
   }
 
   /// Returns advice for an argument that may not have been meant as a single key.
-  private String otherMeaning(ByteString key) {
-    String text = key.toStringUtf8();
-    return spec.findOption("--rev") != null && RevisionSpan.resemblesList(text)
-        ? "; for a revision, use --rev " + text
-        : "; for a prefix, add --prefix";
+  private Optional<String> otherMeaning() {
+    return selector
+        .singleKey()
+        .map(ByteString::toStringUtf8)
+        .filter(key -> spec.findOption("--rev") != null && RevisionSpan.resemblesList(key))
+        .map("for a revision, use --rev "::concat)
+        .or(selector::wideningHint);
   }
 
   /// @param request has the revisions
@@ -117,6 +141,10 @@ final class RollbackOptions {
               .formatted(preview.getTo().getRevision()));
     }
     printer.printPlan(wording.intent(preview), includeLeased);
+    if (isEmpty(preview.getSummary())) {
+      otherMeaning()
+          .ifPresent(hint -> context.warn("The argument selects a single key; " + hint + "."));
+    }
     if (selector.namespaceKey().isPresent() && !preview.getSummary().getAtomic()) {
       context.warn(
           "Stop kube-controller-manager first, or it may delete objects that return before their owners.");
@@ -157,6 +185,12 @@ final class RollbackOptions {
               : String.valueOf(e.getMessage()));
     }
     report(result, resume, printer);
+  }
+
+  /// Returns whether a preview has found no key, not even one to skip.
+  private static boolean isEmpty(RollbackSummary plan) {
+    long skipped = plan.getSkippedChanged() + plan.getSkippedLeased() + plan.getSkippedDenied();
+    return RollbackPrinter.written(plan) + skipped == 0;
   }
 
   private void report(RollbackResponse result, String resume, RollbackPrinter printer) {

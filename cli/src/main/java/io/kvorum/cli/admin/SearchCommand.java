@@ -20,7 +20,7 @@ final class SearchCommand implements Runnable {
   @Parameters(index = "0")
   private String text = "";
 
-  @Mixin private KeyArguments keys = new KeyArguments();
+  @Mixin private KeyArguments keys = new KeyArguments("--rev");
 
   @Option(
       names = {"-E", "--regex"},

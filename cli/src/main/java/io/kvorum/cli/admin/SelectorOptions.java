@@ -18,32 +18,55 @@ import picocli.CommandLine.Option;
 final class SelectorOptions {
   private static final Pattern NAMESPACE_NAME = Pattern.compile("[a-z0-9-]{1,63}");
 
-  @Mixin private KeyArguments keys = new KeyArguments();
+  @Mixin private KeyArguments keys;
 
   @Option(
       names = "--glob",
       paramLabel = "<pattern>",
-      description = "Select the keys that match, where * also matches slashes. Can be repeated.")
+      description =
+          "Select the keys that match, in addition to those of <key> and --namespace. * also matches slashes. Can be repeated.")
   private List<ByteString> globs = new ArrayList<>();
 
   @Option(
       names = "--namespace",
       paramLabel = "<name>",
-      description = "Select a Kubernetes namespace and its objects.")
+      description =
+          "Select a Kubernetes namespace and its objects, in addition to the keys of <key> and --glob.")
   private @Nullable String namespace;
 
   @Option(
       names = "--author",
       paramLabel = "<name>",
-      description = "Select only the changes by this user or certificate.")
+      description =
+          "Select only the changes by this user or certificate (default: all users). --user selects nothing; it only authenticates you.")
   private @Nullable String author;
 
   @Option(names = "--only-deleted", description = "Select only deletes and deleted keys.")
   private boolean onlyDeleted;
 
+  /// @param revisionOption the option with which the command takes a revision
+  SelectorOptions(String revisionOption) {
+    this.keys = new KeyArguments(revisionOption);
+  }
+
   /// Returns the key argument, unless other arguments widen it to a range.
   Optional<ByteString> singleKey() {
     return keys.singleKey();
+  }
+
+  /// Returns advice for a single key that may have been meant as a prefix or a pattern.
+  Optional<String> wideningHint() {
+    return singleKey()
+        .map(SurrogateEscape::decode)
+        .map(
+            key ->
+                key.contains("*")
+                    ? "for a pattern, use --glob " + Escaping.shellWord(key)
+                    : "for a prefix, add --prefix");
+  }
+
+  boolean hasRangeEnd() {
+    return keys.hasRangeEnd();
   }
 
   private boolean namesKeys() {
@@ -84,15 +107,25 @@ final class SelectorOptions {
     return selector.build();
   }
 
-  /// Describes the keys for use in a sentence.
+  /// Describes the changes for use in a sentence. It always says whose they are, because `--user`
+  /// is easily mistaken for `--author`.
   String describe() {
+    return author().map(name -> name + "'s").orElse("all users'") + " changes to " + describeKeys();
+  }
+
+  /// Returns the author's name, escaped for printing.
+  Optional<String> author() {
+    return Optional.ofNullable(author).map(Escaping::text);
+  }
+
+  /// Describes the keys for use in a sentence.
+  String describeKeys() {
     List<String> names = new ArrayList<>();
     keys.describe().ifPresent(names::add);
     globs.forEach(glob -> names.add(Escaping.key(glob)));
     Optional.ofNullable(namespace).ifPresent(name -> names.add("the namespace " + name));
     boolean isAll = !namesKeys() || keys.selectsAll();
     return (onlyDeleted ? "the deleted keys of " : "")
-        + (author == null ? "" : Escaping.text(author) + "'s changes to ")
         + (isAll ? "the whole store" : String.join(", ", names));
   }
 

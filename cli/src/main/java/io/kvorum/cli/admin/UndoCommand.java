@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.UsageHints;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.KeyChange;
 import io.kvorum.proto.admin.KeySelector;
@@ -16,6 +17,7 @@ import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.Value;
 import io.kvorum.proto.admin.ValueOptions;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Option;
     name = "undo",
     description =
         "Revert the latest change to some keys, or given revisions, except for keys that have changed since. Shows a preview and asks first.")
-final class UndoCommand implements Runnable, RollbackOptions.Wording {
+final class UndoCommand implements Runnable, RollbackOptions.Wording, UsageHints {
   /// Marks a Kubernetes object that is being deleted, in decoded Protobuf and in JSON.
   private static final Pattern TERMINATING =
       Pattern.compile("(?m)^  deletionTimestamp: |\"deletionTimestamp\":\"");
@@ -49,11 +51,19 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
 
   UndoCommand(CommandContext context) {
     this.context = context;
-    this.options = new RollbackOptions(context);
+    this.options = new RollbackOptions(context, "--rev");
+  }
+
+  @Override
+  public Map<String, String> hints() {
+    return Map.of(
+        "--to",
+        "To revert given revisions, use --rev. To return to a revision, use 'kvorum ctl rollback --to'.");
   }
 
   @Override
   public void run() {
+    options.validate();
     AdminSession session = new AdminSession(context);
     Optional<ByteString> namespace = options.selector().namespaceKey();
     List<RevisionSpan> spans =
@@ -156,11 +166,11 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording {
   @Override
   public String intent(RollbackResponse preview) {
     RevisionSpan span = span(preview);
-    return "Undoing %s %s in %s"
+    return "Undoing %s in %s %s"
         .formatted(
+            options.selector().describe(),
             span.first() == span.last() ? "revision" : "revisions",
-            Objects.requireNonNullElse(revisions, span.toString()),
-            options.selector().describe());
+            Objects.requireNonNullElse(revisions, span.toString()));
   }
 
   @Override

@@ -110,6 +110,25 @@ class CtlExitCodeTest {
     assertThat(ctl.server.authorities()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      snapshot restore f --data-dir d | kvorum snapshot restore
+      snapshot status f               | kvorum snapshot status
+      restore k --to 3                | kvorum ctl rollback
+      rollback k --rev 3              | use --to
+      undo k --to 3                   | use --rev
+      --rev 2 get k                   | Put --rev after the name of the command
+      --keys lease timetolive 1       | Put --keys after the name of the command
+      help member lsit                | Did you mean 'list'?
+      """)
+  void misplacedName_reported_saysWhereItBelongs(String commandLine, String hint) {
+    assertThat(ctl.run(commandLine).stderr()).startsWith("Error: unknown ").contains(hint);
+    assertThat(ctl.server.authorities()).isEmpty();
+  }
+
   @Test
   void nameUnlikeAnyOther_reported_suggestsNothing() {
     assertThat(ctl.run("frobnicate").stderr().lines())

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RollbackCommandTest {
@@ -133,8 +134,54 @@ class RollbackCommandTest {
   @ParameterizedTest
   @ValueSource(strings = {"a", "a c", "--from-key a", "--prefix ''", "--prefix -- -a", "-- + -a"})
   void keysSelected_rolledBack_undoCommandSelectsTheSameKeys(String keys) {
-    assertThat(ctl.run("rollback --yes --to 17 " + keys).output())
+    assertThat(ctl.onTerminal().withStdin("y\n").run("rollback --to 17 " + keys).output())
         .endsWith("kvorum ctl undo --rev 24..26,30 " + keys + "\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "undo /app/color 3, use --rev",
+    "undo /app/color 3..5, use --rev",
+    "rollback /app/color 10m --to 2, use --to",
+    "rollback /app/color 14:05, use --to",
+    "history /app/color 3, use --since",
+    "diff /app/color 3 --since 2, use --since",
+    "search blue /app/color 3, use --rev",
+    "undo /app/color /db/url --yes, --yes is not allowed",
+    "rollback /app/color /db/url --to 2 --yes, --yes is not allowed",
+    "undo --rev 4 --rev 5 --yes, --rev can be given only once",
+    "undo --rev 4 --author ann --author bob --yes, --author can be given only once",
+    "rollback a --to 4 --to 5 --yes, --to can be given only once",
+    "rollback --to 4 --namespace a --namespace b --yes, --namespace can be given only once"
+  })
+  void likelySlip_run_isRefusedBeforeSendingAnything(String commandLine, String message) {
+    CtlResult result = ctl.run(commandLine);
+
+    assertThat(result.exitCode()).isEqualTo(ExitCode.BAD_ARGUMENTS);
+    assertThat(result.stderr()).contains(message);
+    assertThat(ctl.server.authorities()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"100 200", "a c --yes", "--glob a --glob b", "a -w json -w simple"})
+  void lookalikeOfASlip_previewed_isAccepted(String arguments) {
+    assertThat(ctl.run("rollback --to 17 --dry-run " + arguments).output()).contains("300 keys");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/app/, add --prefix", "/app/*, use --glob '/app/*'"})
+  void singleKey_hasNothingToRollBack_suggestsAWiderSelection(String key, String hint) {
+    ctl.server.respond(AdminGrpc.getRollbackMethod(), "summary { state: COMPLETE }");
+
+    assertThat(ctl.run("rollback --to 2 --yes " + key).stderr()).contains(hint);
+  }
+
+  @Test
+  void preview_printed_saysWhoseChangesAreSelected() {
+    assertThat(ctl.run("undo --rev 18..23 --dry-run").output())
+        .startsWith("Undoing all users' changes to the whole store in revisions 18..23 ");
+    assertThat(ctl.run("rollback a --to 17 --author bob --dry-run").output())
+        .startsWith("Rolling back bob's changes to a to revision 17 ");
   }
 
   @Test
