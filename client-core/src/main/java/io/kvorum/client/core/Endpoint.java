@@ -34,7 +34,8 @@ public final class Endpoint {
   private static final Pattern HOST_AND_PORT =
       Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[^\\]]+)?]|[^:/\\[\\]]*):(\\d{1,5})/?");
   private static final Pattern WITHOUT_PORT =
-      Pattern.compile("(?i)^((?:https?://)?+(?:\\[[^\\]]+]|[^:/\\[\\]]+))(/.*|)$");
+      Pattern.compile(
+          "(?i)^((?:https?://)?+(?!\\d{1,5}(?:/|$))(?:\\[[^\\]]+]|[^:/\\[\\]]+))(/.*|)$");
 
   private final SocketAddress address; // never resolved
   private final boolean usesTls;
@@ -73,7 +74,7 @@ public final class Endpoint {
   }
 
   /// Splits a comma-separated list of endpoints, and adds the default client port to those that
-  /// have none.
+  /// have none. An entry such as `2379` lacks its host instead, and is left for [#parse] to reject.
   public static List<String> splitList(String endpoints) {
     return Stream.of(endpoints.split(",", -1))
         .map(value -> WITHOUT_PORT.matcher(value.strip()).replaceFirst("$1:" + DEFAULT_PORT + "$2"))

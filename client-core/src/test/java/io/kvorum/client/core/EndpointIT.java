@@ -69,7 +69,11 @@ class EndpointIT {
     "http://[::1]:1, http://[::1]:1",
     "unix:a.sock, unix:a.sock",
     "unix:///run/a.sock, unix:///run/a.sock",
-    "http://, http://"
+    "http://, http://",
+    "45500, 45500",
+    "http://45500/, http://45500/",
+    "10.0.0.1, 10.0.0.1:2379",
+    "402816935071, 402816935071:2379"
   })
   void splitList_entry_getsDefaultPortOnlyIfItHasNone(String entry, String expected) {
     assertThat(Endpoint.splitList("first," + entry)).containsExactly("first:2379", expected);
