@@ -96,11 +96,6 @@ final class InstanceMember {
       throw new IllegalStateException(
           address.name() + " is a member, so it requires kvorum.embedded.data-directory");
     }
-    // Each of these would be created literally, in the working directory.
-    Assert.state(
-        !directory.matches("(~|file:|classpath:).*"),
-        "kvorum.embedded.data-directory must be a plain path, such as ${user.home}/data, but is "
-            + directory);
     return Path.of(directory);
   }
 

@@ -77,10 +77,17 @@ public final class KvorumAutoConfiguration {
     Assert.state(
         properties.localMember().isEmpty(),
         "an instance in kvorum.embedded.members requires the dependency io.kvorum:kvorum-embedded");
+    String name = properties.effectiveInstanceName();
+    for (MemberAddress member : properties.embedded().addresses()) {
+      Assert.state(
+          !member.name().equalsIgnoreCase(name),
+          "the instance name %s differs only in case from the member %s; set kvorum.instance-name=%2$s to run it"
+              .formatted(name, member.name()));
+    }
     String directory = properties.embedded().dataDirectory();
     Assert.state(
         directory == null || !Files.exists(Path.of(directory, "member")),
-        properties.effectiveInstanceName()
+        name
             + " is not in kvorum.embedded.members, but has a member's data; list it, or remove"
             + " the member from the cluster and then delete "
             + directory);

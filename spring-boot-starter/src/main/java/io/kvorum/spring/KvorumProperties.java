@@ -86,7 +86,8 @@ record KvorumProperties(
   ///   uses it too, unless it has other credentials.
   /// @param allowInsecure Whether a member may listen beyond loopback without both TLS and a root
   ///   password.
-  /// @param settings Further server flags, by their names without the leading dashes.
+  /// @param settings Further server flags, by their names without the leading dashes. Those for the
+  ///   name, the data directory, and the URLs are rejected, because other properties set them.
   record Embedded(
       @DefaultValue List<String> members,
       @Nullable String dataDirectory,

@@ -35,7 +35,8 @@ record MemberAddress(String name, URI clientUrl, URI peerUrl) {
   private static MemberAddress parse(String entry, String scheme) {
     Matcher parts = ENTRY.matcher(entry);
     Assert.isTrue(
-        parts.matches(), "expected [name=]host[:port] in kvorum.embedded.members: " + entry);
+        parts.matches() && !parts.group("host").matches("\\d{1,5}"), // a port without a host
+        "expected [name=]host[:port] in kvorum.embedded.members: " + entry);
     String name = parts.group("name");
     String host = parts.group("host");
     Assert.isTrue(

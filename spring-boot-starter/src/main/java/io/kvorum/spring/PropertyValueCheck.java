@@ -16,6 +16,7 @@ import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
+import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 /// Rejects values of `kvorum.*` properties that Spring Boot accepts, but that nobody intends. It
@@ -23,12 +24,15 @@ import org.springframework.util.unit.DataSize;
 ///
 /// The check is part of the binding, so it applies to every property, sees the value as it was
 /// written, and lets Spring Boot report the file and the line. The rules for individual properties
-/// are in [KvorumProperties].
+/// are in [KvorumProperties], and those for server flags in [ServerSettingCheck].
 final class PropertyValueCheck implements ConfigurationPropertiesBindHandlerAdvisor {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[\\w.-]+}");
 
   /// A variable in the syntax of a shell, or of Kubernetes, which leaves an unset one in place.
   private static final Pattern FOREIGN_VARIABLE = Pattern.compile("\\$([A-Z]\\w+|\\(\\w+\\))");
+
+  /// What looks like a comment after a value, or in its place. The `#` in `disk #2` is not one.
+  private static final Pattern COMMENT = Pattern.compile("\\s#(?!\\d)|^#\\s");
 
   private static final List<ConfigurationPropertyName> ALL = names("kvorum");
   private static final List<ConfigurationPropertyName> EMBEDDED = names("kvorum.embedded");
@@ -46,11 +50,10 @@ final class PropertyValueCheck implements ConfigurationPropertiesBindHandlerAdvi
 
   /// The properties that can hold a secret, in which any character may be intended.
   private static final List<ConfigurationPropertyName> SECRETS =
-      names(
-          "kvorum.password",
-          "kvorum.token",
-          "kvorum.embedded.root-password",
-          "kvorum.embedded.settings");
+      names("kvorum.password", "kvorum.token", "kvorum.embedded.root-password");
+
+  private static final List<ConfigurationPropertyName> PATHS =
+      names("kvorum.embedded.data-directory", "kvorum.embedded.tls");
 
   private final Environment environment;
   private final ListableBeanFactory beans;
@@ -105,9 +108,27 @@ final class PropertyValueCheck implements ConfigurationPropertiesBindHandlerAdvi
       Assert.isTrue(hasUnit(property), name + " needs a unit, as in 500ms, 30s, or 1h");
     } else if (value instanceof DataSize) {
       Assert.isTrue(hasUnit(property), name + " needs a unit, as in 512KB or 64MB");
+    } else if (value instanceof List<?> items) {
+      checkText(name, StringUtils.collectionToCommaDelimitedString(items));
+    } else if (value instanceof String text && ServerSettingCheck.PREFIX.isAncestorOf(name)) {
+      checkSetting(name, text);
     } else if (value instanceof String text && !isIn(SECRETS, name)) {
       checkText(name, text);
+      if (isIn(PATHS, name)) {
+        checkPath(name, text);
+      }
     }
+  }
+
+  private void checkSetting(ConfigurationPropertyName name, String text) {
+    var setting = new ServerSettingCheck(name);
+    if (!setting.isSecret()) {
+      checkText(name, text);
+    }
+    if (setting.isPath()) {
+      checkPath(name, text);
+    }
+    setting.check(text, Binder.get(environment));
   }
 
   /// Zero needs none, because it is the same in every unit.
@@ -116,15 +137,25 @@ final class PropertyValueCheck implements ConfigurationPropertiesBindHandlerAdvi
     return !written.strip().matches("[+-]?0*[1-9]\\d*");
   }
 
-  /// A properties file keeps quotes and trailing spaces. With either, a name would silently differ
-  /// from the same name elsewhere.
+  /// A properties file keeps quotes, trailing spaces, and trailing comments. With any of them, a
+  /// name would silently differ from the same name elsewhere.
   private static void checkText(ConfigurationPropertyName name, String text) {
     Assert.isTrue(!text.matches("([\"']).*\\1"), name + " must not be in quotes");
     Assert.isTrue(text.equals(text.strip()), name + " must not start or end with whitespace");
+    Assert.isTrue(
+        !COMMENT.matcher(text).find(),
+        name + " must not end with a comment; put it on a line of its own");
     Matcher variable = FOREIGN_VARIABLE.matcher(text);
     Assert.isTrue(
         !variable.find(),
         () -> name + " has the unresolved variable " + variable.group() + "; write it as ${NAME}");
+  }
+
+  /// Nothing expands these prefixes, so each would name a directory in the working directory.
+  private static void checkPath(ConfigurationPropertyName name, String path) {
+    Assert.isTrue(
+        !path.matches("(~|file:|classpath:).*"),
+        name + " must be a plain path, such as ${user.home}/data, but is " + path);
   }
 
   private static boolean isIn(

@@ -24,6 +24,7 @@ class MemberAddressTest {
     for (List<String> entries :
         List.of(
             List.of("10.0.0.1"),
+            List.of("a=2379"),
             List.of("a=http://a:2380"),
             List.of("a.east", "a.west"),
             List.of("a=localhost", "b=localhost"),
