@@ -10,6 +10,7 @@
   <modules>
     <module>gateway</module>
     <module>plain</module>
+    <module>readme</module>
     <module>java-17</module>
     <module>jetcd-first</module>
     <module>jetcd-last</module>
