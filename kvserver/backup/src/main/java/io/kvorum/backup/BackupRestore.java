@@ -14,6 +14,7 @@ import io.kvorum.raft.log.SegmentedLog;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.RestoreStagingArea;
 import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.limits.RequestSizes;
@@ -67,6 +68,7 @@ public record BackupRestore(
           staging.markLogDirectory();
           revision = store.createIn(directory);
           createLog(directory, bootstrap, RESTORED_ENTRY_ID, logOptions);
+          MemberListFile.update(directory, bootstrap.members());
         }
         staging.commit();
         return revision;

@@ -26,6 +26,7 @@ import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.state.ClusterState;
@@ -117,6 +118,16 @@ class BackupRestoreIT {
                     .setLease(pair.lease())
                     .build())
         .toList();
+  }
+
+  @Test
+  void restoredMember_notYetStarted_hasItsMemberList() throws Exception {
+    var _ = new RandomHistory(0, 5).backup().writeTo(file);
+
+    var _ = restore();
+
+    assertThat(MemberListFile.read(data))
+        .isEqualTo(BootstrapInfo.forNewCluster("n1", CLUSTER, "token").members());
   }
 
   @Test
