@@ -32,6 +32,9 @@ public final class CommandContext implements AutoCloseable {
   /// Cached so that the user is prompted for a password at most once.
   private @Nullable CommandCredentials credentials;
 
+  /// Whether the command has reported that the server wants a user. Any thread may report that.
+  private volatile boolean lacksUser;
+
   CommandContext(CommandHost host) {
     this.host = host;
   }
@@ -71,6 +74,17 @@ public final class CommandContext implements AutoCloseable {
   public void warn(String line) {
     host.out().flush();
     host.err().println(line);
+    if (line.contains("etcdserver: user name is empty")) {
+      lacksUser = true;
+    }
+  }
+
+  /// Explains etcd's error for an anonymous call, if the command has reported it. The hint comes
+  /// last and only once, because some commands report the error for each endpoint.
+  void printHint() {
+    if (lacksUser) {
+      warn("If authentication is enabled, name a user with --user, as in '--user root'.");
+    }
   }
 
   /// The endpoints from `--discovery-srv`, or else from `--endpoints`.

@@ -40,7 +40,10 @@ public final class CommandRunner {
   /// Runs the command selected by `arguments` and returns its exit code.
   public static int run(CommandTree tree, CommandHost host, List<String> arguments) {
     try (CommandContext context = new CommandContext(host)) {
-      return new CommandRunner(tree, context).run(tree.create(context, arguments), arguments);
+      int exitCode =
+          new CommandRunner(tree, context).run(tree.create(context, arguments), arguments);
+      context.printHint();
+      return exitCode;
     }
   }
 

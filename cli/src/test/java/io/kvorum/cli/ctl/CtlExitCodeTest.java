@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.cli.command.ExitCode;
+import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -127,6 +128,22 @@ class CtlExitCodeTest {
     assertThat(ctl.run(commandLine))
         .isEqualTo(
             new CtlFixture.CtlResult(exitCode, ByteString.EMPTY, "Error: " + message + "\n"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, get a", "2, doctor", "2, 'doctor --endpoints=a:1,b:1'"})
+  void anonymousCall_rejected_endsWithOneHint(int exitCode, String commandLine) {
+    String message = "etcdserver: user name is empty";
+    ctl.server.fail(KVGrpc.getRangeMethod(), Status.Code.INVALID_ARGUMENT, message);
+    ctl.server.fail(AdminGrpc.getDoctorMethod(), Status.Code.INVALID_ARGUMENT, message);
+
+    CtlFixture.CtlResult result = ctl.run(commandLine);
+
+    assertThat(result.exitCode()).isEqualTo(exitCode);
+    assertThat(result.stderr())
+        .contains(": " + message + "\n")
+        .containsOnlyOnce("--user root")
+        .endsWith("'--user root'.\n");
   }
 
   @Test

@@ -21,7 +21,8 @@ final class SecurityChecks {
   private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
 
   private static final String ENABLE_AUTH =
-      "run `kvorum ctl user add root` and `kvorum ctl auth enable`";
+      "run `kvorum ctl user add root` and `kvorum ctl auth enable`. From then on, commands"
+          + " such as `kvorum ctl doctor` need `--user root`";
 
   private SecurityChecks() {}
 
@@ -101,8 +102,11 @@ final class SecurityChecks {
       findings.add(
           Severity.INFO,
           "TLS is off, but the members accept only local connections.",
-          "Before listening on a network address, set --cert-file and --key-file, and their --peer"
-              + " counterparts.");
+          "Before listening on a network address, set --cert-file, --key-file, --peer-cert-file,"
+              + " --peer-key-file, and --peer-trusted-ca-file, and use https in the listen and"
+              + " advertise URLs, which `kvorum cluster` does by itself. Clients then need https"
+              + " endpoints and --cacert. An existing cluster changes its peer URLs with"
+              + " `kvorum ctl member update`; follow \"Enable TLS on a running cluster\" in the TLS guide.");
     }
     findings.addOkIfEmpty("All client and peer traffic that crosses the network uses TLS.");
     return findings;

@@ -862,6 +862,21 @@ class DiagnosisTest {
   }
 
   @Test
+  void loopbackOnlyWithoutTls_diagnosed_remedyIncludesTheUrls() {
+    reports.values().forEach(HealthReport.Builder::clearListeners);
+    changeAll("listeners { url: 'http://127.0.0.1:2379' }");
+
+    assertOnlyProblem(INFO, "tls", "TLS is off", "use https in the listen and advertise URLs");
+  }
+
+  @Test
+  void authOff_diagnosed_remedySaysHowToAuthenticateAfterward() {
+    changeAll("auth_enabled: false");
+
+    assertOnlyProblem(WARNING, "auth", "Authentication is off", "need `--user root`");
+  }
+
+  @Test
   void exposedWithoutAuth_diagnosed_isAWarning() {
     changeAll("auth_enabled: false");
 
