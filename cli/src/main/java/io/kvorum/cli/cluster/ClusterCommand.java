@@ -8,7 +8,8 @@ import java.util.List;
 /// The entry point of `kvorum cluster`. The first argument is the path of the launcher, which
 /// starts each member with the JVM options that it would have in production.
 ///
-/// The exit code is 0 after a signal, 2 for an invalid command line, and otherwise 1.
+/// The exit code is 0 after a signal, 2 for a command line that is invalid or does not match the
+/// existing data, and otherwise 1.
 public final class ClusterCommand {
   private static final String USAGE =
       """
@@ -37,7 +38,9 @@ public final class ClusterCommand {
       return;
     }
     try {
-      new ClusterSupervisor(launcher, ClusterPlan.parse(arguments)).run();
+      ClusterPlan plan = ClusterPlan.parse(arguments);
+      ExistingCluster.check(plan);
+      new ClusterSupervisor(launcher, plan).run();
     } catch (UsageException e) {
       System.err.println("kvorum: " + e.getMessage());
       System.err.println("Run 'kvorum cluster --help' for usage.");

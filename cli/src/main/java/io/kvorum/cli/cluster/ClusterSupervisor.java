@@ -46,14 +46,14 @@ final class ClusterSupervisor {
     say("the data is in " + plan.directory() + "; Ctrl-C stops the cluster");
     for (MemberProcess process : members) {
       ClusterPlan.Member member = process.member();
-      say(member.name() + " has the endpoint " + member.endpoint() + " and PID " + process.pid());
+      say(member.name() + " has the endpoint " + member.clientUrl() + " and PID " + process.pid());
     }
   }
 
   /// Prints the console's URL, and which members have failed to start. It waits for all of them
   /// first, so that their logs do not scroll these lines out of sight.
   private void announceConsole(List<MemberProcess> members) {
-    List<MemberProcess> serving = members.stream().filter(it -> it.servesConsole().join()).toList();
+    List<MemberProcess> serving = members.stream().filter(it -> it.ready().join()).toList();
     if (serving.isEmpty() || isStopping) {
       return;
     }
@@ -63,8 +63,12 @@ final class ClusterSupervisor {
         text.append("kvorum: " + process.member().name() + " did not start; see its log above\n");
       }
     }
-    text.append("kvorum: the web console is at " + serving.getFirst().member().clientUrl());
-    System.err.println(text.append("/ui/\n"));
+    String url = serving.getFirst().member().clientUrl();
+    text.append(
+        plan.hasConsole()
+            ? "kvorum: the web console is at " + url + "/ui/\n"
+            : "kvorum: the cluster is serving at " + url + "\n");
+    System.err.println(text);
   }
 
   private void reportExit(ClusterPlan.Member member, int code) {

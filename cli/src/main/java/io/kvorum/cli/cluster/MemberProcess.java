@@ -13,11 +13,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// A running member of a local cluster. A thread named after the member copies its log to stdout.
 final class MemberProcess {
-  private static final String CONSOLE_MESSAGE = "serving the web console";
-
   private final ClusterPlan.Member member;
   private final Process process;
-  private final CompletableFuture<Boolean> servesConsole = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
   private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
 
   private MemberProcess(ClusterPlan.Member member, Process process) {
@@ -47,9 +45,9 @@ final class MemberProcess {
     return process.pid();
   }
 
-  /// Completes with true once the member serves the web console, or with false if it exits first.
-  CompletableFuture<Boolean> servesConsole() {
-    return servesConsole;
+  /// Completes with true once the member serves clients, or with false if it exits first.
+  CompletableFuture<Boolean> ready() {
+    return ready;
   }
 
   /// Completes once the member has exited and its whole log has been printed.
@@ -69,15 +67,16 @@ final class MemberProcess {
   private void relayLog() {
     try (BufferedReader log = process.inputReader(UTF_8)) {
       for (String line = log.readLine(); line != null; line = log.readLine()) {
-        System.out.println(member.name() + " | " + line);
-        if (line.contains(CONSOLE_MESSAGE)) {
-          servesConsole.complete(true);
+        if (line.equals(SupervisorPipe.READY_LINE)) {
+          ready.complete(true);
+        } else {
+          System.out.println(member.name() + " | " + line);
         }
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {
-      servesConsole.complete(false);
+      ready.complete(false);
       exitCode.complete(process.onExit().join().exitValue());
     }
   }

@@ -1,7 +1,8 @@
 /// `kvorum cluster`: runs several members on this machine, each as a process of its own.
 ///
-/// Start at `ClusterCommand`. `ClusterPlan` turns the command line into each member's flags, and
-/// `ClusterSupervisor` starts the members, relays their logs, and stops them.
+/// Start at `ClusterCommand`. `ClusterPlan` turns the command line into each member's flags,
+/// `ExistingCluster` checks them against the data, and `ClusterSupervisor` starts the members,
+/// relays their logs, and stops them.
 @NullMarked
 package io.kvorum.cli.cluster;
 

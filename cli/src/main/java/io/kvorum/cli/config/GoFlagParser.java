@@ -2,7 +2,6 @@ package io.kvorum.cli.config;
 
 import io.kvorum.cli.output.Suggestions;
 import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -82,15 +81,10 @@ final class GoFlagParser {
     if (name.equals("h") || name.equals("help")) {
       return new Result.HelpRequested();
     }
-    List<String> flags =
-        ProgramSettings.TABLE.all().stream()
-            .filter(flag -> !Settings.isRemovedFromEtcd(flag))
-            .map(flag -> "--" + flag.name())
-            .toList();
     return new Result.UsageError(
         "flag provided but not defined: -"
             + name
-            + Suggestions.didYouMean(name, flags).map("\n"::concat).orElse(""));
+            + Suggestions.didYouMean(name, ServerFlags.names()).map("\n"::concat).orElse(""));
   }
 
   private static RawFlag split(String argument) {

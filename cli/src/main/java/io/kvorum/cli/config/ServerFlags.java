@@ -37,6 +37,19 @@ public final class ServerFlags {
 
   private ServerFlags() {}
 
+  /// Returns the flag with this name, which has no leading dashes.
+  public static Optional<Setting<?>> find(String name) {
+    return ProgramSettings.TABLE.find(name);
+  }
+
+  /// Returns the flags that are worth suggesting, each as `--name`.
+  public static List<String> names() {
+    return ProgramSettings.TABLE.all().stream()
+        .filter(flag -> !Settings.isRemovedFromEtcd(flag))
+        .map(flag -> "--" + flag.name())
+        .toList();
+  }
+
   /// Returns the local address of the default route.
   public static Optional<String> defaultHost() {
     try (DatagramSocket socket = new DatagramSocket()) {

@@ -60,6 +60,7 @@ public final class ServerCommand {
         try {
           run(settings, hook);
           SystemdNotifier.notifyReady(environment);
+          SupervisorPipe.notifyReady(environment);
         } catch (RuntimeException | Error e) {
           hook.keepExitStatus();
           throw e;

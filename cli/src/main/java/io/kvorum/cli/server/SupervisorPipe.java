@@ -6,7 +6,8 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps a member of `kvorum cluster` from outliving that command.
+/// Keeps a member of `kvorum cluster` from outliving that command, and tells the command when the
+/// member is ready.
 ///
 /// The member's stdin is a pipe whose other end only the supervisor holds. The supervisor closes it
 /// to stop the member, and the kernel closes it if the supervisor dies, even from SIGKILL. Either
@@ -14,6 +15,10 @@ import org.slf4j.LoggerFactory;
 public final class SupervisorPipe {
   /// The environment variable that tells a member that its stdin is such a pipe.
   public static final String VARIABLE = "_KVORUM_SUPERVISED";
+
+  /// The line that a member prints once it serves clients. It bypasses the log, so the log level
+  /// and format do not affect it.
+  public static final String READY_LINE = "_KVORUM_READY";
 
   private static final Logger log = LoggerFactory.getLogger(SupervisorPipe.class);
 
@@ -31,6 +36,13 @@ public final class SupervisorPipe {
                 log.info("the cluster command is stopping; shutting down");
                 onClose.run();
               });
+    }
+  }
+
+  /// Prints [#READY_LINE]. Does nothing without a supervisor.
+  static void notifyReady(Map<String, String> environment) {
+    if (environment.containsKey(VARIABLE)) {
+      System.out.println(READY_LINE);
     }
   }
 

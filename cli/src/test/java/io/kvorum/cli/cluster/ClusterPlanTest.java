@@ -40,6 +40,37 @@ class ClusterPlanTest {
   }
 
   @Test
+  void valuesThatStartWithADash_unlikeAFlag_areAccepted() throws UsageException {
+    assertThat(parse("1 --quota-backend-bytes -1 --archive=--odd").serverFlags())
+        .containsExactly("--quota-backend-bytes", "-1", "--archive=--odd");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--cert-file c --key-file k, https, http",
+    "--peer-cert-file c --peer-key-file k, http, https",
+    "--auto-tls --peer-auto-tls, https, https",
+    "--auto-tls=false, http, http"
+  })
+  void certificateFlags_given_selectTheSchemes(String flags, String client, String peer)
+      throws UsageException {
+    ClusterPlan plan = parse("1 " + flags);
+
+    assertThat(plan.flagsOf(plan.members().getFirst()))
+        .contains(
+            "--listen-client-urls=" + client + "://127.0.0.1:2379",
+            "--listen-peer-urls=" + peer + "://127.0.0.1:2380",
+            "--initial-cluster=n1=" + peer + "://127.0.0.1:2380");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, true", "1 --log-level warn, true", "1 --console=false, false"})
+  void serverFlags_parsed_decideWhetherThereIsAConsole(String commandLine, boolean hasConsole)
+      throws UsageException {
+    assertThat(parse(commandLine).hasConsole()).isEqualTo(hasConsole);
+  }
+
+  @Test
   void flagsThatIdentifyAMember_given_areRefused() throws UsageException {
     ClusterPlan plan = parse("3");
 
@@ -66,7 +97,12 @@ class ClusterPlanTest {
     "3 --force-new-cluster, --force-new-cluster cannot be used here",
     "3 --version, --version cannot be used here",
     "3 --archiv backups, not defined: -archiv",
-    "3 --archive, flag needs an argument",
+    "3 --archive, --archive needs a value",
+    "1 --archive --log-level=warn, --archive needs a value",
+    "1 --archive --data-dir data --pre-vote, --archive needs a value",
+    "1 --data-dir -log-level=warn, --data-dir needs a value",
+    "1 --baseport 7000, Did you mean '--base-port'?",
+    "1 --datadir data, Did you mean '--data-dir'?",
     "3 --log-level loud, unrecognized level",
     "3 4, is not a valid flag"
   })

@@ -42,9 +42,12 @@ public final class AdminFeature implements Feature {
 
   @Override
   public ServerExtension configure(SettingValues settings) {
-    return new Server(
-        new LoadRecorder(System::nanoTime),
-        settings.get(CONSOLE) && settings.get(Settings.ENABLE_GRPC_GATEWAY));
+    return new Server(new LoadRecorder(System::nanoTime), hasConsole(settings));
+  }
+
+  /// Returns whether a member with these settings serves the web console.
+  public static boolean hasConsole(SettingValues settings) {
+    return settings.get(CONSOLE) && settings.get(Settings.ENABLE_GRPC_GATEWAY);
   }
 
   private record Server(LoadRecorder load, boolean hasConsole) implements ServerExtension {
