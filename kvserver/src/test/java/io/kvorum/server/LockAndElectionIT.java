@@ -195,10 +195,13 @@ class LockAndElectionIT {
   void retryOfAWaitingCall_bothAreCanceled_leavesNoKey() throws Exception {
     var _ = locks.lock(lock(1));
 
-    for (int i = 0; i < 50; i++) {
-      Context.CancellableContext first = startLockCall(lock(2));
-      awaitKeys(kv, "shared/1", "shared/2");
-      Context.CancellableContext retry = startLockCall(lock(2));
+    // Each round has its own lease. The put below can overtake the retry's write, which would
+    // otherwise take over the key of the next round, and then delete it.
+    for (long lease = 100; lease < 150; lease++) {
+      var _ = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
+      Context.CancellableContext first = startLockCall(lock(lease));
+      awaitKeys(kv, "shared/1", "shared/" + Long.toHexString(lease));
+      Context.CancellableContext retry = startLockCall(lock(lease));
       var _ = queue();
       retry.cancel(null);
       first.cancel(null);
