@@ -8,7 +8,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.classfile.Attributes;
-import java.lang.classfile.ClassBuilder;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.CodeBuilder;
@@ -37,7 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,13 +57,6 @@ public final class MeterAgent implements ClassFileTransformer {
       Map.of(
           "io/kvorum/server/transport/net/Http2FrameRouter", "startTickTask",
           "io/kvorum/server/health/ClusterMonitor", "tick");
-
-  /// Whenever a connection's send buffer drains, this class searches the connection's streams for
-  /// pending data. That is a known limit (reference/limits.md): it takes 64 KiB of responses to
-  /// fill the buffer, and the search counts toward the connection's quantum. Whether a probe gets
-  /// that far before it is canceled depends on timing, so the agent has the search return true at
-  /// once, which costs only a flush. All other walks of a connection's streams are still counted.
-  private static final String HTTP2_HANDLER = "io/netty/handler/codec/http2/Http2ConnectionHandler";
 
   /// The inserted calls change no stack frame, so the original stack maps can be copied.
   private static final ClassFile CLASS_FILES =
@@ -193,8 +184,7 @@ public final class MeterAgent implements ClassFileTransformer {
       }
     }
     String timerMethod = TIMER_METHODS.get(type.thisClass().asInternalName());
-    boolean isHttp2Handler = type.thisClass().asInternalName().equals(HTTP2_HANDLER);
-    if (looping.isEmpty() && timerMethod == null && !isHttp2Handler) {
+    if (looping.isEmpty() && timerMethod == null) {
       return null;
     }
     return CLASS_FILES.transformClass(
@@ -203,11 +193,11 @@ public final class MeterAgent implements ClassFileTransformer {
           if (timerMethod != null
               && element instanceof MethodModel method
               && method.methodName().equalsString(timerMethod)) {
-            replaceBody(builder, method, CodeBuilder::return_);
-          } else if (isHttp2Handler
-              && element instanceof MethodModel method
-              && method.methodName().equalsString("hasPendingData")) {
-            replaceBody(builder, method, code -> code.iconst_1().ireturn());
+            builder.withMethodBody(
+                method.methodName(),
+                method.methodType(),
+                method.flags().flagsMask(),
+                CodeBuilder::return_);
           } else if (element instanceof MethodModel method && looping.contains(method)) {
             builder.transformMethod(
                 method,
@@ -222,11 +212,6 @@ public final class MeterAgent implements ClassFileTransformer {
             builder.with(element);
           }
         });
-  }
-
-  private static void replaceBody(
-      ClassBuilder type, MethodModel method, Consumer<CodeBuilder> body) {
-    type.withMethodBody(method.methodName(), method.methodType(), method.flags().flagsMask(), body);
   }
 
   private static boolean loops(MethodModel method) {
