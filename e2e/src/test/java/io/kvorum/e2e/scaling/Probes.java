@@ -14,6 +14,7 @@ import io.kvorum.e2e.badinput.RawHttp2.FrameType;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.TxnRequest;
@@ -86,6 +87,11 @@ final class Probes {
         new Probe(
             "Txn that compares all keys, and has a nested one without writes",
             (target, _) -> target.attacker().call(KVGrpc.getTxnMethod(), nested)));
+    var large = RangeRequest.newBuilder().setKey(Target.LARGE_KEY);
+    probes.add(
+        new Probe(
+            "Range whose response fills the send buffer many times",
+            (target, _) -> target.attacker().call(KVGrpc.getRangeMethod(), large)));
     return probes;
   }
 

@@ -35,6 +35,9 @@ final class Target implements AutoCloseable {
   /// A lease whose keys the attacker can write.
   static final long WRITABLE_LEASE = 3;
 
+  /// A key with a value of 1 MiB. The attacker can read it, but the sample requests end before it.
+  static final ByteString LARGE_KEY = copyFromUtf8("z-large");
+
   private final ServerProcess member;
   private final List<ClusterMember> allMembers;
   private final Client root;
@@ -50,6 +53,9 @@ final class Target implements AutoCloseable {
       root = connect(anonymous, "root");
       attacker = connect(anonymous, "a");
     }
+    root.call(
+        KVGrpc.getPutMethod(),
+        PutRequest.newBuilder().setKey(LARGE_KEY).setValue(ByteString.copyFrom(new byte[1 << 20])));
     watchStream = attacker.start(WatchGrpc.getWatchMethod());
   }
 

@@ -86,7 +86,6 @@ final class ConnectionAdmitter {
     ConnectionAccount account = budget.open(activity, () -> loop.execute(abort));
     channel.attr(ACCOUNT).set(account);
     channel.config().setAllocator(new AccountingAllocator(channel, account));
-    channel.pipeline().addFirst(new WriteYieldHandler(System::nanoTime));
     channel.pipeline().addFirst(new LingeringCloseHandler());
     schedulers
         .computeIfAbsent(loop, key -> new ReadScheduler(loop, System::nanoTime))

@@ -173,6 +173,7 @@ record HttpProtocolNegotiator(
         throw new IllegalStateException("received data before grpc-java's negotiation event");
       }
       grpc.decoder().frameListener(new Http2FrameRouter(grpc, listenerContext, admitter));
+      context.pipeline().addBefore(context.name(), null, new WriteYieldHandler(System::nanoTime));
       context
           .pipeline()
           .replace(this, null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));

@@ -4,10 +4,16 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.function.LongSupplier;
 
-/// Makes a connection yield its event loop once it has been sending for a quantum (decision 13).
+/// Refills the send buffer of an HTTP/2 connection when it has drained, but yields the event loop
+/// once the connection has been sending for a quantum (decision 13). Confined to that event loop.
 ///
-/// Netty refills the buffer from within a flush, and continues a long flush in a new task. As long
-/// as the client keeps up, no flush would end, and their tasks would pile up ahead of all others.
+/// This replaces the way in which Netty's HTTP/2 handler reacts to a change of writability, which
+/// has two costs that a client controls:
+///
+/// * It refills the buffer from within a flush, and continues a long flush in a new task. As long
+///   as the client keeps up, no flush would end, and their tasks would pile up ahead of all others.
+/// * Before each refill, it searches all streams for one with data to send. A flush does not need
+///   that search, because the flow controller has a queue of those streams.
 final class WriteYieldHandler extends ChannelInboundHandlerAdapter {
   static final long QUANTUM_NANOS = 2_000_000;
 
@@ -26,13 +32,19 @@ final class WriteYieldHandler extends ChannelInboundHandlerAdapter {
       startNanos = nanoClock.getAsLong();
       context.executor().execute(() -> resume(context));
     }
-    if (!context.channel().isWritable() || nanoClock.getAsLong() - startNanos < QUANTUM_NANOS) {
-      context.fireChannelWritabilityChanged();
+    if (nanoClock.getAsLong() - startNanos < QUANTUM_NANOS) {
+      refill(context);
     }
   }
 
   private void resume(ChannelHandlerContext context) {
     isResumePending = false;
-    context.fireChannelWritabilityChanged();
+    refill(context);
+  }
+
+  private static void refill(ChannelHandlerContext context) {
+    if (context.channel().isWritable()) {
+      context.pipeline().flush(); // via the HTTP/2 handler, which applies flow control
+    }
   }
 }

@@ -2,8 +2,8 @@ package io.kvorum.server.transport.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,10 +15,15 @@ class WriteYieldHandlerTest {
   private final EmbeddedChannel channel =
       new EmbeddedChannel(
           new WriteYieldHandler(() -> nowNanos),
-          new ChannelInboundHandlerAdapter() {
+          new ChannelDuplexHandler() {
+            @Override
+            public void flush(ChannelHandlerContext context) {
+              events.add("refill");
+            }
+
             @Override
             public void channelWritabilityChanged(ChannelHandlerContext context) {
-              events.add(context.channel().isWritable() ? "refill" : "pause");
+              events.add("search of all streams");
             }
           });
 
@@ -43,12 +48,11 @@ class WriteYieldHandlerTest {
   }
 
   @Test
-  void quantumUsedUp_bufferFills_pausesImmediately() {
-    useUpQuantum();
-
+  void withinTheQuantum_bufferFills_doesNotRefill() {
     var unused = channel.pipeline().write(channel.alloc().heapBuffer().writeZero(1 << 20));
+    channel.runPendingTasks();
 
-    assertThat(events).startsWith("refill", "pause");
+    assertThat(events).isEmpty();
     channel.finishAndReleaseAll();
   }
 
