@@ -284,11 +284,11 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>
                 <filter>
-                  <!-- gRPC needs only the error types. The rest is specific to Google's services. -->
+                  <!-- The messages of Google's services, and error details, which etcd's API does not have. -->
                   <artifact>com.google.api.grpc:proto-google-common-protos</artifact>
-                  <includes>
-                    <include>com/google/rpc/*</include>
-                  </includes>
+                  <excludes>
+                    <exclude>**</exclude>
+                  </excludes>
                 </filter>
                 <filter>
                   <artifact>*:*</artifact>
@@ -302,11 +302,36 @@
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>**/*.proto</exclude>
-                    <!-- Services and protocols that the server does not have. -->
+                    <!-- Parts of libraries that neither Kvorum nor the parts that it uses refer to. -->
+                    <exclude>com/google/common/eventbus/**</exclude>
+                    <exclude>com/google/common/graph/**</exclude>
+                    <exclude>com/google/common/reflect/**</exclude>
+                    <exclude>com/google/protobuf/compiler/**</exclude>
+                    <exclude>com/google/thirdparty/**</exclude>
                     <exclude>io/grpc/binarylog/**</exclude>
                     <exclude>io/grpc/channelz/**</exclude>
+                    <exclude>io/micrometer/core/aop/**</exclude>
+                    <exclude>io/micrometer/core/instrument/binder/**</exclude>
+                    <exclude>io/micrometer/core/instrument/dropwizard/**</exclude>
+                    <exclude>io/netty/channel/local/**</exclude>
+                    <exclude>io/netty/channel/pool/**</exclude>
+                    <exclude>io/netty/channel/socket/oio/**</exclude>
+                    <exclude>io/netty/handler/codec/compression/Bzip2*</exclude>
+                    <exclude>io/netty/handler/codec/compression/FastLz*</exclude>
+                    <exclude>io/netty/handler/codec/compression/Lz*</exclude>
+                    <exclude>io/netty/handler/codec/http/cookie/**</exclude>
                     <exclude>io/netty/handler/codec/http/multipart/**</exclude>
+                    <exclude>io/netty/handler/codec/http/websocketx/extensions/**</exclude>
+                    <exclude>io/netty/handler/codec/rtsp/**</exclude>
+                    <exclude>io/netty/handler/codec/socks*/**</exclude>
                     <exclude>io/netty/handler/codec/spdy/**</exclude>
+                    <exclude>io/netty/handler/ipfilter/**</exclude>
+                    <exclude>io/netty/handler/pcap/**</exclude>
+                    <exclude>io/netty/handler/traffic/**</exclude>
+                    <exclude>org/springframework/security/crypto/encrypt/**</exclude>
+                    <exclude>org/springframework/security/crypto/password/**</exclude>
+                    <exclude>software/amazon/awssdk/services/s3/internal/signing/**</exclude>
+                    <exclude>software/amazon/awssdk/services/s3/presigner/**</exclude>
                   </excludes>
                 </filter>
               </filters>
