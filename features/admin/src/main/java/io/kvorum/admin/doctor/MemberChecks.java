@@ -27,7 +27,7 @@ final class MemberChecks {
   /// disks that are only briefly busy.
   private static final long SLOW_SYNC_MICROS = 100_000;
 
-  /// A disk is not judged on fewer syncs than this, because a few outliers would decide the median.
+  /// A disk is not rated on fewer syncs than this, because a few outliers would decide the median.
   private static final int MIN_SYNCS = 5;
 
   /// The number of election timeouts after which a missing leader is a problem. With much fewer, an

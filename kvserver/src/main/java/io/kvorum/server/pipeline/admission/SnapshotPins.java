@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 /// has read everything. Meanwhile, the database cannot free any data that has been overwritten or
 /// deleted since the snapshot was taken.
 ///
-/// A time limit would end slow readers that do no harm, so this class measures a snapshot's age in
+/// A timeout would end slow readers that do no harm, so this class measures a snapshot's age in
 /// bytes: the amount of data that the store has replaced since. A call is ended once that exceeds
 /// the limit. Everything that the open snapshots pin was replaced after the oldest of them was
 /// taken, so the limit holds for any number of them together.
