@@ -31,7 +31,7 @@ class VolumeSwapIT {
     List<RunningMember> cluster = RunningMember.cluster(directory, 3, builder -> builder);
     try (var a = cluster.get(0);
         var b = cluster.get(1);
-        var _ = cluster.get(2)) {
+        var c = cluster.get(2)) {
       eventually(() -> a.put("key", "value"));
       long id = a.id();
       cluster.forEach(RunningMember::stop);
@@ -39,6 +39,13 @@ class VolumeSwapIT {
       Path real = copy(data, directory.resolve("real"));
       FileOperations.deleteTree(a.file(lost));
       a.launch(builder -> builder.set("auto-replace", String.valueOf(!lost.equals("db"))));
+      // Without a log, the member starts only after a peer has reported, or after half a minute.
+      // The full tier waits for the latter.
+      if (lost.equals("wal") && !Boolean.getBoolean("kvorum.exhaustive")) {
+        c.launch();
+        eventually(() -> assertThat(a.get("/readyz")).contains(state));
+        c.stop();
+      }
       eventually(
           () ->
               assertThat(a.get("/readyz"))

@@ -293,6 +293,7 @@ class EmbeddedClusterIT {
     properties.add("kvorum.embedded.members=a=127.0.0.1:" + freePorts());
     properties.add("kvorum.embedded.startup-timeout=2m");
     properties.add("kvorum.embedded.settings.max-key-bytes=1000");
+    properties.add("kvorum.embedded.settings.auto-replace=false"); // skips the wait for peers
     Map<String, Object> variables =
         Map.of(
             "KVORUM_EMBEDDED_SETTINGS_MAXKEYBYTES", "5",

@@ -48,6 +48,7 @@ class EmbeddingGuideIT {
     int peerPort = peerUrl.getPort();
     DurableMember.Builder builder =
         DurableMember.builder().dataDirectory(directory).initialMembers(Map.of("kvorum", peerUrl));
+    builder.set("auto-replace", "false"); // or it would first wait for peers to connect
 
     builder
         .clientUrl(clientUrl) // such as https://a.example.com:2379
