@@ -261,6 +261,8 @@
         <configuration>
           <!-- These tests mostly wait, and no other module builds concurrently. -->
           <forkCount>3</forkCount>
+          <!-- In this order, no long test starts last. -->
+          <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
       <plugin>
