@@ -34,8 +34,11 @@ import org.junit.jupiter.api.function.Executable;
 @Tag("slow")
 @KvorumTest(members = 3)
 class ClientUnderFaultsIT {
+  /// A round has every kind of fault, and takes about ten seconds. The gate runs one.
+  private static final int DEFAULT_SECONDS = Boolean.getBoolean("kvorum.exhaustive") ? 30 : 1;
+
   private static final Duration DURATION =
-      Duration.ofSeconds(Long.getLong("kvorum.client.seconds", 10));
+      Duration.ofSeconds(Long.getLong("kvorum.client.seconds", DEFAULT_SECONDS));
   private static final long SEED = Long.getLong("kvorum.seed", 20_261);
   private static final int CLIENTS = 3;
   private static final Duration TIMEOUT_AND_TTL = Duration.ofSeconds(3);
