@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 
 /// Sends each of Linux's signals to etcd and to Kvorum. Both are started like a script's background
 /// job, which inherits SIGINT as ignored, on a host that has options for other Java programs.
-@Tag("slow")
+@Tag("full")
 @EnabledOnOs(OS.LINUX)
 class SignalParityIT {
   private static final String SCRIPT =
@@ -69,7 +69,6 @@ class SignalParityIT {
     }
   }
 
-  @Tag("full")
   @ParameterizedTest
   @FieldSource("FATAL")
   void bothServers_receiveFatalSignal_endAlikeForSystemd(int signal) throws Exception {
@@ -79,7 +78,6 @@ class SignalParityIT {
   }
 
   /// "Kvorum and etcd" lists this difference.
-  @Tag("full")
   @Test
   void bothServers_receiveSigquit_onlyKvorumSurvivesItsThreadDump() throws Exception {
     assertThat(stopsCleanly(Implementation.ETCD, SIGQUIT)).isFalse();
