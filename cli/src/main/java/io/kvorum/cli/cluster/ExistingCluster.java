@@ -63,7 +63,8 @@ final class ExistingCluster {
   /// Refuses a plan that would not resume the data in its directory. Modifies nothing.
   static void check(ClusterPlan plan) throws UsageException {
     Path directory = plan.directory();
-    if (Files.isDirectory(directory.resolve(DataDirectory.MEMBER_DIRECTORY))) {
+    List<StoredMember> stored = readAll(directory);
+    if (stored.isEmpty() && Files.isDirectory(directory.resolve(DataDirectory.MEMBER_DIRECTORY))) {
       throw new UsageException(
           """
           %1$s is the data directory of one member, but this command needs a directory with the \
@@ -72,7 +73,6 @@ final class ExistingCluster {
           they are not the defaults."""
               .formatted(directory));
     }
-    List<StoredMember> stored = readAll(directory);
     Optional<StoredMember> first = stored.stream().filter(it -> it.self().isPresent()).findFirst();
     if (first.isPresent()) {
       new ExistingCluster(directory, stored, first.get()).check(plan.members());

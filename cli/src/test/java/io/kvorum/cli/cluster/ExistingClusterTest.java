@@ -76,6 +76,14 @@ class ExistingClusterTest {
   }
 
   @Test
+  void serverWasStartedOnTheClustersDirectory_clusterResumed_isAccepted() throws Exception {
+    store(CLUSTER_ID, members(2380), 1);
+    Files.createDirectory(directory.resolve(DataDirectory.MEMBER_DIRECTORY));
+
+    assertAccepted("1");
+  }
+
+  @Test
   void oneMember_startedAsThree_isRefused() throws Exception {
     store(CLUSTER_ID, members(2380), 1);
 
