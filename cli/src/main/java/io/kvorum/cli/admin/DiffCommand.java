@@ -84,6 +84,11 @@ final class DiffCommand implements Runnable {
                   Humanize.number(added),
                   Humanize.number(removed),
                   Humanize.number(changed)));
+      if (added + removed + changed == 0) {
+        selector
+            .wideningHint()
+            .ifPresent(hint -> context.warn("One key was compared; " + hint + "."));
+      }
     }
     if (last.getMore()) {
       context.warn("There are more differences than --limit allows.");

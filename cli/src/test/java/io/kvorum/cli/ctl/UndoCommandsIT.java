@@ -77,6 +77,19 @@ class UndoCommandsIT {
         .toList();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"history /app/", "diff /app/ --since 1", "undo /app/ --dry-run"})
+  void prefixGivenAsAKey_nothingFound_suggestsThePrefixFlag(String commandLine) {
+    put("/app/a", "1");
+
+    assertThat(ctl.run(commandLine).stderr()).contains("add --prefix");
+  }
+
+  @Test
+  void futureRevision_undone_errorNamesThatRevision() {
+    assertThat(ctl.run("undo --rev 999 --yes").stderr()).contains("revision 999 does not exist");
+  }
+
   @Test
   void deletedPrefix_undone_leavesLaterChangesAlone() {
     List.of("a", "b", "c").forEach(name -> put("/app/" + name, "old"));

@@ -133,12 +133,13 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
   }
 
   private RollbackPlanner newPlanner(RevisionResolver resolver) {
-    long target = resolver.resolve(request.getTo());
     RevisionSelector.Builder baseSelector = RevisionSelector.newBuilder();
     if (request.getBaseRevision() != 0) {
       baseSelector.setRevision(request.getBaseRevision());
     }
+    // The base comes first, so that an error names the revision that the user asked to undo.
     long base = resolver.resolve(baseSelector.build());
+    long target = resolver.resolve(request.getTo());
     if (base < target) {
       throw StoreScan.invalid("the base revision precedes the revision to return to");
     }
