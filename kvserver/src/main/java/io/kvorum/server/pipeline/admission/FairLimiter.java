@@ -37,10 +37,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Operations are started without the lock held.
 public final class FairLimiter {
-  /// The last 1/n of a call's timeout is reserved for executing it. An operation that started
-  /// later would use capacity and still time out, and its client would not know whether it took
-  /// effect. Setting aside much more would reject operations after a stall that they could have
-  /// survived.
+  /// The last 1/n of a call's timeout is reserved for executing it. An operation that started later
+  /// would use capacity and still time out, and its client would not know whether it took effect.
+  /// Setting aside much more would reject operations after a stall that they could have survived.
   private static final int EXECUTION_DIVISOR = 10;
 
   private static final Comparator<FairQueue<Waiter>.Entry> BY_EXPIRY =
