@@ -128,21 +128,23 @@ final class SnapshotDialer implements SnapshotConnector {
     PeerAddress address = destination.address();
     PeerLimits limits = sockets.limits();
     FrameDecoder decoder = new FrameDecoder();
+    // The pipeline cannot be asked for this later, because it is empty once the channel closes.
+    CompletableFuture<SnapshotChannel> handler = new CompletableFuture<>();
     ChannelFuture connectFuture =
         sockets
             .connect(
                 destination,
-                channel ->
-                    channel
-                        .pipeline()
-                        .addLast(decoder, new SnapshotChannel(channel, peer, limits, listener)))
+                channel -> {
+                  handler.complete(new SnapshotChannel(channel, peer, limits, listener));
+                  channel.pipeline().addLast(decoder, handler.resultNow());
+                })
             .awaitUninterruptibly();
     if (!connectFuture.isSuccess()) {
       throw new IOException(
           "cannot connect to " + address, PeerSockets.unwrap(connectFuture.cause()));
     }
     Channel channel = connectFuture.channel();
-    SnapshotChannel snapshotChannel = channel.pipeline().get(SnapshotChannel.class);
+    SnapshotChannel snapshotChannel = handler.resultNow();
     try {
       snapshotChannel.write(HandshakeCodec.encodeRequest(self.get(), purpose, channel.alloc()));
       Optional<HandshakeReply> reply =

@@ -53,6 +53,8 @@ final class DisconnectingProxy implements Closeable {
         Socket client = acceptor.accept();
         clients.add(client);
         Socket server = new Socket(target.getAddress(), target.getPort());
+        client.setTcpNoDelay(true);
+        server.setTcpNoDelay(true);
         Thread.ofVirtual().start(() -> forward(server, client, Long.MAX_VALUE, new AtomicLong()));
         Thread.ofVirtual()
             .start(() -> forward(client, server, disconnectAfterBytes, forwardedBytes));

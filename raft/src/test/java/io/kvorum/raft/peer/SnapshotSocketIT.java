@@ -16,14 +16,20 @@ import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotFixture;
 import io.kvorum.raft.snapshot.SnapshotMessage;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -83,10 +89,15 @@ class SnapshotSocketIT {
   }
 
   private SnapshotDialer dialer(PeerIdentity self, InetSocketAddress receiver) {
+    return dialer(self, receiver, fixture.sockets(PeerFixture.LIMITS));
+  }
+
+  private SnapshotDialer dialer(
+      PeerIdentity self, InetSocketAddress receiver, PeerSockets sockets) {
     return new SnapshotDialer(
         () -> self,
         () -> TermHistory.EMPTY,
-        fixture.sockets(PeerFixture.LIMITS),
+        sockets,
         _ -> List.of(PeerAddress.plaintext(receiver)),
         _ -> false,
         new RecordingPeerListener());
@@ -114,6 +125,7 @@ class SnapshotSocketIT {
       assertThat(snapshotFixture.deliver())
           .as("disconnected after %d of %d bytes", cut, totalBytes)
           .isEqualTo(Delivery.FAILED);
+      awaitIdleReceiver();
 
       proxy.disconnectAfter(Long.MAX_VALUE);
       assertThat(snapshotFixture.deliver()).isEqualTo(Delivery.DELIVERED);
@@ -121,6 +133,53 @@ class SnapshotSocketIT {
       snapshotFixture.assertDelivered();
       assertThat(proxy.forwardedBytes())
           .isLessThanOrEqualTo(totalBytes + 16); // longer numbers in the offer
+    }
+  }
+
+  /// Waits until the receiver has finished with all connections. The fixture retries without a
+  /// backoff, so the old ones could still count toward the limit, or preempt the new one.
+  private void awaitIdleReceiver() throws InterruptedException {
+    fixture.group.submit(() -> {}).sync(); // the event loop starts a thread for each connection
+    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+      if (thread.getName().equals("snapshot-in")) {
+        thread.join();
+      }
+    }
+  }
+
+  @Test
+  void connectionClosesBeforeTheDialerWakesUp_dialed_failsLikeAnyOtherConnection() {
+    SnapshotDialer unlucky =
+        dialer(
+            FIRST_IDENTITY,
+            proxy.address(),
+            new PeerSockets(
+                fixture.group.next(),
+                PeerFixture.LIMITS,
+                PeerTlsProvider.NONE,
+                channel -> channel.pipeline().addFirst(new CloseOnConnectHandler())));
+
+    assertThatThrownBy(() -> unlucky.open(SnapshotFixture.RECEIVER))
+        .isInstanceOf(IOException.class);
+  }
+
+  /// Reports a connection only after it has closed again, and Netty has removed its handlers.
+  private static final class CloseOnConnectHandler extends ChannelOutboundHandlerAdapter {
+    private final CompletableFuture<Void> removed = new CompletableFuture<>();
+
+    @Override
+    public void connect(
+        ChannelHandlerContext context,
+        SocketAddress remote,
+        SocketAddress local,
+        ChannelPromise promise) {
+      var _ = removed.thenRunAsync(promise::setSuccess, context.executor());
+      var _ = context.connect(remote, local).addListener(ChannelFutureListener.CLOSE);
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+      removed.complete(null);
     }
   }
 
