@@ -58,6 +58,11 @@ public final class MeterAgent implements ClassFileTransformer {
           "io/kvorum/server/transport/net/Http2FrameRouter", "startTickTask",
           "io/kvorum/server/health/ClusterMonitor", "tick");
 
+  /// The only loop in this method of Netty's task queue is a busy wait for a producer that has
+  /// claimed a slot and not yet filled it. Its iterations measure how long the kernel has preempted
+  /// that thread, so they are not operations. The loops that call it are counted.
+  private static final String BUSY_WAIT = "BaseMpscLinkedArrayQueue.poll";
+
   /// The inserted calls change no stack frame, so the original stack maps can be copied.
   private static final ClassFile CLASS_FILES =
       ClassFile.of(
@@ -179,7 +184,7 @@ public final class MeterAgent implements ClassFileTransformer {
   private byte @Nullable [] rewrite(ClassModel type) {
     Set<MethodModel> looping = new HashSet<>();
     for (MethodModel method : type.methods()) {
-      if (loops(method)) {
+      if (loops(method) && !nameOf(method).equals(BUSY_WAIT)) {
         looping.add(method);
       }
     }
@@ -214,6 +219,14 @@ public final class MeterAgent implements ClassFileTransformer {
         });
   }
 
+  private static String nameOf(MethodModel method) {
+    String owner = method.parent().orElseThrow().thisClass().asInternalName();
+    return owner
+        .substring(owner.lastIndexOf('/') + 1)
+        .concat(".")
+        .concat(method.methodName().stringValue());
+  }
+
   private static boolean loops(MethodModel method) {
     if (method.code().isPresent()) {
       Set<Label> passed = new HashSet<>();
@@ -228,12 +241,7 @@ public final class MeterAgent implements ClassFileTransformer {
 
   private void insertCounters(MethodModel method, CodeAttribute code, CodeBuilder out) {
     int number = methodCount.getAndIncrement();
-    String owner = method.parent().orElseThrow().thisClass().asInternalName();
-    methodNames[number] =
-        owner
-            .substring(owner.lastIndexOf('/') + 1)
-            .concat(".")
-            .concat(method.methodName().stringValue());
+    methodNames[number] = nameOf(method);
     Set<Label> passed = new HashSet<>();
     for (CodeElement element : code) {
       if (repeats(method, element, passed)) {

@@ -51,8 +51,10 @@ class ProportionalWorkIT {
             Cluster.builder(directory)
                 .command(meter.command(directory))
                 .size(members)
-                .stableLeader()
                 .flags(
+                    // Heartbeats would add work in proportion to the time that a request takes.
+                    "--heartbeat-interval=5000",
+                    "--election-timeout=50000",
                     "--unsafe-no-fsync",
                     "--bcrypt-cost=4",
                     "--auth-token-ttl=86400",
