@@ -17,6 +17,8 @@ import java.util.Map;
 /// Picks a member's limits at random, mostly far below the defaults, so that rare paths are common.
 /// Members differ in all limits that do not affect the replicated state.
 final class TinyLimits implements ServerHooks {
+  private static final int MIN_EXPIRIES_PER_SECOND = 10;
+
   private final Scheduler scheduler = Scheduler.current();
   private final int blockKeys = pick(4, 256);
   private final boolean hasUndoWindows = scheduler.chance(0.7);
@@ -79,17 +81,21 @@ final class TinyLimits implements ServerHooks {
 
   @Override
   public ApplyLimits tune(ApplyLimits limits) {
-    LessorLimits lessor = limits.lessor();
     return new ApplyLimits(
-        pick(1, 64),
-        pick(200, 1_000_000),
-        new LessorLimits(
-            lessor.maxRequests(),
-            lessor.requestTimeout(),
-            Duration.ofMillis(pick(30, 500)),
-            pick(1, 500),
-            lessor.deadlines()),
-        limits.tokenTtl());
+        pick(1, 64), pick(200, 1_000_000), tune(limits.lessor()), limits.tokenTtl());
+  }
+
+  /// A leader must expire leases faster than the clients abandon them. Otherwise, the backlog grows
+  /// for the whole run, and has not cleared by the final check.
+  private LessorLimits tune(LessorLimits limits) {
+    int tickMillis = pick(30, 500);
+    int leasesPerTick = pick(1, 500);
+    return new LessorLimits(
+        limits.maxRequests(),
+        limits.requestTimeout(),
+        Duration.ofMillis(Math.min(tickMillis, 1_000 * leasesPerTick / MIN_EXPIRIES_PER_SECOND)),
+        leasesPerTick,
+        limits.deadlines());
   }
 
   StandbyLimits standby() {
