@@ -123,7 +123,7 @@ class SwitchInPlaceIT {
       writeAndKill(cluster);
       assertEtcdFailsToStart(node);
 
-      assertThat(node.snapshot("revert")).contains("etcd can start");
+      assertThat(node.snapshot("revert")).contains("etcd can now start on it");
       node.start(ETCD);
       verify(cluster);
       writeAndKill(cluster);
