@@ -19,7 +19,8 @@ final class PeerMetrics implements PeerListener {
 
   private final Meters meters;
   private final MemberId self;
-  private final Map<MemberId, PeerSeries> peers = new ConcurrentHashMap<>();
+  private final PeerLabels labels = new PeerLabels();
+  private final Map<String, PeerSeries> peers = new ConcurrentHashMap<>();
 
   /// @param self the local member
   PeerMetrics(Meters meters, MemberId self) {
@@ -102,7 +103,7 @@ final class PeerMetrics implements PeerListener {
 
   private PeerSeries seriesFor(MemberId peer) {
     return peers.computeIfAbsent(
-        peer, key -> new PeerSeries(meters, self.toString(), peer.toString()));
+        labels.of(peer), label -> new PeerSeries(meters, self.toString(), label));
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Metrics for snapshot transfers in both directions. Thread-safe.
 final class SnapshotMetrics implements SnapshotTransferListener {
   private final Meters meters;
+  private final PeerLabels labels = new PeerLabels();
   private final Map<String, AtomicInteger> inFlight = new ConcurrentHashMap<>();
   private final Timer saveTimer;
 
@@ -77,7 +78,7 @@ final class SnapshotMetrics implements SnapshotTransferListener {
                 direction.metricName("success"),
                 "Successful snapshot transfers.",
                 label,
-                peer.toString())
+                labels.of(peer))
             .increment();
         Timer durationTimer =
             meters.histogram(
@@ -85,7 +86,7 @@ final class SnapshotMetrics implements SnapshotTransferListener {
                 "Duration of snapshot transfers in seconds.",
                 Meters.exponentialBuckets(Duration.ofMillis(100), 10),
                 label,
-                peer.toString());
+                labels.of(peer));
         durationTimer.record(nanos, TimeUnit.NANOSECONDS);
       }
       case FAILED ->
@@ -94,7 +95,7 @@ final class SnapshotMetrics implements SnapshotTransferListener {
                   direction.metricName("failures"),
                   "Failed snapshot transfers.",
                   label,
-                  peer.toString())
+                  labels.of(peer))
               .increment();
     }
   }
@@ -102,7 +103,7 @@ final class SnapshotMetrics implements SnapshotTransferListener {
   private AtomicInteger inFlight(Direction direction, MemberId peer) {
     String name = direction.metricName("inflights_total");
     return inFlight.computeIfAbsent(
-        name + peer,
+        name + labels.of(peer),
         key -> {
           AtomicInteger count = new AtomicInteger();
           meters.gauge(
@@ -110,7 +111,7 @@ final class SnapshotMetrics implements SnapshotTransferListener {
               "Snapshot transfers in flight.",
               count::get,
               direction.peerLabel,
-              peer.toString());
+              labels.of(peer));
           return count;
         });
   }

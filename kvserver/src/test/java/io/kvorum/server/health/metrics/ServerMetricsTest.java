@@ -375,6 +375,21 @@ class ServerMetricsTest {
   }
 
   @Test
+  void tooManyPeers_sendMessagesAndSnapshots_shareOneLabel() {
+    PeerListener peers = metrics.member().peerMetrics(new MemberId(0xffff));
+
+    for (int id = 1; id <= PeerLabels.MAX_PEERS + 3; id++) {
+      peers.onBytesReceived(new MemberId(id), 1);
+      metrics.snapshots().onReceiveStarted(new MemberId(id));
+    }
+    peers.onBytesReceived(new MemberId(1), 1);
+
+    assertSample("etcd_network_peer_received_bytes_total{From=\"1\"} 2");
+    assertSample("etcd_network_peer_received_bytes_total{From=\"other\"} 3");
+    assertSample("etcd_network_snapshot_receive_inflights_total{From=\"other\"} 3");
+  }
+
+  @Test
   void receivedSnapshot_isTimedUntilSaved_unlessItFails() {
     MemberId peer = new MemberId(0xb2);
 
