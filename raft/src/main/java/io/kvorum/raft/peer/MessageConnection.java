@@ -133,6 +133,20 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return written;
   }
 
+  /// Writes a small message on a connection that has no link attached, and therefore no queue.
+  ///
+  /// @return false if the message was dropped, because the peer is not reading
+  boolean tryWrite(Envelope message) {
+    if (!channel.isWritable()) {
+      return false;
+    }
+    ByteBuf frame =
+        channel.alloc().directBuffer(FrameDecoder.LENGTH_BYTES + message.getSerializedSize());
+    put(message, frame);
+    var unused = channel.writeAndFlush(frame, channel.voidPromise());
+    return true;
+  }
+
   /// Returns the next message to write. A large message is fragmented, and only urgent messages can
   /// be interleaved with its fragments.
   private @Nullable Envelope next(OutgoingQueue queue) {

@@ -4,6 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.RaftMessage.AppendEntries;
+import io.kvorum.raft.RaftMessage.AppendReply;
+import io.kvorum.raft.RaftMessage.HeartbeatReply;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.raft.recovery.Incarnation;
@@ -115,8 +117,31 @@ public final class PeerLinks implements AutoCloseable {
     if (link != null) {
       return link.send(envelope);
     }
+    if (envelope.message() instanceof AppendReply || envelope.message() instanceof HeartbeatReply) {
+      sockets.runOnLoop(() -> replyToUnknownLeader(envelope));
+      return true;
+    }
     listener.onOutgoingDropped(envelope.to());
     return false;
+  }
+
+  /// Replies to a leader outside the configuration, on the connection that it has opened (raft-T3).
+  ///
+  /// That leader was added while this member was down. Its address is in entries that it sends only
+  /// after this member has replied. Votes never take this path: only by dialing does a member learn
+  /// that a peer rejects it, or has applied entries that the candidate lacks (raft-M12, raft-M17).
+  private void replyToUnknownLeader(Envelope reply) {
+    MemberId peer = reply.to();
+    MessageConnection connection = incoming.get(peer);
+    boolean isSent =
+        connection != null
+            && connection.hasReceivedMessage()
+            && (connection.isTls() || allowsPlaintext(peer))
+            && !links.containsKey(peer) // a link that was created since must keep the order
+            && connection.tryWrite(WireCodec.encode(reply));
+    if (!isSent) {
+      listener.onOutgoingDropped(peer);
+    }
   }
 
   /// Sends an opaque server message of at most [WireCodec#MAX_SERVER_MESSAGE_BYTES] to a member. It
