@@ -236,8 +236,16 @@ public final class MigrationRun {
     }
   }
 
+  /// Acts while a promotion waits for its cutover, and returns whether the cutover has succeeded.
+  ///
+  /// Some cutovers only lift the fence, and succeed at once. The standby has then seen no late
+  /// write, so nothing but the commit's confirmation keeps both clusters from accepting writes.
   private boolean cutOver(Site standby) {
     checkFences();
+    if (platform.chance(0.25)) {
+      sourceOf(standby).disarm();
+      return true;
+    }
     actBehind(standby);
     return platform.chance(0.5);
   }
@@ -248,11 +256,7 @@ public final class MigrationRun {
       actSeveralTimes();
       return;
     }
-    Procedures source =
-        operators.stream()
-            .filter(it -> site.source().equals(Optional.of(it.site())))
-            .findFirst()
-            .orElseThrow();
+    Procedures source = sourceOf(site);
     if (platform.chance(0.3)) {
       source.rollBack(source.site().servers(), false);
       source.site().startAll();
@@ -263,6 +267,13 @@ public final class MigrationRun {
         step.run();
       }
     }
+  }
+
+  private Procedures sourceOf(Site standby) {
+    return operators.stream()
+        .filter(it -> standby.source().equals(Optional.of(it.site())))
+        .findFirst()
+        .orElseThrow();
   }
 
   private void during(Site site, Consumer<Machine> fault) {
