@@ -5,7 +5,6 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.common.ErrorMessages;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import javax.net.ssl.SSLException;
 
 /// Blocking calls on top of the asynchronous client.
 public final class Rpcs {
@@ -38,8 +37,6 @@ public final class Rpcs {
       return "request timed out (see --command-timeout)";
     }
     // The message of a connection failure already includes its cause.
-    return error.code() == Status.Code.UNAVAILABLE && !(error.getCause() instanceof SSLException)
-        ? message
-        : ErrorMessages.of(error);
+    return error.code() == Status.Code.UNAVAILABLE ? message : ErrorMessages.of(error);
   }
 }

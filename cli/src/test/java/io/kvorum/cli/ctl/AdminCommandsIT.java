@@ -168,6 +168,18 @@ class AdminCommandsIT {
   }
 
   @Test
+  void plaintextMember_addressedWithHttps_isExplainedOnce() {
+    String url = server.endpoint().toString().replace("http://", "https://");
+    try (CtlFixture overTls = new CtlFixture().connectedTo(url)) {
+      CtlResult result = overTls.run("get key --command-timeout 1m");
+
+      assertThat(result.stderr())
+          .matches(
+              "Error: \\S+: the server does not use TLS, so the URL must start with http://\n");
+    }
+  }
+
+  @Test
   void member_shownByTop_isTheLeader() {
     assertThat(output("top")).containsPattern("MEMBER +ROLE .*\n\\S+ +leader ");
   }
