@@ -180,6 +180,30 @@ class ServerFlagsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "--endpoints a:1 ctl get key, ctl, 2",
+    "--endpoints=a:1 snapshot save file, snapshot, 2",
+    "--data-dir d cluster 3, cluster, 1",
+    "--name cluster server, server, 1"
+  })
+  void commandAfterFlags_parsed_saysToPutItFirst(String line, String command, int exitCode) {
+    CommandLine.Print print = (CommandLine.Print) parse(Map.of(), line.split(" "));
+
+    assertThat(print.standardError())
+        .contains("\nPut the command before its flags: 'kvorum " + command + " [flags]'.\n");
+    assertThat(print.exitCode()).isEqualTo(exitCode);
+  }
+
+  @Test
+  void commandNameAsFlagValue_laterFlagIsUnknown_isNotTakenForCommand() {
+    CommandLine.Print print =
+        (CommandLine.Print) parse(Map.of(), "--name", "cluster", "--nonsense");
+
+    assertThat(print.standardError())
+        .startsWith("flag provided but not defined: -nonsense\nUsage:");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"--pre-vote false", "-- false", "false", "--name=n1 false --pre-vote"})
   void unexpectedArgument_parsed_isReportedAndExits1(String line) {
     assertThat(parse(Map.of(), line.split(" ")))
