@@ -50,14 +50,15 @@
     <module>embedded/natives</module>
     <module>embedded</module>
     <module>client-java</module>
+    <!-- Maven starts the modules that are ready in this order, and e2e takes longer than all that follow it. -->
+    <module>e2e</module>
+    <module>e2e/simulation</module>
     <module>client-java/grpc</module>
     <module>embedded/testkit</module>
     <module>embedded/testcontainers</module>
     <module>client-java/examples</module>
     <module>deploy/bom</module>
     <module>spring-boot-starter</module>
-    <module>e2e</module>
-    <module>e2e/simulation</module>
     <module>mvcc</module>
     <module>benchmarks</module>
   </modules>

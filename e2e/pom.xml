@@ -259,6 +259,21 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>gate</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <!-- The gate's tests mostly wait. Those of the full tier have large workloads, and need the CPU. -->
+              <forkCount>3</forkCount>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Test fixtures of other modules, which are not built when tests are skipped. -->
     <profile>
       <id>test-fixtures</id>
