@@ -9,6 +9,8 @@ import io.kvorum.cli.command.CommandHost;
 import io.kvorum.cli.command.CommandRunner;
 import io.kvorum.cli.features.Features;
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.health.Finding.Severity;
 import io.kvorum.server.KvorumServer;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -44,8 +46,16 @@ class SnapshotMessagesIT {
       var _ = client.kv().put("b", "2").join();
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(() -> new AdminClient(client).doctor().join().getArchivedRevision() == 3);
+          .until(() -> new AdminClient(client).doctor().join(), SnapshotMessagesIT::isArchived);
     }
+  }
+
+  /// The segments can reach revision 3 before the first base backup is complete. Until it is, the
+  /// `backup` check reports a warning.
+  private static boolean isArchived(DoctorResponse report) {
+    return report.getArchivedRevision() == 3
+        && report.getFindingsList().stream()
+            .anyMatch(it -> it.getCheck().equals("backup") && it.getSeverity() == Severity.OK);
   }
 
   private static Path archive() {
