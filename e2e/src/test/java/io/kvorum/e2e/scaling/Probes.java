@@ -216,11 +216,34 @@ final class Probes {
 
   private static void call(Target target, MethodDescriptor method, Message request) {
     String name = method.getService().getFullName() + "/" + method.getName();
-    if (method.isClientStreaming() || BLOCKING_METHODS.contains(method.getName())) {
+    if (isWatchFromThePast(request)) {
+      replay(target, request);
+    } else if (method.isClientStreaming() || BLOCKING_METHODS.contains(method.getName())) {
       stream(target, name, request.toBuilder());
     } else {
       target.attacker().start(name, new Metadata()).sendLast(request.toBuilder()).awaitStatus();
     }
+  }
+
+  private static boolean isWatchFromThePast(Message request) {
+    return request.getDescriptorForType() == WatchRequest.getDescriptor()
+        && WatchRequest.newBuilder().mergeFrom(request).getCreateRequest().getStartRevision() > 0;
+  }
+
+  /// Reads a watch's whole history, and only then cancels the call. An earlier cancellation would
+  /// race with the responses, and the client would not count those that it discards, although the
+  /// member has done their work.
+  private static void replay(Target target, Message request) {
+    var put = PutRequest.newBuilder().setKey(copyFromUtf8("a-past"));
+    long last = target.attacker().call(KVGrpc.getPutMethod(), put).getHeader().getRevision();
+    Client.Call stream =
+        target.attacker().start(WatchGrpc.getWatchMethod()).sendLast(request.toBuilder());
+    Target.readUntil(
+        stream,
+        response ->
+            response.getEventsList().stream().anyMatch(it -> it.getKv().getModRevision() == last));
+    stream.cancel();
+    target.attacker().flush();
   }
 
   /// Makes a call that might never end, and cancels it. Some take several steps, and each flush
