@@ -1,6 +1,5 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.cli.command.ProgramCommands;
 import io.kvorum.cli.output.Suggestions;
 import io.kvorum.server.member.config.Setting;
 import java.util.LinkedHashMap;
@@ -25,8 +24,8 @@ final class GoFlagParser {
     /// A flag is unknown or has an invalid value. The process prints usage and exits with code 2.
     record UsageError(String message) implements Result {}
 
-    /// An argument is not a flag. The process exits with code 1.
-    record UnexpectedArgument(String message) implements Result {}
+    /// An unexpected non-flag argument was found.
+    record UnexpectedArgument(String argument) implements Result {}
   }
 
   /// A flag as written on the command line. `value` is empty if there was no `=`.
@@ -39,11 +38,11 @@ final class GoFlagParser {
       String argument = arguments.get(position);
       position++;
       if (argument.length() < 2 || argument.charAt(0) != '-') {
-        return handleNonFlag(argument);
+        return new Result.UnexpectedArgument(argument);
       }
       if (argument.equals("--")) {
         return position < arguments.size()
-            ? handleNonFlag(arguments.get(position))
+            ? new Result.UnexpectedArgument(arguments.get(position))
             : new Result.Parsed(values);
       }
       RawFlag raw = split(argument);
@@ -52,7 +51,7 @@ final class GoFlagParser {
       }
       Optional<Setting<?>> flag = ProgramSettings.TABLE.find(raw.name());
       if (flag.isEmpty()) {
-        return handleUndefinedFlag(raw.name(), arguments.subList(position, arguments.size()));
+        return handleUndefinedFlag(raw.name());
       }
       String value;
       if (raw.value().isPresent()) {
@@ -78,31 +77,14 @@ final class GoFlagParser {
     return new Result.Parsed(values);
   }
 
-  private static Result handleNonFlag(String argument) {
-    return new Result.UnexpectedArgument(
-        "\"" + argument + "\" is not a valid flag" + misplacedCommandHint(List.of(argument)));
-  }
-
-  private static Result handleUndefinedFlag(String name, List<String> laterArguments) {
+  private static Result handleUndefinedFlag(String name) {
     if (name.equals("h") || name.equals("help")) {
       return new Result.HelpRequested();
     }
     return new Result.UsageError(
         "flag provided but not defined: -"
             + name
-            + Suggestions.didYouMean(name, ServerFlags.names()).map("\n"::concat).orElse("")
-            + misplacedCommandHint(laterArguments));
-  }
-
-  /// Returns an additional line if one of the arguments names a command, and otherwise an empty
-  /// string. The launcher passes every command line that starts with a flag to the server, even
-  /// `kvorum --endpoints URL ctl get KEY`.
-  private static String misplacedCommandHint(List<String> arguments) {
-    return arguments.stream()
-        .filter(ProgramCommands.NAMES::contains)
-        .findFirst()
-        .map(command -> "\nPut the command before its flags: 'kvorum " + command + " [flags]'.")
-        .orElse("");
+            + Suggestions.didYouMean(name, ServerFlags.names()).map("\n"::concat).orElse(""));
   }
 
   private static RawFlag split(String argument) {

@@ -108,8 +108,8 @@ public final class ServerFlags {
           new CommandLine.Print(Usage.formatFlags(), Usage.SYNOPSIS, 0);
       case GoFlagParser.Result.UsageError(var message) ->
           new CommandLine.Print("", message + "\n" + Usage.SYNOPSIS, 2);
-      case GoFlagParser.Result.UnexpectedArgument(var message) ->
-          new CommandLine.Print("", message + "\n", 1);
+      case GoFlagParser.Result.UnexpectedArgument(var argument) ->
+          new CommandLine.Print("", "\"" + argument + "\" is not a valid flag\n", 1);
       case GoFlagParser.Result.Parsed(var values) ->
           Setting.Syntax.parseBool(values.getOrDefault("version", "false")).orElse(false)
               ? new CommandLine.Print(Usage.formatVersion(reportedVersion(values)), "", 0)

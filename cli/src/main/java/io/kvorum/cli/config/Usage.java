@@ -21,6 +21,8 @@ final class Usage {
 
         kvorum server --config-file FILE
           Start a member using a configuration file. Note that if a configuration file is provided, other command line flags and environment variables will be ignored.
+
+      A command comes before its flags. 'kvorum --help' lists the other commands.
       """;
 
   /// The version from the JAR manifest, which is absent when not running from a JAR.

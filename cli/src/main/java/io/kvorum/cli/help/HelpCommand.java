@@ -2,7 +2,6 @@ package io.kvorum.cli.help;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandMain;
-import io.kvorum.cli.command.ProgramCommands;
 import io.kvorum.cli.ctl.Ctl;
 import io.kvorum.cli.output.Suggestions;
 import io.kvorum.cli.snapshot.SnapshotCommand;
@@ -37,6 +36,19 @@ public final class HelpCommand implements Callable<Integer> {
         train       create the startup cache, which makes every later start faster
         --version   print the version\
       """;
+
+  private static final List<String> COMMANDS =
+      List.of(
+          "server",
+          "cluster",
+          "ctl",
+          "console",
+          "snapshot",
+          "leave",
+          "promote",
+          "train",
+          "version",
+          "help");
 
   private static final Pattern QUOTED_NAME = Pattern.compile("'([\\w-]+)'");
 
@@ -77,7 +89,7 @@ public final class HelpCommand implements Callable<Integer> {
   /// to leave out the `ctl` in `kvorum ctl doctor`.
   private Optional<String> suggestion() {
     Map<String, String> fullNames = new LinkedHashMap<>();
-    ProgramCommands.NAMES.forEach(name -> fullNames.put(name, "kvorum " + name));
+    COMMANDS.forEach(name -> fullNames.put(name, "kvorum " + name));
     for (CommandLine parent :
         List.of(Ctl.commands(context, List.of()), SnapshotCommand.commands(context, List.of()))) {
       for (String name : parent.getSubcommands().keySet()) {

@@ -179,28 +179,23 @@ class ServerFlagsTest {
     assertThat(print.standardError()).contains("\nDid you mean '" + suggestion + "'?\n");
   }
 
+  /// An unknown flag may or may not take a value, so any later word can be a value, a subcommand,
+  /// or a key. A guess could lead from `member promote` to the promotion of a standby.
   @ParameterizedTest
-  @CsvSource({
-    "--endpoints a:1 ctl get key, ctl, 2",
-    "--endpoints=a:1 snapshot save file, snapshot, 2",
-    "--data-dir d cluster 3, cluster, 1",
-    "--name cluster server, server, 1"
-  })
-  void commandAfterFlags_parsed_saysToPutItFirst(String line, String command, int exitCode) {
+  @ValueSource(
+      strings = {
+        "--endpoints a:1 ctl get key",
+        "--endpoints a:1 member promote 8e9e05c52164694d",
+        "--endpoints a:1 put cluster x",
+        "--nmae leave"
+      })
+  void unknownFlagBeforeCommand_parsed_statesTheOrderAndGuessesNoCommand(String line) {
     CommandLine.Print print = (CommandLine.Print) parse(Map.of(), line.split(" "));
 
     assertThat(print.standardError())
-        .contains("\nPut the command before its flags: 'kvorum " + command + " [flags]'.\n");
-    assertThat(print.exitCode()).isEqualTo(exitCode);
-  }
-
-  @Test
-  void commandNameAsFlagValue_laterFlagIsUnknown_isNotTakenForCommand() {
-    CommandLine.Print print =
-        (CommandLine.Print) parse(Map.of(), "--name", "cluster", "--nonsense");
-
-    assertThat(print.standardError())
-        .startsWith("flag provided but not defined: -nonsense\nUsage:");
+        .contains("A command comes before its flags")
+        .doesNotContain("kvorum promote", "kvorum cluster", "kvorum leave");
+    assertThat(print.exitCode()).isEqualTo(2);
   }
 
   @ParameterizedTest
