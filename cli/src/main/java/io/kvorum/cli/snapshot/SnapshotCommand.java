@@ -61,6 +61,10 @@ public record SnapshotCommand(CommandContext context) {
       throws IOException {
     BackupFiles.requireRegularFile(file);
     BackupSummary summary = BackupVerifier.verify(file, DigestPolicy.CHECKED_IF_PRESENT);
+    if (summary.hasRepeatedRevisions()) {
+      context.warn(
+          "Warning: etcd cannot restore this file, because some of its rows share a revision. It is complete: restore it with 'kvorum snapshot restore', and save a new backup from that directory.");
+    }
     if (printsIncarnation) { // the summary has to match etcdutl's
       if (summary.incarnation().isEmpty()) {
         throw new CommandException(file + " names no incarnation");

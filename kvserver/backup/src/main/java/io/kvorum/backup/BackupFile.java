@@ -182,7 +182,11 @@ public final class BackupFile implements AutoCloseable {
     if (bucketHeader == null) {
       throw new CorruptBackupException("missing bucket " + bucket);
     }
-    return BoltCursor.forBucket(database, bucketHeader);
+    BoltCursor rows = BoltCursor.forBucket(database, bucketHeader);
+    if (bucket.equals(bucketName(Bucket.KEY))) {
+      rows.renumberRepeatedRevisions(compactedRevision());
+    }
+    return rows;
   }
 
   /// Receives the rows of a bucket.

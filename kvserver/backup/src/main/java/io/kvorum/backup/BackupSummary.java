@@ -10,5 +10,13 @@ package io.kvorum.backup;
 ///   status`
 /// @param version the storage version, such as `3.7.0`; empty in files from old releases
 /// @param incarnation the ID of the incarnation that wrote it; empty if it names none
+/// @param hasRepeatedRevisions whether rows share a revision, so that etcd cannot restore the file
+///   ([RepeatedRevisions])
 public record BackupSummary(
-    long revision, long keys, long bytes, int hash, String version, String incarnation) {}
+    long revision,
+    long keys,
+    long bytes,
+    int hash,
+    String version,
+    String incarnation,
+    boolean hasRepeatedRevisions) {}

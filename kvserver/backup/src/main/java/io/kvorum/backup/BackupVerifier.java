@@ -33,6 +33,7 @@ public final class BackupVerifier {
 
   BackupSummary summarize() throws CorruptBackupException {
     String keyBucket = BackupFile.bucketName(Bucket.KEY);
+    boolean hasRepeatedRevisions = false;
     for (String bucket : file.buckets()) {
       hash.update(bucket.getBytes(StandardCharsets.ISO_8859_1));
       BoltCursor rows = file.rows(bucket);
@@ -43,6 +44,7 @@ public final class BackupVerifier {
           count(validator.next(rows.key(), rows.value()));
         }
       }
+      hasRepeatedRevisions |= rows.hasRenumberedRows();
     }
     return new BackupSummary(
         revision,
@@ -50,7 +52,8 @@ public final class BackupVerifier {
         file.bytes(),
         (int) hash.getValue(),
         file.storageVersion(),
-        file.incarnation());
+        file.incarnation(),
+        hasRepeatedRevisions);
   }
 
   /// Counts live keys without storing them. Up to the compacted revision, there is one row per key.

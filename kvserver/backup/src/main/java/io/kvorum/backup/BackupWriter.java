@@ -29,7 +29,6 @@ import java.util.stream.Collectors;
 /// Writes the contents of a checkpoint as the buckets of a backup (spec/snapshot-file.md §3). Not
 /// thread-safe.
 final class BackupWriter {
-  private static final int REVISION_BYTES = 2 * Long.BYTES + 1;
   private static final ByteString REMOVED = ByteString.copyFromUtf8("removed");
   private static final long MILLIS_PER_SECOND = 1000;
 
@@ -84,15 +83,7 @@ final class BackupWriter {
   }
 
   private static ByteString revisionKey(Revision revision, boolean isDelete) {
-    ByteBuffer key =
-        ByteBuffer.allocate(isDelete ? REVISION_BYTES + 1 : REVISION_BYTES)
-            .putLong(revision.main())
-            .put((byte) '_')
-            .putLong(revision.sub());
-    if (isDelete) {
-      key.put((byte) 't');
-    }
-    return UnsafeByteOperations.unsafeWrap(key.array());
+    return UnsafeByteOperations.unsafeWrap(StoredChange.encodeRevision(revision, isDelete));
   }
 
   private void putLease(LeaseRecord lease) throws IOException {

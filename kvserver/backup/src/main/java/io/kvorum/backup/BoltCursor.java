@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
 
 /// Iterates over the rows of one bucket and checks that the keys are in ascending order. Not
 /// thread-safe.
@@ -24,6 +25,7 @@ final class BoltCursor {
   private byte[] value = EMPTY;
   private boolean isBucket;
   private boolean hasPrevious;
+  private @Nullable RepeatedRevisions repeatedRevisions; // only for the `key` bucket
 
   /// A page and the index of its next unread element.
   private static final class Frame {
@@ -68,6 +70,16 @@ final class BoltCursor {
     return rows;
   }
 
+  /// Makes this cursor, which must be over the `key` bucket, renumber [RepeatedRevisions].
+  void renumberRepeatedRevisions(long compactedRevision) {
+    repeatedRevisions = new RepeatedRevisions(compactedRevision);
+  }
+
+  /// Returns whether a row has had another key in the file than [#key] has returned for it.
+  boolean hasRenumberedRows() {
+    return repeatedRevisions != null && repeatedRevisions.isFound();
+  }
+
   private void descend(long id) throws CorruptBackupException {
     BoltPage page = file.page(id);
     if (visited.get(Math.toIntExact(id))) {
@@ -110,6 +122,9 @@ final class BoltCursor {
   private void loadRow(BoltPage page, int element) throws CorruptBackupException {
     byte[] previousKey = key;
     key = page.key(element);
+    if (repeatedRevisions != null) {
+      key = repeatedRevisions.renumber(key);
+    }
     value = page.value(element);
     isBucket = page.isBucket(element);
     if (hasPrevious && Arrays.compareUnsigned(previousKey, key) >= 0) {

@@ -2,11 +2,14 @@ package io.kvorum.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.mvcc.KeyOrder;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Writes a bbolt database from sorted rows in a single pass (spec/snapshot-file.md §2).
 ///
@@ -22,6 +25,7 @@ final class BoltWriter {
   private final List<PageBuilder> levels =
       new ArrayList<>(); // for the current bucket, leaves first
   private long pageCount = META_PAGES;
+  private @Nullable ByteString previousKey; // null at the start of a bucket
 
   /// The meta pages that start the file, and the total file size.
   record Header(ByteString metaPages, long fileBytes) {}
@@ -31,8 +35,17 @@ final class BoltWriter {
     this.out = out;
   }
 
-  /// Adds a row to the current bucket. Keys must be in ascending order.
+  /// Adds a row to the current bucket.
+  ///
+  /// @throws IOException if the key is not greater than the previous one, because no reader would
+  ///   accept the file
   void put(ByteString key, ByteString value) throws IOException {
+    if (previousKey != null && KeyOrder.KEY_ORDER.compare(previousKey, key) >= 0) {
+      throw new IOException(
+          "cannot write a valid backup: the key %s is out of order"
+              .formatted(HexFormat.of().formatHex(key.toByteArray())));
+    }
+    previousKey = key;
     builderFor(0, key.size() + value.size()).addRow(0, key, value);
   }
 
@@ -47,6 +60,7 @@ final class BoltWriter {
     }
     long root = write(levels.getLast());
     levels.clear();
+    previousKey = null;
     ByteBuffer value = PageBuilder.littleEndian(BoltFormat.BUCKET_HEADER_BYTES).putLong(root);
     buckets.addRow(
         BoltFormat.BUCKET,

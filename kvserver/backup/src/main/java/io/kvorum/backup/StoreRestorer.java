@@ -95,9 +95,11 @@ public final class StoreRestorer {
           }
           if (change.revision().main() > revisions.compacted()) {
             replay(change, loader);
+          } else if (change.isRevisionBump()) {
+            continue; // the loader writes its own placeholder
           } else if (change.isDelete()) {
             loader.restoreDelete(change.kv().key(), change.revision().main());
-          } else if (!change.isRevisionBump()) {
+          } else {
             loader.restore(change.kv());
           }
           keySizes.accept(change.kv().key().size());

@@ -46,6 +46,19 @@ record StoredChange(Revision revision, boolean isDelete, StoredKeyValue kv) {
         && kv.version() < MAX_REVISION; // or else later puts could overflow it
   }
 
+  /// Returns the key of the row for a change.
+  static byte[] encodeRevision(Revision revision, boolean isDelete) {
+    ByteBuffer key =
+        ByteBuffer.allocate(isDelete ? REVISION_BYTES + 1 : REVISION_BYTES)
+            .putLong(revision.main())
+            .put((byte) '_')
+            .putLong(revision.sub());
+    if (isDelete) {
+      key.put((byte) 't');
+    }
+    return key.array();
+  }
+
   /// Decodes the revision at the start of a row.
   static Revision decodeRevision(byte[] row) throws CorruptBackupException {
     boolean hasValidLength =

@@ -1,5 +1,6 @@
 package io.kvorum.backup;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -34,10 +35,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Restores members from backups (decision 18).
 @Tag("slow")
 class BackupRestoreIT {
+  private static final int DIGEST_BYTES = 32;
   private static final Map<String, List<ListenUrl>> CLUSTER =
       Map.of("n1", peerUrls("10.0.0.1"), "n2", peerUrls("10.0.0.2"), "n3", peerUrls("10.0.0.3"));
 
@@ -148,6 +153,91 @@ class BackupRestoreIT {
         }
       }
     }
+  }
+
+  /// [ReferenceBoltReader] rejects keys that are out of order, as etcd does.
+  @Test
+  void restoredStore_savedAndRestoredAgain_losesNothingInAnyGeneration() throws Exception {
+    for (int seed = 0; seed < 4; seed++) {
+      RandomHistory history = new RandomHistory(seed, 120);
+      var _ = history.backup().writeTo(file);
+      Set<Integer> rowCounts = new HashSet<>();
+      for (int generation = 0; generation < 3; generation++) {
+        Path targetDir = directory.resolve(seed + "-" + generation);
+
+        var _ = restore("n1", targetDir, DigestPolicy.REQUIRED, 0);
+        Files.delete(file);
+        try (MvccStore store = open(targetDir);
+            ReadTxn txn = store.read()) {
+          new OnlineBackupSource(store, directory).writeTo(file);
+
+          for (long at = history.compacted(); at <= history.currentRevision(); at++) {
+            assertThat(keyValues(txn, at)).as("seed %d at %d", seed, at).isEqualTo(history.at(at));
+          }
+        }
+        rowCounts.add(keyRows(Files.readAllBytes(file), DIGEST_BYTES).size());
+      }
+      assertThat(rowCounts).as("the number of rows with seed %d", seed).hasSize(1);
+    }
+  }
+
+  private static List<ReferenceBoltReader.Row> keyRows(byte[] bytes, int digestBytes)
+      throws IOException {
+    return requireNonNull(
+        ReferenceBoltReader.of(Arrays.copyOf(bytes, bytes.length - digestBytes)).get("key"));
+  }
+
+  @Test
+  void fileWithRepeatedRevisions_restoredOrHandedToEtcd_hasEveryKey() throws Exception {
+    TestBackup backup = new TestBackup(4096).compacted(5).withoutSubRevisionsBelow(5);
+    List<KeyValue> expected = new ArrayList<>();
+    for (int main = 2; main <= 6; main++) {
+      for (int sub = 0; sub < 20; sub++) { // a revision spans several pages
+        KeyValue kv =
+            KeyValue.newBuilder()
+                .setKey(ByteString.copyFromUtf8("key-%d-%02d".formatted(main, sub)))
+                .setCreateRevision(main)
+                .setModRevision(main)
+                .setVersion(1)
+                .build();
+        backup.change(main, sub, false, kv);
+        expected.add(kv);
+      }
+    }
+    var _ = backup.writeTo(file);
+    Path copy = directory.resolve("copy");
+
+    var _ = restore();
+    try (BackupFile opened = BackupFile.open(file, DigestPolicy.REQUIRED)) {
+      new EtcdDatabase(opened).copyWithoutVersion(copy);
+    }
+
+    try (MvccStore store = open(data);
+        ReadTxn txn = store.read()) {
+      assertThat(keyValues(txn, 6)).isEqualTo(expected);
+    }
+    assertThat(keyRows(Files.readAllBytes(copy), 0))
+        .map(row -> KeyValue.parseFrom(row.value()))
+        .isEqualTo(expected);
+    assertThat(BackupVerifier.verify(file, DigestPolicy.REQUIRED).hasRepeatedRevisions()).isTrue();
+    assertThat(BackupVerifier.verify(copy, DigestPolicy.IGNORED).hasRepeatedRevisions()).isFalse();
+  }
+
+  /// The order of the events at the compacted revision and later is visible to watchers.
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3})
+  void repeatedRevisionThatIsNotCompacted_restored_isRejected(long compacted) throws Exception {
+    KeyValue.Builder kv =
+        KeyValue.newBuilder().setCreateRevision(3).setModRevision(3).setVersion(1);
+    var _ =
+        new TestBackup(4096)
+            .compacted(compacted)
+            .withoutSubRevisionsBelow(4)
+            .change(3, 0, false, kv.setKey(ByteString.copyFromUtf8("a")).build())
+            .change(3, 1, false, kv.setKey(ByteString.copyFromUtf8("b")).build())
+            .writeTo(file);
+
+    assertThatThrownBy(this::restore).hasMessageContaining("keys are out of order");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.kvorum.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.backup.ReferenceBoltReader.Row;
@@ -42,6 +43,18 @@ class BoltWriterTest {
     ByteString file = header.metaPages().concat(pages.toByteString());
     assertThat(header.fileBytes()).isEqualTo(file.size());
     return ReferenceBoltReader.of(file.toByteArray());
+  }
+
+  @Test
+  void keyNotAfterThePreviousOne_put_fails() throws Exception {
+    for (String second : List.of("b", "a")) {
+      BoltWriter writer = new BoltWriter(ByteString.newOutput());
+      writer.put(ByteString.copyFromUtf8("b"), ByteString.EMPTY);
+
+      assertThatThrownBy(() -> writer.put(ByteString.copyFromUtf8(second), ByteString.EMPTY))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("out of order");
+    }
   }
 
   @Test

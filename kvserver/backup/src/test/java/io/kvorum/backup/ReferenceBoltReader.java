@@ -55,6 +55,10 @@ final class ReferenceBoltReader {
       long root = bucket.value().asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong();
       List<Row> rows = new ArrayList<>();
       read(Math.toIntExact(root), rows, 0);
+      assertThat(rows)
+          .map(Row::key)
+          .doesNotHaveDuplicates()
+          .isSortedAccordingTo(ByteString.unsignedLexicographicalComparator());
       buckets.put(bucket.key().toString(StandardCharsets.US_ASCII), rows);
     }
     assertThat(used.cardinality()).as("pages in use").isEqualTo(file.capacity() / PAGE);

@@ -40,6 +40,7 @@ public final class TestBackup {
   private final NavigableMap<String, NavigableMap<byte[], byte[]>> buckets = new TreeMap<>();
   private final List<byte[]> pages = new ArrayList<>(); // including their overflow pages
   private long pageCount;
+  private long zeroSubRevisionsBelow;
 
   /// @param pageBytes the page size, a power of two
   public TestBackup(int pageBytes) {
@@ -78,6 +79,18 @@ public final class TestBackup {
 
   public TestBackup compacted(long revision) {
     return put("meta", "finishedCompactRev", revision(revision, 0, false));
+  }
+
+  /// Writes every row before `main` with sub-revision 0, so that the changes of one revision share
+  /// a key (spec/snapshot-file.md §4).
+  public TestBackup withoutSubRevisionsBelow(long main) {
+    zeroSubRevisionsBelow = main;
+    return this;
+  }
+
+  private byte[] storedKey(byte[] key) {
+    long main = key.length == 17 && key[8] == '_' ? ByteBuffer.wrap(key).getLong() : Long.MAX_VALUE;
+    return main < zeroSubRevisionsBelow ? revision(main, 0, false) : key;
   }
 
   static byte[] revision(long main, long sub, boolean isDelete) {
@@ -180,7 +193,7 @@ public final class TestBackup {
         int element = HEADER_BYTES + 16 * i;
         page.putInt(element, flags).putInt(element + 4, at - element);
         page.putInt(element + 8, key.length).putInt(element + 12, value.length);
-        page.put(at, key).put(at + key.length, value);
+        page.put(at, storedKey(key)).put(at + key.length, value);
         at += key.length + value.length;
       }
       leaves.add(

@@ -113,7 +113,7 @@ public final class CheckpointReader implements AutoCloseable {
 
   /// Streams all readable versions in revision order (spec/snapshot-file.md §4): the version of
   /// each key that is live at the compacted revision, the deletes at that revision, and all later
-  /// changes.
+  /// changes. No two versions have the same revision.
   ///
   /// The first call sorts the compacted versions, and later calls reuse the result. After a
   /// failure, the checkpoint can only be closed.
@@ -126,13 +126,17 @@ public final class CheckpointReader implements AutoCloseable {
           compactedVersions = new VersionSorter(tempDir.resolve("versions"), SORT_BUFFER_BYTES);
           addCompactedVersions(compactedRevision, history, compactedVersions);
         }
+        DistinctRevisions revisions = new DistinctRevisions();
         compactedVersions.forEach(
-            entry -> consumer.accept(load(entry.key(), entry.record(), values)));
+            entry ->
+                consumer.accept(
+                    load(revisions.next(entry.record()), entry.key(), entry.record(), values)));
       }
       try (HistoryIterator changes =
           history.scan(compactedRevision + 1, metadata.currentRevision())) {
         for (HistoryEntry entry = changes.next(); entry != null; entry = changes.next()) {
-          consumer.accept(load(entry.key(), entry.newRecord(), values));
+          Revision revision = new Revision(entry.mainRevision(), entry.subRevision());
+          consumer.accept(load(revision, entry.key(), entry.newRecord(), values));
         }
       }
     } catch (HistoryGapException e) {
@@ -140,11 +144,23 @@ public final class CheckpointReader implements AutoCloseable {
     }
   }
 
-  private Version load(byte[] key, StoredRecord record, Values values) {
+  /// Assigns strictly increasing revisions to sorted records. A restored store has the sub-revision
+  /// 0 in every record from before its first compacted revision (spec/mvcc.md §11.6), so the keys
+  /// of one transaction tie. No client can see the order of those changes, and any will do.
+  private static final class DistinctRevisions {
+    private Revision last = new Revision(0, 0);
+
+    Revision next(StoredRecord record) {
+      int lowest = record.modRevision() == last.main() ? last.sub() + 1 : 0;
+      last = new Revision(record.modRevision(), Math.max(record.modSubRevision(), lowest));
+      return last;
+    }
+  }
+
+  private Version load(Revision revision, byte[] key, StoredRecord record, Values values) {
     ByteString value =
         values == Values.STORED ? ValueTable.get(view, record) : blank(record.valueSize());
     Change change = Change.of(key, record, value, Optional.empty());
-    Revision revision = new Revision(record.modRevision(), record.modSubRevision());
     return new Version(revision, change.kind(), change.keyValue());
   }
 
