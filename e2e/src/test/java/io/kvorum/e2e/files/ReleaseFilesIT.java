@@ -1,20 +1,16 @@
 package io.kvorum.e2e.files;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import io.kvorum.client.core.Delete;
-import io.kvorum.client.core.Get;
-import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.FileOperations;
 import io.kvorum.e2e.ArchiveKey;
 import io.kvorum.e2e.Directories;
+import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.e2e.ServerProcess;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -23,12 +19,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Reads the files that each release has written with `e2e/src/test/releases/write` (decision 17).
+/// Reads the files that released builds have written with `e2e/src/test/releases/write` (decision
+/// 17). A store must not only open: the next backup of it must be whole too, for Kvorum and for
+/// etcd.
+///
+/// In `9183dd1e-restored`, several keys share a revision and its sub-revision. That is so in the
+/// data directory, in the backup, which etcdutl cannot read, and in the archive's base.
 @Tag("slow")
 @ParameterizedClass
 @MethodSource("releases")
 class ReleaseFilesIT {
+  private static final String DATA = "default.etcd";
+
   private final Path directory;
+  private final ReleasedStore store;
 
   static Stream<Path> releases() throws IOException {
     Path releases = Path.of(System.getProperty("kvorum.root"), "e2e/src/test/releases");
@@ -38,30 +42,34 @@ class ReleaseFilesIT {
 
   ReleaseFilesIT(Path release, @TempDir Path directory) throws IOException {
     this.directory = directory;
+    this.store =
+        release.toString().endsWith("-restored.tar.gz")
+            ? ReleasedStore.RESTORED
+            : ReleasedStore.WRITTEN;
     Processes.run("tar", "-xzf", release.toString(), "-C", directory.toString());
   }
 
   @Test
-  void dataDirectory_opened_hasEverything() throws Exception {
-    assertServesEverything();
+  void dataDirectory_opened_hasEverythingAndSoHasItsBackup() throws Exception {
+    assertStoreAndItsBackupAreWhole();
   }
 
   @Test
-  void backup_restored_hasEverything() throws Exception {
+  void backup_restored_hasEverythingAndSoHasItsBackup() throws Exception {
     restore("backup.db");
 
-    assertServesEverything();
+    assertStoreAndItsBackupAreWhole();
   }
 
   @Test
-  void encryptedArchive_restored_hasEverything() throws Exception {
+  void encryptedArchive_restored_hasEverythingAndSoHasItsBackup() throws Exception {
     restore("archive", ArchiveKey.IDENTITY_FLAG, "--bump-revision=0");
 
-    assertServesEverything();
+    assertStoreAndItsBackupAreWhole();
   }
 
   private void restore(String source, String... flags) throws IOException {
-    Path data = directory.resolve("default.etcd");
+    Path data = directory.resolve(DATA);
     Directories.delete(data);
     List<String> command =
         ServerKind.snapshotCommand(
@@ -70,41 +78,30 @@ class ReleaseFilesIT {
     Processes.run(command);
   }
 
-  private void assertServesEverything() throws IOException {
-    try (ServerProcess server = ServerProcess.kvorum(directory);
-        RpcClient root = connect(server, "root");
-        RpcClient reader = connect(server, "reader")) {
-      assertThat(read(reader, 0))
-          .containsExactly(
-              "app/color@8=blue", "app/large@4=" + "0".repeat(5_000), "app/leased@6=x");
-      assertThat(read(reader, 5)).contains("app/color@3=green", "app/deleted@5=x");
-      assertThatThrownBy(() -> read(reader, 2)).hasMessageContaining("compacted");
-      assertThatThrownBy(() -> reader.kv().delete(Delete.of("app/color")).join())
-          .hasMessageContaining("permission denied");
-
-      long lease = root.kv().get(Get.of("app/leased")).join().getKvs(0).getLease();
-      var _ = root.lease().revoke(lease).join();
-      assertThat(read(root, 9)).hasSize(2);
+  private void assertStoreAndItsBackupAreWhole() throws IOException {
+    String backup = directory.resolve("next.db").toString();
+    try (ServerProcess server = ServerProcess.kvorum(directory)) {
+      List<String> save =
+          new ArrayList<>(
+              List.of(OptionalProgram.ETCDCTL.require().toString(), "snapshot", "save"));
+      save.addAll(List.of(backup, "--endpoints=" + server.endpoint()));
+      save.addAll(store.rootFlags());
+      Processes.run(save);
+      store.assertServedBy(server);
     }
-  }
 
-  private static RpcClient connect(ServerProcess server, String user) {
-    return RpcClient.builder(server.endpoint())
-        .credentials(user, "secret")
-        .allowPlaintextCredentials()
-        .callTimeout(Duration.ofMinutes(1))
-        .build();
-  }
+    restore(backup);
+    try (ServerProcess server = ServerProcess.kvorum(directory)) {
+      store.assertServedBy(server);
+    }
 
-  private static List<String> read(RpcClient client, long revision) {
-    return client.kv().get(Get.prefix("app/").revision(revision)).join().getKvsList().stream()
-        .map(
-            kv ->
-                "%s@%d=%s"
-                    .formatted(
-                        kv.getKey().toStringUtf8(),
-                        kv.getModRevision(),
-                        kv.getValue().toStringUtf8()))
-        .toList();
+    Path etcd = Files.createDirectory(directory.resolve("etcd"));
+    String etcdutl = OptionalProgram.ETCDUTL.require().toString();
+    Processes.run(etcdutl, "snapshot", "restore", backup, "--data-dir=" + etcd.resolve(DATA));
+    try (ServerProcess server =
+        ServerProcess.start(
+            ServerKind.ETCD.command(), etcd, "--heartbeat-interval=10", "--election-timeout=100")) {
+      store.assertServedBy(server);
+    }
   }
 }
