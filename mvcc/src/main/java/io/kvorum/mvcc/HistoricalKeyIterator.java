@@ -3,7 +3,6 @@ package io.kvorum.mvcc;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.RowCursor;
-import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -16,10 +15,14 @@ import org.jspecify.annotations.Nullable;
 final class HistoricalKeyIterator implements LiveKeyIterator {
   private static final byte[] EMPTY_KEY = {};
 
-  private final RowCursor latestCursor;
-  // Null if nothing has been deleted since the read revision, in which case no deleted key was live
-  // at that revision.
-  private final @Nullable RowCursor deletedCursor;
+  private final HistoricalKeySpace keys;
+  private final KeyRange range;
+  // The first read opens the cursors. Any read can exceed the view's limit, and if that happened in
+  // the constructor, nobody could close them, and they would pin the database's files for good.
+  private @Nullable RowCursor latestCursor;
+  // Stays null if nothing has been deleted since the read revision, in which case no deleted key
+  // was live at that revision.
+  private @Nullable RowCursor deletedCursor;
   private final VersionResolver versionResolver;
   private final Revision end;
   private final Revision historyEnd;
@@ -32,17 +35,25 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   private @Nullable StoredRecord record;
 
   HistoricalKeyIterator(HistoricalKeySpace keys, VersionResolver versionResolver, KeyRange range) {
-    byte[] from = range.startBytes();
-    byte[] to = range.endBytes();
-    StateView view = keys.current().view();
+    this.keys = keys;
+    this.range = range;
     this.versionResolver = versionResolver;
     this.end = keys.end();
     this.historyEnd = keys.historyEnd();
-    this.latestCursor = view.scan(ColumnFamily.LATEST, from, to);
-    this.latestKey = keyOrNull(latestCursor);
-    this.deletedCursor =
-        end.main() > keys.lastDeleteRevision() ? null : view.scan(ColumnFamily.DELETED, from, to);
-    this.deletedKey = keyOrNull(deletedCursor);
+  }
+
+  /// Opens both cursors, and returns the one for `latest`.
+  private RowCursor open() {
+    byte[] from = range.startBytes();
+    byte[] to = range.endBytes();
+    RowCursor latest = keys.view().scan(ColumnFamily.LATEST, from, to);
+    latestCursor = latest;
+    latestKey = keyOrNull(latest);
+    if (end.main() <= keys.lastDeleteRevision()) {
+      deletedCursor = keys.view().scan(ColumnFamily.DELETED, from, to);
+      deletedKey = keyOrNull(deletedCursor);
+    }
+    return latest;
   }
 
   private static byte @Nullable [] keyOrNull(@Nullable RowCursor rows) {
@@ -80,6 +91,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   /// Advances to the next key in either column family and returns its latest record, or `null` at
   /// the end.
   private @Nullable StoredRecord nextRecord() {
+    RowCursor latest = latestCursor == null ? open() : latestCursor;
     byte[] liveKey = latestKey;
     byte[] tombstoneKey = deletedKey;
     if (liveKey == null && tombstoneKey == null) {
@@ -94,9 +106,9 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     }
     if (liveKey != null && order <= 0) {
       key = liveKey;
-      StoredRecord latestRecord = StoredRecord.parse(latestCursor.value());
-      latestCursor.next();
-      latestKey = keyOrNull(latestCursor);
+      StoredRecord latestRecord = StoredRecord.parse(latest.value());
+      latest.next();
+      latestKey = keyOrNull(latest);
       return latestRecord;
     }
     return nextDeleted();
@@ -137,7 +149,9 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
 
   @Override
   public void close() {
-    latestCursor.close();
+    if (latestCursor != null) {
+      latestCursor.close();
+    }
     if (deletedCursor != null) {
       deletedCursor.close();
     }
