@@ -5,12 +5,14 @@ import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StorageEngine;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -93,6 +95,37 @@ final class DbMaintenance implements AutoCloseable {
   /// Rewrites all files to reclaim the space used by deleted rows. Can take minutes.
   CompletableFuture<Void> rewrite() {
     CompletableFuture<Void> future = new CompletableFuture<>();
+    deleteObsoleteRows(
+        future,
+        start ->
+            thread.runAfterCommit(future, () -> rewriteNow(StorageEngine::compactAll, future)));
+    return future;
+  }
+
+  /// The first step of a [StoreErasure]: deletes every row that holds a version or a key from
+  /// before the undo window.
+  CompletableFuture<Void> deletePurgedRows() {
+    CompletableFuture<Void> future = new CompletableFuture<>();
+    Runnable eraseFenceKeys =
+        () -> new FenceKeyEraser(thread).erase(new byte[0], future, () -> future.complete(null));
+    deleteObsoleteRows(future, start -> tombstones.purgeRetired(start, future, eraseFenceKeys));
+    return future;
+  }
+
+  /// Completes after the applier's next commit, which publishes a new snapshot.
+  CompletableFuture<Void> nextCommit() {
+    CompletableFuture<Void> future = new CompletableFuture<>();
+    thread.runAfterCommit(future, () -> future.complete(null));
+    return future;
+  }
+
+  /// See [StorageEngine#replaceAllFiles]. Can take minutes.
+  CompletableFuture<Void> replaceAllFiles() {
+    return thread.start(future -> rewriteNow(StorageEngine::replaceAllFiles, future));
+  }
+
+  /// Flushes, deletes what precedes the undo window, and passes the window's start to `next`.
+  private void deleteObsoleteRows(CompletableFuture<Void> future, LongConsumer next) {
     thread.runAfter(
         compact(),
         future,
@@ -100,37 +133,30 @@ final class DbMaintenance implements AutoCloseable {
             thread.withCurrentDb(
                 (db, state) -> {
                   StateRecord durableState = flush(db, state);
-                  db.removeHistoryBelow(durableState.retention().revision());
+                  long start = durableState.retention().revision();
+                  db.removeHistoryBelow(start);
+                  // The window may have moved since the compaction purged the large values.
+                  var unused = ValueTable.purge(db, start);
                   if (durableState.retention().isPurged()
                       || stripper.hasLargePrevValues(durableState)) {
-                    stripper.strip(
-                        durableState.retention().revision(),
-                        0,
-                        replaced -> true,
-                        future,
-                        () -> rewriteAfterCommit(future));
+                    stripper.strip(start, 0, replaced -> true, future, () -> next.accept(start));
                   } else {
-                    rewriteAfterCommit(future);
+                    next.accept(start);
                   }
                 }));
-    return future;
   }
 
-  private void rewriteAfterCommit(CompletableFuture<Void> future) {
-    thread.runAfterCommit(
-        future,
-        () -> {
-          try {
-            thread.withCurrentDb(
-                (db, ignored) -> {
-                  db.engine().checkSpaceForRewrite(); // the preceding steps can take a long time
-                  db.engine().compactAll();
-                });
-            future.complete(null);
-          } catch (InsufficientSpaceException e) {
-            future.completeExceptionally(e);
-          }
-        });
+  private void rewriteNow(Consumer<StorageEngine> rewrite, CompletableFuture<Void> future) {
+    try {
+      thread.withCurrentDb(
+          (db, ignored) -> {
+            db.engine().checkSpaceForRewrite(); // the preceding steps can take a long time
+            rewrite.accept(db.engine());
+          });
+      future.complete(null);
+    } catch (InsufficientSpaceException e) {
+      future.completeExceptionally(e);
+    }
   }
 
   /// Called after another member's checkpoint has been installed. Starts a compaction, since the

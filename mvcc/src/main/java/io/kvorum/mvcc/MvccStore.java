@@ -515,6 +515,12 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
+  /// Flushes, and begins to erase the history before the undo window from the files. Blocks. As
+  /// with [#defragment], commits must continue meanwhile.
+  public StoreErasure beginErasure() {
+    return StoreErasure.begin(this, maintenance);
+  }
+
   /// Creates a durable, hard-linked copy of a published state in `directory`, which must not exist.
   /// Use [CheckpointMetadata#inspect] to determine which state was captured. Must not be called on
   /// the `apply` thread.
@@ -526,7 +532,7 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  private static void await(CompletableFuture<Void> future) {
+  static void await(CompletableFuture<Void> future) {
     try {
       future.join();
     } catch (CompletionException e) {

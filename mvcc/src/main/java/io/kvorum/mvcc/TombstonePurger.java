@@ -47,6 +47,12 @@ final class TombstonePurger {
     }
   }
 
+  /// Purges the retired tombstones below `start` now, however little the window has moved, and then
+  /// runs `next`.
+  void purgeRetired(long start, CompletableFuture<Void> future, Runnable next) {
+    purgeFrom(ColumnFamily.RETIRED, MIN_KEY, start, future, next);
+  }
+
   /// Scans only after the window has moved by a good part of its length, so that each of its
   /// tombstones is read a few times, however often it moves.
   private void purgeRetiredTombstones(StateRecord durableState, CompletableFuture<Void> future) {

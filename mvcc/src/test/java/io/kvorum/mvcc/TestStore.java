@@ -115,7 +115,7 @@ final class TestStore implements AutoCloseable {
   }
 
   /// Commits an empty batch whenever a tombstone purge is pending, as an idle applier does.
-  private void commitUntil(CompletableFuture<Void> done) {
+  void commitUntil(CompletableFuture<?> done) {
     while (!done.isDone()) {
       if (store.purgeQueue().peek() == null) {
         Thread.onSpinWait();
@@ -123,7 +123,7 @@ final class TestStore implements AutoCloseable {
         store.newBatch().commit(store.appliedIndex(), 3);
       }
     }
-    done.join();
+    var _ = done.join();
   }
 
   static ByteString bytes(String text) {

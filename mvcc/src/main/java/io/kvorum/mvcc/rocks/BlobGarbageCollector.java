@@ -75,7 +75,7 @@ final class BlobGarbageCollector {
   }
 
   /// Rewrites the values in the oldest `fileRatio` of the blob files.
-  private static void relocate(RocksEngine db, double fileRatio) {
+  static void relocate(RocksEngine db, double fileRatio) {
     db.setOptions(
         ColumnFamily.VALUE,
         MutableColumnFamilyOptions.builder()

@@ -59,6 +59,10 @@ final class BlockChunk {
     return fenceKeys[block];
   }
 
+  void setFenceKey(int block, byte[] fenceKey) {
+    fenceKeys[block] = fenceKey;
+  }
+
   int count(int block) {
     return counts[block];
   }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// They are written in the same batch as the keys (mvcc-N1). Confined to the `apply` thread.
 ///
 /// Splits and merges depend only on the sequence of creates and deletes, so all members have the
-/// same fence keys.
+/// same fence keys until they [erase][#eraseFenceKey] some. No result or hash depends on them.
 public final class BlockCountTracker {
   /// The target number of keys per block. Part of the format: all members must use the same value.
   public static final int TARGET_BLOCK_KEYS = 512;
@@ -95,6 +95,32 @@ public final class BlockCountTracker {
     if (left > targetBlockKeys / 2 || !mergeLeft(chunk, block)) {
       markDirty(blocks, block);
     }
+  }
+
+  /// Moves a fence forward to the first live key of its block, so that it no longer reveals a
+  /// deleted key. Does nothing if there is no such fence, or if it is a prefix of that live key.
+  public void eraseFenceKey(byte[] fenceKey) {
+    int chunk = findChunk(fenceKey);
+    int block = chunks.get(chunk).findBlock(fenceKey);
+    if (fenceKey.length == 0 || !Arrays.equals(chunks.get(chunk).fenceKey(block), fenceKey)) {
+      return;
+    }
+    byte[] firstKey;
+    try (RowCursor rows = batch.scan(ColumnFamily.LATEST, fenceKey, nextFenceKey(chunk, block))) {
+      if (!rows.isValid()) {
+        Invariant.check(mergeLeft(chunk, block), "an empty block could not be merged");
+        return;
+      }
+      firstKey = rows.key();
+    }
+    int mismatch = Arrays.mismatch(fenceKey, firstKey);
+    if (mismatch < 0 || mismatch == fenceKey.length) {
+      return;
+    }
+    BlockChunk blocks = mutableChunk(chunk);
+    blocks.setFenceKey(block, fenceKeyBetween(fenceKey, firstKey));
+    markDirty(blocks, block);
+    batch.remove(ColumnFamily.COUNT, fenceKey);
   }
 
   /// The right half of a block that is being split.

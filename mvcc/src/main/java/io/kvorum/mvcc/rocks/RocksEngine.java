@@ -8,6 +8,7 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +16,12 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyHandle;
@@ -38,6 +45,17 @@ import org.rocksdb.WriteOptions;
 final class RocksEngine implements StorageEngine {
   /// Handles are ordered as in [RocksDbConfig#families()], with the default column family first.
   private static final int FIRST_FAMILY_INDEX = 1;
+
+  /// The files that can hold keys or values. The info log has neither at its level.
+  private static final Pattern DATA_FILE =
+      Pattern.compile("(\\d+\\.(?:sst|blob)|MANIFEST-\\d+)(?:\\.trash)?");
+
+  /// See [#rollManifest]. A shorter key takes more rounds, and a longer one can end up in the new
+  /// manifest, which every checkpoint copies.
+  private static final int PADDING_KEY_BYTES = 256 << 10;
+
+  /// Enough to double a manifest of 128 MiB.
+  private static final int MAX_PADDING_ROUNDS = 256;
 
   private final RocksDB db;
   private final RocksDbConfig config;
@@ -284,12 +302,90 @@ final class RocksEngine implements StorageEngine {
     BlobGarbageCollector.collectAll(this);
   }
 
+  /// Unlike [#compact], this also rewrites the bottommost files that appear while it runs. They can
+  /// come from an earlier compaction, which has kept rows for snapshots that are closed by now.
+  @Override
+  public void replaceAllFiles() {
+    flush();
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      compact(handle(columnFamily), BottommostLevelCompaction.kForce);
+    }
+    BlobGarbageCollector.relocate(this, 1);
+    rollManifest();
+  }
+
+  /// Makes RocksDB start a new manifest, because the current one has the first and last key of
+  /// every file that was written since it began. RocksDB does that only when the manifest has grown
+  /// enough, and RocksJava cannot change the limit of an open database. So this pads the manifest,
+  /// by flushing and compacting the tombstone of a long key in the unused default column family.
+  private void rollManifest() {
+    Set<String> manifests = liveFiles();
+    manifests.removeIf(name -> !name.startsWith("MANIFEST-"));
+    ColumnFamilyHandle unused = handles.getFirst();
+    for (int round = 0; round < MAX_PADDING_ROUNDS && liveFiles().containsAll(manifests); round++) {
+      try {
+        db.delete(unused, writeOptions, new byte[PADDING_KEY_BYTES]);
+      } catch (RocksDBException e) {
+        throw reportFailure("write", e);
+      }
+      compact(unused, BottommostLevelCompaction.kForce);
+    }
+  }
+
+  @Override
+  public Set<String> liveFiles() {
+    try {
+      return dataFiles(
+          db.getLiveFiles(/* flushMemtable= */ false).files.stream()
+              .map(name -> name.substring(1))); // strip the leading slash
+    } catch (RocksDBException e) {
+      throw reportFailure("list files", e);
+    }
+  }
+
+  @Override
+  public Set<String> storedFiles() {
+    try {
+      // A listing can miss a file that is renamed meanwhile, but that happens only once to each.
+      List<Path> files = new ArrayList<>(FileOperations.list(location));
+      files.addAll(FileOperations.list(location));
+      return dataFiles(files.stream().map(file -> String.valueOf(file.getFileName())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// A file that is waiting for its deletion keeps its original name.
+  private static Set<String> dataFiles(Stream<String> names) {
+    return names
+        .map(DATA_FILE::matcher)
+        .filter(Matcher::matches)
+        .map(name -> name.group(1))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  @Override
+  public long writeSequence() {
+    return db.getLatestSequenceNumber();
+  }
+
+  /// The property is 0 without any snapshot.
+  @Override
+  public boolean hasSnapshotBefore(long sequence) {
+    return property(ColumnFamily.META, "rocksdb.num-snapshots") > 0
+        && property(ColumnFamily.META, "rocksdb.oldest-snapshot-sequence") < sequence;
+  }
+
   /// Rewrites all SST files of a column family, including those at the bottommost level.
   void compact(ColumnFamily columnFamily) {
+    compact(handle(columnFamily), BottommostLevelCompaction.kForceOptimized);
+  }
+
+  private void compact(ColumnFamilyHandle family, BottommostLevelCompaction bottommost) {
     try (CompactRangeOptions options = new CompactRangeOptions()) {
-      options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+      options.setBottommostLevelCompaction(bottommost);
       checkNotDisplaced();
-      db.compactRange(handle(columnFamily), null, null, options);
+      db.compactRange(family, null, null, options);
     } catch (RocksDBException e) {
       throw reportFailure("rewrite files", e);
     }

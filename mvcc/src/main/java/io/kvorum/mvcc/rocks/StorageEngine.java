@@ -4,6 +4,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// An open database of ordered rows, which knows nothing about their encoding. [RocksEngine] is the
@@ -102,6 +103,24 @@ public interface StorageEngine extends StateView, AutoCloseable {
 
   /// Rewrites the entire database, dropping the deleted rows that no snapshot references.
   void compactAll();
+
+  /// Like [#compactAll], but also replaces the files that seem to hold nothing obsolete, and the
+  /// engine's own records of the keys in earlier files.
+  void replaceAllFiles();
+
+  /// Returns the names of the files that make up the current version of the database.
+  Set<String> liveFiles();
+
+  /// Returns the names of the files that can hold keys or values. That includes the obsolete ones,
+  /// which stay while a cursor uses them, and are then deleted in the background.
+  Set<String> storedFiles();
+
+  /// Returns a position in the sequence of writes that follows all writes so far.
+  long writeSequence();
+
+  /// Returns whether a snapshot that was taken before this [#writeSequence] is still open, and thus
+  /// keeps deleted rows in the files.
+  boolean hasSnapshotBefore(long sequence);
 
   /// Flushes, and creates a durable copy in `directory`, which must not exist. Errors are not
   /// reported to the latch, since they might affect only the copy.

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
@@ -348,6 +349,33 @@ public final class MemoryEngine implements StorageEngine {
 
   @Override
   public void checkBackgroundErrors() {}
+
+  @Override
+  public void replaceAllFiles() {
+    compactAll();
+  }
+
+  /// No reader keeps a file of this engine, so there is nothing to track.
+  @Override
+  public Set<String> liveFiles() {
+    return Set.of();
+  }
+
+  @Override
+  public Set<String> storedFiles() {
+    return Set.of();
+  }
+
+  @Override
+  public long writeSequence() {
+    return 0;
+  }
+
+  /// A snapshot keeps its rows on the heap.
+  @Override
+  public boolean hasSnapshotBefore(long sequence) {
+    return false;
+  }
 
   @Override
   public long fileBytes() {
