@@ -40,6 +40,9 @@ public sealed interface Input {
   /// that index, except for the entries retained for slow followers (raft-S10).
   record StateDurable(long index) implements Input {}
 
+  /// Like [StateDurable], but no entry up to `index` is retained for slow followers (raft-S13).
+  record DiscardLog(long index) implements Input {}
+
   /// A write to the state store is blocked, and nothing will be applied until [StateStoreResumed].
   /// Not reported for a command that is merely slow to execute (raft-H1).
   record StateStoreBlocked() implements Input {}

@@ -33,6 +33,12 @@ final class LogCompactor {
     }
   }
 
+  /// Like [#onStateDurable], but first gives up the entries that are retained for slow followers.
+  void discard(long index) {
+    state.log().stopRetaining(Math.min(index, state.commits().applied()));
+    onStateDurable(index);
+  }
+
   void onPersisted(long sequence) {
     if (metadataSequence.isPresent() && sequence >= metadataSequence.getAsLong()) {
       metadataSequence = OptionalLong.empty();

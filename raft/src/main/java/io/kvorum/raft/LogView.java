@@ -166,15 +166,29 @@ final class LogView {
         && window.firstIndex() <= index
         && (index - window.firstIndex() + 1 > retention.entries()
             || window.payloadBytes() > retention.bytes() / MEMORY_DIVISOR)) {
-      evictedSizes.addLast(window.get(window.firstIndex()).payloadBytes());
-      evictedBytes += evictedSizes.getLast();
-      window.evictFirst();
+      evictFirst();
     }
     while (!evictedSizes.isEmpty()
         && (index - lastCompactableIndex() > retention.entries()
             || evictedBytes + window.payloadBytes() > retention.bytes())) {
       evictedBytes -= evictedSizes.removeFirst();
     }
+  }
+
+  /// Makes the entries up to `index`, which must have been applied, compactable.
+  void stopRetaining(long index) {
+    while (lastEvictedIndex() < index) {
+      evictFirst();
+    }
+    while (lastCompactableIndex() < index) {
+      evictedBytes -= evictedSizes.removeFirst();
+    }
+  }
+
+  private void evictFirst() {
+    evictedSizes.addLast(window.get(window.firstIndex()).payloadBytes());
+    evictedBytes += evictedSizes.getLast();
+    window.evictFirst();
   }
 
   /// The last index that is not retained for slow followers.

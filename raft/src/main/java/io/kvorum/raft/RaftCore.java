@@ -81,6 +81,7 @@ public final class RaftCore {
       case Input.ConfigurationApplied(var index, var configuration) ->
           onConfigurationApplied(index, configuration);
       case Input.StateDurable(var index) -> logCompactor.onStateDurable(index);
+      case Input.DiscardLog(var index) -> logCompactor.discard(index);
       case Input.StateStoreBlocked() -> state.disk().onStateStoreBlocked();
       case Input.StateStoreResumed() -> state.disk().onStateStoreResumed();
       case Input.TransferLeadership(var token, var target) ->

@@ -377,6 +377,23 @@ class SingleVoterTest {
     assertThat(small.base()).isEqualTo(new EntryId(2, 18));
   }
 
+  /// raft-S13.
+  @Test
+  void retainedTail_discarded_isCompactedOnlyAsFarAsItIsApplied() {
+    SimulatedMember single = new SimulatedMember(SELF, OPTIONS, SINGLE_VOTER);
+    single.syncAll();
+    single.propose(1, "applied");
+    single.syncAll();
+    single.applyAll();
+    single.propose(2, "not applied");
+    single.syncAll();
+
+    single.step(new Input.DiscardLog(4));
+    single.syncAll();
+
+    assertThat(single.base()).isEqualTo(new EntryId(2, 3));
+  }
+
   /// raft-RC2: what was committed or applied must still be there.
   @Test
   void logEndsBeforeCommitIndex_start_isRejected() {

@@ -36,6 +36,11 @@ final class BackgroundTaskQueue {
     }
   }
 
+  /// Returns whether all tasks have completed, and none has failed. Does not block.
+  boolean hasSucceeded() {
+    return last.isDone() && !last.isCompletedExceptionally();
+  }
+
   /// Waits for all tasks to complete. Throws if one has failed.
   void await() throws IOException {
     try {

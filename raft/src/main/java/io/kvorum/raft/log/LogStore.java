@@ -4,6 +4,7 @@ import io.kvorum.raft.Entry;
 import io.kvorum.raft.Persist;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 
 /// A member's durable Raft log. Confined to the `log` thread unless a method states otherwise.
 public interface LogStore extends AutoCloseable {
@@ -23,6 +24,16 @@ public interface LogStore extends AutoCloseable {
   /// Drops entries up to `index`, in whole segments and no further than the latest durable snapshot
   /// record. The state store must have persisted everything up to `index`.
   void dropPrefix(long index) throws IOException;
+
+  /// Begins to erase what the log has stored so far (raft-W15). It starts a segment in a new file,
+  /// deletes the spares and the saved torn tails, and will delete the earlier segments instead of
+  /// recycling them. No entry is dropped yet.
+  ///
+  /// @return the last index before the new segment, or empty if the disk has no room for it
+  OptionalLong seal() throws IOException;
+
+  /// Returns whether all segments from before the latest [#seal] have been durably deleted.
+  boolean hasDeletedSealed() throws IOException;
 
   /// Durably records a clean shutdown and closes the log.
   @Override

@@ -7,9 +7,11 @@ import io.kvorum.raft.Persist;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the `log` thread, which group-commits queued storage commands in order with a single append
 /// (raft-W7).
@@ -73,10 +75,20 @@ public final class LogWriter implements AutoCloseable {
     void onFailure(Throwable cause);
   }
 
+  /// Work on the log other than an append. An exception fails the log.
+  @FunctionalInterface
+  public interface Operation<T> {
+    T applyTo(LogStore store) throws IOException;
+  }
+
   private sealed interface Task {
     record Write(Persist command) implements Task {}
 
-    record DropPrefix(long index) implements Task {}
+    record Call<T>(Operation<T> operation, CompletableFuture<T> result) implements Task {
+      void run(LogStore store) throws IOException {
+        result.complete(operation.applyTo(store));
+      }
+    }
 
     record Shutdown() implements Task {}
   }
@@ -102,7 +114,20 @@ public final class LogWriter implements AutoCloseable {
 
   /// Schedules [LogStore#dropPrefix] to run after all commands offered so far. Thread-safe.
   public void dropPrefix(long index) {
-    enqueue(new Task.DropPrefix(index));
+    var unused =
+        call(
+            store -> {
+              store.dropPrefix(index);
+              return index;
+            });
+  }
+
+  /// Schedules an operation to run after all commands offered so far. The future never completes if
+  /// the log fails or is closed first. Thread-safe.
+  public <T> CompletableFuture<T> call(Operation<T> operation) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    enqueue(new Task.Call<>(operation, result));
+    return result;
   }
 
   /// Executes the queued commands, closes the store and stops the thread. Blocks uninterruptibly
@@ -179,8 +204,8 @@ public final class LogWriter implements AutoCloseable {
       queuedBytes.addAndGet(-batch.bytes);
       listener.onPersisted(batch.commands.getLast().sequence());
     }
-    if (batch.dropIndex > 0) {
-      store.dropPrefix(batch.dropIndex);
+    if (batch.call != null) {
+      batch.call.run(store);
     }
   }
 
@@ -196,23 +221,23 @@ public final class LogWriter implements AutoCloseable {
     return bytes;
   }
 
-  /// The work for one loop iteration: storage commands, followed by at most one prefix drop.
+  /// The work for one loop iteration: storage commands, followed by at most one operation.
   private static final class Batch {
     private final List<Persist> commands = new ArrayList<>();
     private long entries;
     private long bytes;
-    private long dropIndex;
+    private Task.@Nullable Call<?> call;
     private boolean isLast;
 
     void clear() {
       commands.clear();
       entries = 0;
       bytes = 0;
-      dropIndex = 0;
+      call = null;
     }
 
     boolean canAcceptMore() {
-      return bytes < MAX_BATCH_BYTES && dropIndex == 0 && !isLast;
+      return bytes < MAX_BATCH_BYTES && call == null && !isLast;
     }
 
     void add(Task task) {
@@ -222,7 +247,7 @@ public final class LogWriter implements AutoCloseable {
           entries += LogWriter.entries(command);
           bytes += LogWriter.bytes(command);
         }
-        case Task.DropPrefix(var index) -> dropIndex = index;
+        case Task.Call<?> next -> call = next;
         case Task.Shutdown shutdown -> isLast = true;
       }
     }

@@ -2,6 +2,7 @@ package io.kvorum.raft.log;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
@@ -15,8 +16,8 @@ import org.slf4j.LoggerFactory;
 /// grows in chunks as the active segment fills, and each chunk is synced separately. Writing a
 /// whole segment at once would saturate the disk and delay the log's own syncs.
 ///
-/// [#preallocateAhead], [#take] and [#close] are called on the `log` thread. Preallocation and
-/// [#recycle] run in the background and never touch a live segment.
+/// [#preallocateAhead], [#take], [#deleteRecycled] and [#close] are called on the `log` thread.
+/// Preallocation, [#recycle] and [#delete] run in the background and never touch a live segment.
 final class SegmentPreallocator {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
   private static final String NEXT_TEMP_FILE = "next" + LogFileNames.TEMP_SUFFIX;
@@ -78,8 +79,24 @@ final class SegmentPreallocator {
       files.forceDirectory(); // or a crash could bring back the segment, partly overwritten
       spares.add(spare);
     } else {
-      files.delete(name);
-      files.forceDirectory();
+      delete(number);
+    }
+  }
+
+  /// Durably removes an obsolete segment from the log, without keeping its file.
+  void delete(long number) throws IOException {
+    files.delete(LogFileNames.segment(number));
+    files.forceDirectory();
+  }
+
+  /// Deletes the spares that once were segments, and still hold their entries. No call of
+  /// [#recycle] may be running.
+  void deleteRecycled() throws IOException {
+    for (String spare : List.copyOf(spares)) {
+      if (!spare.equals(SPARE_TEMP_FILE)) {
+        spares.remove(spare);
+        files.delete(spare);
+      }
     }
   }
 

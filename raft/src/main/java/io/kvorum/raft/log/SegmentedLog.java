@@ -16,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,9 @@ public final class SegmentedLog implements LogStore {
   private final EntryIndex index;
   private ActiveSegment active;
   private volatile LogVerifier.Extent extent;
+
+  /// The segments before this one were [sealed][#seal], and must not be recycled.
+  private long firstUnsealedSegment;
 
   /// Whether the last frame in the log is a clean-shutdown frame.
   private boolean hasShutdownRecord;
@@ -227,6 +231,38 @@ public final class SegmentedLog implements LogStore {
       failureCause = e;
       throw e;
     }
+  }
+
+  @Override
+  public OptionalLong seal() throws IOException {
+    checkUsable();
+    try {
+      if (files.usableBytes() < 2L * options.segmentBytes() + options.reserveBytes()) {
+        return OptionalLong.empty(); // the log may depend on its spares
+      }
+      removals.await(); // a pending removal can add a spare
+      preallocator.deleteRecycled();
+      for (String name : files.list()) {
+        if (name.startsWith(LogFileNames.TORN_PREFIX)) {
+          files.delete(name);
+        }
+      }
+      files.forceDirectory();
+      rollSegment(0);
+      hasShutdownRecord = false;
+      firstUnsealedSegment = active.header().number();
+      publish();
+      return OptionalLong.of(contents.last().index());
+    } catch (IOException | RuntimeException e) {
+      failureCause = e;
+      throw e;
+    }
+  }
+
+  @Override
+  public boolean hasDeletedSealed() throws IOException {
+    checkUsable();
+    return segments.getFirst().number() >= firstUnsealedSegment && removals.hasSucceeded();
   }
 
   /// Durably records a clean shutdown (raft-W13), unless the log has failed. Idempotent: once the
@@ -419,7 +455,11 @@ public final class SegmentedLog implements LogStore {
     contents.compactTo(newBase.index());
     index.dropSegmentsBelow(number + 1);
     publish();
-    removals.submit(() -> preallocator.recycle(number));
+    if (number < firstUnsealedSegment) {
+      removals.submit(() -> preallocator.delete(number));
+    } else {
+      removals.submit(() -> preallocator.recycle(number));
+    }
   }
 
   /// Makes what has been written visible to other threads, and what has been dropped invisible.

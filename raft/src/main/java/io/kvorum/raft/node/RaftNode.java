@@ -26,7 +26,9 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -216,6 +218,26 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   /// be compacted, except for the entries retained for slow followers.
   public void reportStateDurable(long index) {
     put(new Input.StateDurable(index));
+  }
+
+  /// Begins to erase the log; see [LogStore#seal]. The node must have been started. The future
+  /// never completes if it stops first.
+  public CompletableFuture<OptionalLong> sealLog() {
+    return Objects.requireNonNull(loop).writer.call(LogStore::seal);
+  }
+
+  /// Drops the entries up to `index`, even if slow followers need them, and tells whether the
+  /// segments that [#sealLog] has sealed are gone. That takes several steps, so repeat the call
+  /// until they are. The state machine must have durably stored every entry up to `index`.
+  public CompletableFuture<Boolean> discardSealedLog(long index) {
+    put(new Input.DiscardLog(index));
+    return Objects.requireNonNull(loop)
+        .writer
+        .call(
+            store -> {
+              store.dropPrefix(index); // the core may have compacted this far before the seal
+              return store.hasDeletedSealed();
+            });
   }
 
   /// Reports that a write to the state store is blocked, until [#reportStateStoreResumed]

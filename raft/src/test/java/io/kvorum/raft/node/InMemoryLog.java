@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 
 /// An in-memory log whose syncs the test can block, release or fail.
@@ -26,6 +27,7 @@ final class InMemoryLog implements LogStore {
   private HardState hardState;
   private Optional<SnapshotMetadata> marker = Optional.empty();
   private long compactedIndex;
+  private long sealedIndex;
   private boolean isClosed;
   private int entriesRead;
 
@@ -133,6 +135,17 @@ final class InMemoryLog implements LogStore {
   @Override
   public synchronized void dropPrefix(long index) {
     compactedIndex = index;
+  }
+
+  @Override
+  public synchronized OptionalLong seal() {
+    sealedIndex = recovered().lastIndex();
+    return OptionalLong.of(sealedIndex);
+  }
+
+  @Override
+  public synchronized boolean hasDeletedSealed() {
+    return compactedIndex >= sealedIndex;
   }
 
   @Override
