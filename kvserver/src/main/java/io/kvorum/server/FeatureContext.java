@@ -1,6 +1,7 @@
 package io.kvorum.server;
 
 import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.server.feature.FeatureSupervisor;
 import io.kvorum.server.feature.MemberContext;
@@ -58,6 +59,11 @@ record FeatureContext(
   @Override
   public List<Findings> diagnose(ClusterReport cluster) {
     return features.diagnose(cluster);
+  }
+
+  @Override
+  public void onPurge(long index, PurgeResponse.Builder response) {
+    features.onPurge(index, response);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.kvorum.server;
 
 import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
 
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.health.Finding.Severity;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.feature.Feature;
@@ -88,6 +89,10 @@ final class MemberFeatures {
         .mapToLong(
             it -> it.supervisor().call(() -> it.extension().reservedDiskBytes(storeBytes), 0L))
         .sum();
+  }
+
+  void onPurge(long index, PurgeResponse.Builder response) {
+    attached.forEach(it -> it.supervisor().run(() -> it.extension().onPurge(index, response)));
   }
 
   void stop() {

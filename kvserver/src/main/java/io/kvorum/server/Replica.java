@@ -34,6 +34,7 @@ import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.DiskMonitor;
 import io.kvorum.replica.data.FlushScheduler;
+import io.kvorum.replica.data.HistoryEraser;
 import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.MemberStorage;
@@ -116,6 +117,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
   private final MemberChangeProposer memberChangeProposer;
   private final ChangeRouter changes;
   private final SnapshotCoordinator snapshots;
+  private final HistoryEraser eraser;
   private final LeadershipTransferManager transfers;
   private final ServerMetrics metrics;
   private final Object membershipLock = new Object();
@@ -145,6 +147,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
     this.metrics = server.metrics;
     this.resources = resources;
     this.raft = createRaftNode(server.hooks.tune(raftOptions()), nanoClock);
+    this.eraser = new HistoryEraser(storage, raft, nanoClock);
     this.watches = watches;
     this.proposalTracker =
         new ProposalTracker(
@@ -310,6 +313,11 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
   @Override
   public TermHistory history() {
     return applier.history();
+  }
+
+  @Override
+  public HistoryEraser eraser() {
+    return eraser;
   }
 
   @Override

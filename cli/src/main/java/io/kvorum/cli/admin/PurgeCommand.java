@@ -10,14 +10,20 @@ import io.kvorum.cli.command.Rpcs;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.admin.PurgeBase;
 import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.ResponseHeader;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -28,7 +34,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "purge",
     description =
-        "Erase the history before a revision from every member's store. It cannot be undone.")
+        "Erase the history before a revision from every member's files. It cannot be undone.")
 final class PurgeCommand implements Callable<Integer> {
   private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -81,29 +87,100 @@ final class PurgeCommand implements Callable<Integer> {
     await(new AdminClient(client).purge(purge));
     context.println("Purged the history before revision " + revision + ".");
     List<String> pending = new ArrayList<>();
-    for (Member member : await(client.members().list()).getMembersList()) {
-      if (!erase(member, purge)) {
-        pending.add(Humanize.name(member.getName()));
+    Map<String, PurgeBase> archives = new LinkedHashMap<>();
+    for (Member member : leaderFirst(client)) {
+      String name = Humanize.name(member.getName());
+      Optional<PurgeResponse> response = erase(member, purge);
+      if (response.isEmpty() || !report(name, response.get())) {
+        pending.add(name);
       }
+      response
+          .filter(PurgeResponse::hasArchive)
+          .ifPresent(it -> archives.put(name, it.getArchive()));
     }
+    boolean hasBases = archives.isEmpty() || reportArchive(archives);
     context.println(
         """
 
         The purge cannot reach these copies:
-          * Backups, the archive, and snapshots of the members' volumes.
-          * Each member's Raft log, until later writes have replaced its segments.
-          * The directories stale-N and etcd-original in the members' data and log directories.
-          * The databases that repairs have kept, in member/damaged and member/repaired-TIME.
-          * Standbys, mirrors, and the caches of clients.
+          * Backups, older objects in the archive, and snapshots of the members' volumes.
+          * The files of removed members, standbys, mirrors, and the caches of clients.
           * Blocks that the file system has freed but not overwritten.
-        If a credential has leaked, replace it.""");
+        The names of the keys that revision %d deleted stay until a later revision is purged.
+        If a credential has leaked, replace it."""
+            .formatted(revision));
+    List<String> doubts = new ArrayList<>();
     if (!pending.isEmpty()) {
-      throw CommandException.notVerified(
-          "the data may still be in the files of "
-              + String.join(", ", pending)
-              + "; repeat the command later");
+      doubts.add("the data may still be in the files of " + String.join(", ", pending));
+    }
+    if (!hasBases) {
+      doubts.add("the archive may lack a base without the data");
+    }
+    if (!doubts.isEmpty()) {
+      throw CommandException.notVerified(String.join("; ", doubts) + "; repeat the command later");
     }
     return 0;
+  }
+
+  /// A snapshot is a copy of the leader's files, and would bring the data back to an erased member.
+  private static List<Member> leaderFirst(RpcClient client) {
+    long leader = await(client.maintenance().status()).getLeader();
+    return await(client.members().list()).getMembersList().stream()
+        .sorted(Comparator.comparing(member -> member.getID() != leader))
+        .toList();
+  }
+
+  /// Prints what a member has done, and returns whether none of its files can hold the data.
+  private boolean report(String name, PurgeResponse response) {
+    if (!response.getErased()) {
+      context.warn(
+          name + ": its version rewrites the store, but does not erase the log; upgrade it");
+      return false;
+    }
+    context.println("Erased it from the store and the log of " + name + ".");
+    for (String copy : response.getRetainedCopiesList()) {
+      context.warn(
+          "%s: %s is an earlier copy of its data; delete it if you no longer need it"
+              .formatted(name, Humanize.name(copy)));
+    }
+    return response.getRetainedCopiesCount() == 0;
+  }
+
+  /// Prints the new bases, and returns whether every writer has one. There is none if the leader
+  /// changes in such a way that each member is asked while another writes the bucket.
+  private boolean reportArchive(Map<String, PurgeBase> archives) {
+    boolean hasBase = false;
+    boolean hasError = false;
+    for (Map.Entry<String, PurgeBase> archive : archives.entrySet()) {
+      PurgeBase base = archive.getValue();
+      if (!base.getError().isEmpty()) {
+        hasError = true;
+        context.warn(archive.getKey() + ": the archive has no new base: " + base.getError());
+      } else if (!base.getName().isEmpty()) {
+        hasBase = true;
+        context.println(
+            """
+
+            The archive has a new base, %1$s/%2$s
+            The purged data stays in the objects of %1$s with a log index below %3$d."""
+                .formatted(base.getTimeline(), base.getName(), base.getCleanIndex()));
+      }
+    }
+    if (hasBase) {
+      context.println(
+          """
+
+          Those objects expire as usual. To remove them now, and give up restoring the points before
+          the new base, do this for each timeline above:
+            1. Check that this succeeds without a warning:
+               kvorum snapshot verify ARCHIVE --incarnation TIMELINE
+            2. Delete the objects in bases/ and then in changes/ whose index is below the one given.
+               It is the number in the "-iINDEX-" of an object's name.
+            3. Verify again.
+          Other timelines can also hold the data, but can be another cluster's only backup.\
+          """);
+    }
+    return hasBase && !hasError;
   }
 
   private static void awaitArchived(RpcClient client, long revision) throws InterruptedException {
@@ -133,31 +210,31 @@ final class PurgeCommand implements Callable<Integer> {
     }
   }
 
-  /// Rewrites a member's files, and returns whether that succeeded. The first call times out if the
+  /// Has a member erase its files, and returns empty if that fails. The first call times out if the
   /// member is down.
-  private boolean erase(Member member, PurgeRequest purge) {
+  private Optional<PurgeResponse> erase(Member member, PurgeRequest purge) {
     String name = Humanize.name(member.getName());
     if (member.getClientURLsCount() == 0 || member.getIsLearner()) {
       context.warn(name + ": it is a learner, or has not started");
-      return false;
+      return Optional.empty();
     }
     String url = member.getClientURLs(0);
     try {
       var probe = RevisionsRequest.getDefaultInstance();
-      PurgeRequest erase = purge.toBuilder().setErase(true).build();
-      if (!isFrom(member, await(new AdminClient(context.client(url)).revisions(probe)).getHeader())
-          || !isFrom(
-              member,
-              await(new AdminClient(context.clientWithoutTimeout(url)).purge(erase)).getHeader())) {
-        context.warn(name + ": its client URL " + url + " leads to another member");
-        return false;
+      if (isFrom(
+          member, await(new AdminClient(context.client(url)).revisions(probe)).getHeader())) {
+        PurgeRequest erase = purge.toBuilder().setErase(true).build();
+        PurgeResponse response =
+            await(new AdminClient(context.clientWithoutTimeout(url)).purge(erase));
+        if (isFrom(member, response.getHeader())) {
+          return Optional.of(response);
+        }
       }
+      context.warn(name + ": its client URL " + url + " leads to another member");
     } catch (RpcException e) {
       context.warn(name + ": " + Rpcs.describe(e));
-      return false;
     }
-    context.println("Rewrote the files of " + name + ".");
-    return true;
+    return Optional.empty();
   }
 
   /// A member can advertise a load balancer, or `localhost`.

@@ -233,7 +233,7 @@ class UndoCommandsIT {
     IntStream.range(0, 70).forEach(i -> put("/app/260/" + i, "new"));
     put("/other", "new");
     assertThat(output("purge 0s --yes"))
-        .contains("Rewrote the files", "Raft log", "member/repaired-");
+        .contains("Erased it from the store and the log", "cannot reach");
     assertThat(ctl.run("undo --rev 203 --yes").stderr()).contains("has been compacted");
     String backup = " --backup " + file;
 

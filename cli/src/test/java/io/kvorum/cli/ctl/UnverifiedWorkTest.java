@@ -8,6 +8,7 @@ import io.kvorum.cli.ctl.CtlFixture.CtlResult;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.PurgeRequest;
 import io.kvorum.proto.etcd.ClusterGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.standby.StandbyGrpc;
 import io.kvorum.proto.standby.StandbyResponse;
 import java.util.ArrayDeque;
@@ -99,25 +100,53 @@ class UnverifiedWorkTest {
     assertThat(result.stderr()).contains("revision 21; this run has not compared it");
   }
 
-  @Test
-  void twoMembersAdvertiseOneUrl_purged_theOtherIsNotVerified() {
+  /// Every client URL leads to member 5, which is named n1.
+  private CtlResult purge(String response, long leader, String otherMembers) {
     ctl.server.respond(
         AdminGrpc.getRevisionsMethod(),
         "header { member_id: 5 } current { revision: 17 } compact_revision: 17");
-    ctl.server.respond(AdminGrpc.getPurgeMethod(), "header { member_id: 5 }");
+    ctl.server.respond(AdminGrpc.getPurgeMethod(), "header { member_id: 5 } " + response);
+    ctl.server.respond(MaintenanceGrpc.getStatusMethod(), "leader: " + leader);
     ctl.server.respond(
         ClusterGrpc.getMemberListMethod(),
-        """
-        members { ID: 5 name: "n1" clientURLs: "http://localhost:2379" }
-        members { ID: 6 name: "n2" clientURLs: "http://localhost:2379" }\
-        """);
+        "members { ID: 5 name: 'n1' clientURLs: 'http://localhost:2379' } " + otherMembers);
+    return ctl.run("purge 17 --yes --allow-archive-gap");
+  }
 
-    CtlResult result = ctl.run("purge 17 --yes --allow-archive-gap");
+  @Test
+  void twoMembersAdvertiseOneUrl_purged_theOtherIsNotVerified() {
+    CtlResult result =
+        purge(
+            "erased: true", 5, "members { ID: 6 name: 'n2' clientURLs: 'http://localhost:2379' }");
 
     assertThat(result.exitCode()).as(result.stderr()).isEqualTo(ExitCode.NOT_VERIFIED);
     assertThat(result.stderr()).contains("not verified: the data may still be in the files of n2;");
     assertThat(ctl.server.requests(PurgeRequest.class))
         .filteredOn(PurgeRequest::getErase)
         .hasSize(1);
+  }
+
+  @Test
+  void leaderListedLast_purged_isAskedFirst() {
+    CtlResult result = purge("", 6, "members { ID: 6 name: 'n2' }");
+
+    assertThat(result.stderr()).contains("the files of n2, n1;");
+  }
+
+  @Test
+  void memberOfAnOlderVersion_purged_isNotVerified() {
+    CtlResult result = purge("", 5, "");
+
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(ExitCode.NOT_VERIFIED);
+    assertThat(result.stderr()).contains("does not erase the log", "the files of n1;");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"archive {}", "archive { error: 'unreachable' }"})
+  void noMemberHasWrittenABase_purged_isNotVerified(String archive) {
+    CtlResult result = purge("erased: true " + archive, 5, "");
+
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(ExitCode.NOT_VERIFIED);
+    assertThat(result.stderr()).contains("not verified: the archive may lack a base");
   }
 }

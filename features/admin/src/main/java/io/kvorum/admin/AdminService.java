@@ -4,6 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.admin.clients.ClientInspector;
 import io.kvorum.admin.clients.LoadRecorder;
 import io.kvorum.admin.doctor.Doctor;
+import io.kvorum.admin.inspect.Purger;
 import io.kvorum.admin.inspect.StoreInspector;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.ClientsRequest;
@@ -46,6 +47,7 @@ import java.util.Random;
 /// The `kvorum.v1.Admin` service. Its methods run on the call's event loop.
 final class AdminService extends AdminGrpc.AdminImplBase {
   private final StoreInspector store;
+  private final Purger purger;
   private final ClientInspector clients;
   private final Doctor doctor;
 
@@ -60,6 +62,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
             doctor::hasClockDrift,
             config.requestSizes(),
             config.get(Settings.MAX_TXN_OPS));
+    this.purger = new Purger(member);
     this.clients =
         new ClientInspector(
             context,
@@ -143,6 +146,6 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void purge(PurgeRequest request, StreamObserver<PurgeResponse> observer) {
-    store.purge(request, observer);
+    purger.purge(request, observer);
   }
 }

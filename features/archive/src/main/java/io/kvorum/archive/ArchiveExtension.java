@@ -1,6 +1,8 @@
 package io.kvorum.archive;
 
 import io.kvorum.common.DiskBudget;
+import io.kvorum.proto.admin.PurgeBase;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
@@ -8,6 +10,7 @@ import io.kvorum.server.feature.TaskScope;
 import io.kvorum.server.health.SettingsComparison;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,6 +23,9 @@ final class ArchiveExtension implements MemberExtension {
   /// How long a shutdown waits for the last writes to be archived. An unreachable archive delays
   /// the shutdown by this much, and a much shorter time would abandon uploads that are merely slow.
   private static final long FLUSH_SECONDS = 5;
+
+  /// How often a purge that waits for its base checks that the archiver is still running.
+  private static final long PURGE_POLL_MILLIS = 100;
 
   private final MemberContext member;
   private final Optional<Archiver.Config> config;
@@ -91,8 +97,6 @@ final class ArchiveExtension implements MemberExtension {
 
   private void describe(Archiver archiver, HealthReport.Backups.Builder backups) {
     backups.setError(archiver.error()).setGap(archiver.recentGap().orElse(""));
-    String copy =
-        archiver.config().store().directory().map(it -> it.getFileName() + "/").orElse("");
     Optional<Archiver.Status> status = archiver.status();
     status.ifPresent(
         it ->
@@ -100,11 +104,42 @@ final class ArchiveExtension implements MemberExtension {
                 .setArchiveAgeMillis(it.ageMillis())
                 .setRestorable(it.isRestorable())
                 .setArchivedRevision(it.revision())
-                .setTimeline(copy + it.timeline()));
+                .setTimeline(copyOf(archiver) + it.timeline()));
     status
         .flatMap(Archiver.Status::latestBase)
         .ifPresent(
             base -> backups.setBaseAgeMillis(Math.max(0, clock.millis() - base.timeMillis())));
+  }
+
+  @Override
+  public void onPurge(long index, PurgeResponse.Builder response) {
+    if (config.isPresent()) {
+      response.getArchiveBuilder().setError("the member has stopped archiving");
+      archiver.flatMap(it -> awaitBase(it, index)).ifPresent(response::setArchive);
+    }
+  }
+
+  /// Returns empty if the archiver ends first. There is no timeout, because a base can take hours.
+  private Optional<PurgeBase> awaitBase(Archiver current, long index) {
+    CompletableFuture<PurgeBase> outcome = current.requestBase(index);
+    try {
+      while (!outcome.isDone()) {
+        if (!archiver.equals(Optional.of(current))) {
+          return Optional.empty();
+        }
+        Thread.sleep(PURGE_POLL_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the member is stopping
+      return Optional.empty();
+    }
+    PurgeBase base = outcome.join();
+    return Optional.of(base.toBuilder().setTimeline(copyOf(current) + base.getTimeline()).build());
+  }
+
+  /// Returns the member's subdirectory of the archive, with a slash, or nothing for a bucket.
+  private static String copyOf(Archiver archiver) {
+    return archiver.config().store().directory().map(it -> it.getFileName() + "/").orElse("");
   }
 
   /// Archives the last writes, unless this is a standby that has only a part of its source's keys.

@@ -2,6 +2,7 @@ package io.kvorum.archive;
 
 import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.archive.ArchiveObject.Segment;
+import io.kvorum.proto.admin.PurgeBase;
 import io.kvorum.raft.recovery.TermHistory;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -64,6 +65,9 @@ final class ArchiveWriter {
 
   private Optional<Archiver.Gap> lastGap = Optional.empty();
 
+  /// The purge that is waiting for a base, if any.
+  private Optional<BaseRequest> request = Optional.empty();
+
   /// Whether [#idle] has succeeded in listing the archive.
   private boolean hasProbed;
 
@@ -84,6 +88,9 @@ final class ArchiveWriter {
 
     /// The newest base that has been listed or written.
     Optional<Base> base = Optional.empty();
+
+    /// The last base that this session has written.
+    Optional<Base> writtenBase = Optional.empty();
 
     /// The highest log index that has been listed or written.
     long index;
@@ -136,6 +143,10 @@ final class ArchiveWriter {
     session.ifPresent(
         current -> {
           if (config.interval().isPositive()) {
+            if (request.isPresent() && !hasRequestedSegment(current)) {
+              current.segments.requireIndex(request.get().index());
+              uploads.expedite();
+            }
             runIfDue(uploads, () -> writeSegment(current) ? config.interval() : Duration.ZERO);
           }
           if (needsBase(current)) {
@@ -147,6 +158,42 @@ final class ArchiveWriter {
                 });
           }
         });
+    request.ifPresent(this::settle);
+  }
+
+  /// Makes the next calls of [#write] add a base for a purge. An earlier request fails.
+  void request(BaseRequest next) {
+    request.ifPresent(it -> it.fail("another purge has started"));
+    request = Optional.of(next);
+  }
+
+  private boolean hasRequestedSegment(Session current) {
+    return !config.interval().isPositive()
+        || current.segments.last().filter(request.orElseThrow()::isMetBy).isPresent();
+  }
+
+  private boolean hasRequestedBase(Session current) {
+    return current.writtenBase.filter(request.orElseThrow()::isMetBy).isPresent();
+  }
+
+  /// Completes the request once its objects are written, or the archive fails. It succeeds only if
+  /// the listing that follows every base has confirmed it.
+  private void settle(BaseRequest pending) {
+    String error =
+        errorOf(session.isPresent() ? Stream.of(listings, uploads, bases) : Stream.of(listings));
+    Optional<Session> written =
+        session.filter(it -> hasRequestedSegment(it) && hasRequestedBase(it));
+    if (!error.isEmpty()) {
+      pending.fail(error);
+    } else if (written.isEmpty()) {
+      return;
+    } else if (written.get().verifiedNanos.isPresent()
+        && written.get().base.equals(written.get().writtenBase)) {
+      pending.succeed(written.get().timeline.directory(), written.get().base.orElseThrow());
+    } else {
+      pending.fail("a listing does not show that the new base leads to the latest changes");
+    }
+    request = Optional.empty();
   }
 
   /// Prepares this member to take over. Called while it is not the writer. It lists the archive
@@ -155,6 +202,12 @@ final class ArchiveWriter {
   void idle() {
     ages.saveIfDue(now());
     endSession();
+    if (config.isShared()) {
+      request.ifPresent(it -> it.outcome().complete(PurgeBase.getDefaultInstance()));
+    } else {
+      request.ifPresent(it -> it.fail("the member does not write its copy yet"));
+    }
+    request = Optional.empty();
     if (!hasProbed || !listings.error().isEmpty()) {
       runIfDue(
           listings,
@@ -405,7 +458,7 @@ final class ArchiveWriter {
     log.atWarn().addKeyValue("reason", cause).log("the archive has a gap");
   }
 
-  /// Returns whether to write a base now, either as a repair or because the newest one is
+  /// Returns whether to write a base now, for a purge, as a repair, or because the newest one is
   /// `--archive-base-interval` old.
   ///
   /// The first base waits for the first segment. A chain starts at the store's current revision, so
@@ -418,6 +471,9 @@ final class ArchiveWriter {
   private boolean needsBase(Session current) {
     if (config.interval().isPositive() && current.segments.last().isEmpty()) {
       return false;
+    }
+    if (request.isPresent() && !hasRequestedBase(current)) {
+      return hasRequestedSegment(current);
     }
     if (current.needsRepair) {
       return repairBackoff.isZero()
@@ -452,6 +508,7 @@ final class ArchiveWriter {
     ages.save(now());
     current.needsRepair = false;
     current.base = Optional.of(base);
+    current.writtenBase = Optional.of(base);
     current.index = Math.max(current.index, base.position().index());
     current.segments.onNewBase(base);
     listings.expedite();
@@ -510,13 +567,13 @@ final class ArchiveWriter {
                     it.base,
                     listings.error().isEmpty() ? it.verifiedNanos : OptionalLong.empty(),
                     it.caughtUpNanos)),
-        (session.isPresent() ? schedules.stream() : Stream.of(listings))
-            .map(RetrySchedule::error)
-            .filter(it -> !it.isEmpty())
-            .findFirst()
-            .orElse(""),
+        errorOf(session.isPresent() ? schedules.stream() : Stream.of(listings)),
         schedules.stream().mapToLong(RetrySchedule::failures).sum(),
         lastGap);
+  }
+
+  private static String errorOf(Stream<RetrySchedule> schedules) {
+    return schedules.map(RetrySchedule::error).filter(it -> !it.isEmpty()).findFirst().orElse("");
   }
 
   private long now() {

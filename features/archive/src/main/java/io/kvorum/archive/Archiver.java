@@ -4,6 +4,7 @@ import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.proto.admin.PurgeBase;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory;
@@ -17,7 +18,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -49,6 +52,9 @@ final class Archiver {
   private final Sources sources;
   private final ArchiveWriter writer;
   private final CompletableFuture<Void> flushed = new CompletableFuture<>();
+
+  /// Each has a thread that waits for it, and the next step takes them all.
+  private final Queue<BaseRequest> requests = new ConcurrentLinkedQueue<>();
 
   /// The latest step, which may still be running. Used only by [#tick].
   private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
@@ -221,6 +227,9 @@ final class Archiver {
     if (mustEndSession) {
       writer.endSession();
     }
+    for (BaseRequest next = requests.poll(); next != null; next = requests.poll()) {
+      writer.request(next);
+    }
     if (isStopping) {
       writer.flush();
       flushed.complete(null);
@@ -230,6 +239,14 @@ final class Archiver {
       writer.idle();
     }
     writerState = writer.state();
+  }
+
+  /// Asks for a base at or after a log index that the store has applied; see [BaseRequest]. The
+  /// future never completes if this archiver ends first.
+  CompletableFuture<PurgeBase> requestBase(long index) {
+    BaseRequest request = new BaseRequest(index, new CompletableFuture<>());
+    requests.add(request);
+    return request.outcome();
   }
 
   /// Makes the next step archive the remaining changes, after which no more steps run. Every member

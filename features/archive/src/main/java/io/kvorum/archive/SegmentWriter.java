@@ -30,6 +30,9 @@ final class SegmentWriter implements AutoCloseable {
   /// [Start#timeMillis].
   private long caughtUpMillis;
 
+  /// A segment is due, even without changes, until the last one has this log index.
+  private long requiredIndex;
+
   private Optional<Segment> last;
 
   /// The leases and users in the last state record that this writer has uploaded. If it is empty,
@@ -65,6 +68,11 @@ final class SegmentWriter implements AutoCloseable {
   /// base calls for a segment, even if the store seems not to have changed since the last one.
   void onNewBase(Base base) {
     newBaseIndex = OptionalLong.of(base.position().index());
+  }
+
+  /// Makes the chain reach a log index that the store has applied, even if nothing has changed.
+  void requireIndex(long index) {
+    requiredIndex = index;
   }
 
   /// Uploads one segment, unless nothing has changed. If the store has already dropped the history
@@ -111,6 +119,9 @@ final class SegmentWriter implements AutoCloseable {
   /// users the last segment had assumes that any later log entry has changed them.
   private boolean hasChanged(ReadTxn txn) {
     if (last.isEmpty() || last.get().revision() < txn.currentRevision()) {
+      return true;
+    }
+    if (last.get().position().index() < requiredIndex) {
       return true;
     }
     if (newBaseIndex.isPresent() && newBaseIndex.getAsLong() < txn.appliedIndex()) {

@@ -20,6 +20,7 @@ import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.proto.admin.PurgeBase;
 import io.kvorum.replica.proto.storage.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -167,6 +168,52 @@ class ArchiveIT implements ArchiveReader.Listener {
         .filter(it -> it.revision() == revision)
         .findFirst()
         .orElseThrow();
+  }
+
+  /// Follows the remedy that `purge` prints, while the store goes on changing.
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 600})
+  void purge_olderObjectsDeleted_laterRevisionsAreRestoredWithoutAGap(int intervalSeconds)
+      throws IOException {
+    ArchivedStore member = open(1, Duration.ofSeconds(intervalSeconds), 24);
+    member.put("k", "secret");
+    member.run(1);
+    long purged = member.put("k", "rotated");
+    member.run(1);
+    member.apply(batch -> {});
+    long index = member.store.appliedIndex();
+
+    CompletableFuture<PurgeBase> outcome = member.archiver.requestBase(index);
+    member.run(2);
+
+    assertThat(outcome.getNow(PurgeBase.getDefaultInstance()))
+        .returns(purged, PurgeBase::getRevision)
+        .returns(index, PurgeBase::getCleanIndex);
+    for (ArchiveObject object : timeline().objects()) {
+      if (object.position().index() < index) {
+        Files.delete(fileOf(object));
+      }
+    }
+    assertThat(keysAt(purged)).isEqualTo(keys(member));
+    long later = member.put("later", "v");
+    member.run(Math.max(70, intervalSeconds + 1));
+    assertThat(keysAt(later)).isEqualTo(keys(member));
+    assertThat(member.archiver.gaps()).isZero();
+    assertThat(member.isRestorable()).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"UNREACHABLE", "UPLOADS_DISCARDED", "LISTING_FORBIDDEN"})
+  void purge_archiveFails_reportsNoBase(Fault fault) throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(4);
+    member.apply(batch -> {});
+    bucket.fault = fault;
+
+    CompletableFuture<PurgeBase> outcome = member.archiver.requestBase(member.store.appliedIndex());
+    member.run(2);
+
+    assertThat(outcome).isCompletedWithValueMatching(it -> !it.getError().isEmpty());
+    assertThat(outcome.join().getName()).isEmpty();
   }
 
   @Test

@@ -1,7 +1,9 @@
 package io.kvorum.server.feature;
 
 import io.kvorum.backup.OnlineBackupSource;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.raft.recovery.TermHistory;
+import io.kvorum.replica.data.HistoryEraser;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.proposal.ProposalTracker;
@@ -37,6 +39,8 @@ public interface MemberContext {
 
     TermHistory history();
 
+    HistoryEraser eraser();
+
     boolean isLeader();
 
     boolean hasLeader();
@@ -62,6 +66,9 @@ public interface MemberContext {
 
   /// Runs the checks of all features.
   List<Findings> diagnose(ClusterReport cluster);
+
+  /// Calls [MemberExtension#onPurge] of all features. Blocks.
+  void onPurge(long index, PurgeResponse.Builder response);
 
   /// Returns whether too few voters have disk space for the store to grow.
   boolean lacksDiskSpace();

@@ -2,6 +2,7 @@ package io.kvorum.server.feature;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
+import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.server.member.StartupException;
 import java.util.List;
@@ -47,6 +48,12 @@ public interface MemberExtension {
 
   /// Starts [background work][MemberContext#supervisor].
   default void start() {}
+
+  /// Replaces the feature's own copies of the store, and reports the outcome in `response`. Called
+  /// on a background thread before the member erases its files, and may block.
+  ///
+  /// @param index a log index at which the member had applied the purge
+  default void onPurge(long index, PurgeResponse.Builder response) {}
 
   /// Stops the work that must end before any feature flushes. Called even if the member has failed,
   /// or has never started.

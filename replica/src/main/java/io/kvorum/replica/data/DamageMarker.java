@@ -78,6 +78,14 @@ public final class DamageMarker {
     return repairs;
   }
 
+  /// Returns the damaged databases that repairs have kept.
+  List<Path> databases() throws IOException {
+    return Stream.concat(Stream.of(marker), repairs().stream().map(this::record))
+        .map(directory -> directory.resolve(DATABASE))
+        .filter(database -> !Files.notExists(database))
+        .toList();
+  }
+
   /// Deletes the databases of earlier repairs, and the oldest records. Until a confirmed snapshot
   /// is in place, one of them can be the best copy that is left.
   void prune() throws IOException {

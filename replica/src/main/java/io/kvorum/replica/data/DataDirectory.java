@@ -273,6 +273,32 @@ public final class DataDirectory implements AutoCloseable {
     return memberDirectory.resolve("tmp");
   }
 
+  /// Returns the temporary copies of the member's data: backups and checks in progress, snapshots
+  /// in transfer, and databases that a snapshot has replaced.
+  List<Path> temporaryCopies() throws IOException {
+    List<Path> copies = new ArrayList<>(FileOperations.list(tempDirectory()));
+    copies.addAll(FileOperations.list(snapshots()));
+    copies.addAll(databases()); // last, because an installation moves a snapshot here
+    copies.removeLast();
+    copies.removeIf(Files::notExists);
+    return copies;
+  }
+
+  /// Returns the copies that quarantines, repairs, and adoption have left for the operator.
+  List<Path> retainedCopies() throws IOException {
+    List<Path> copies = new ArrayList<>(new DamageMarker(path()).databases());
+    for (Path directory : List.of(memberDirectory, wal)) {
+      FileOperations.list(directory).stream()
+          .filter(
+              entry ->
+                  StaleFiles.isQuarantined(entry)
+                      || entry.endsWith(ETCD_ORIGINALS)
+                      || entry.endsWith(ETCD_STAGING))
+          .forEach(copies::add);
+    }
+    return copies;
+  }
+
   @Override
   public void close() throws IOException {
     lockFile.close();

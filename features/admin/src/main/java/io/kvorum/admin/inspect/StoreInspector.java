@@ -5,7 +5,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
 import io.kvorum.proto.admin.HistoryRequest;
@@ -18,8 +17,6 @@ import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
-import io.kvorum.proto.admin.PurgeRequest;
-import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RevisionsResponse;
 import io.kvorum.proto.admin.RollbackRequest;
@@ -31,7 +28,6 @@ import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.StoreUsage;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ServiceContext;
@@ -167,54 +163,6 @@ public final class StoreInspector {
   public void historyUsage(
       HistoryUsageRequest request, StreamObserver<HistoryUsageResponse> observer) {
     start(() -> new HistoryUsageScan(request), observer);
-  }
-
-  /// Shortens the undo window of every member, by proposing a command to the Raft log.
-  public void purge(PurgeRequest request, StreamObserver<PurgeResponse> observer) {
-    Reply<PurgeResponse> reply = Reply.to(observer);
-    if (request.getRevision() < 1) {
-      reply.fail(StoreScan.invalid("the revision is not positive").getStatus());
-      return;
-    }
-    // Copy the revision, so that any unknown fields of the request stay out of the log.
-    var known = PurgeRequest.newBuilder().setRevision(request.getRevision());
-    context
-        .writes()
-        .proposeAndHandle(
-            LogCommand.newBuilder().setPurge(known),
-            reply,
-            (applied, header) -> {
-              PurgeResponse response = PurgeResponse.newBuilder().setHeader(header).build();
-              if (request.getErase()) {
-                erase(response, reply);
-              } else {
-                reply.send(response);
-              }
-            });
-  }
-
-  /// Rewrites the store's files without the purged versions, and then responds.
-  ///
-  /// The Defragment RPC cannot be used for this. It responds before the rewrite has finished, and
-  /// it joins a rewrite that is already running, which may have copied those versions before the
-  /// purge.
-  private void erase(PurgeResponse response, Reply<PurgeResponse> reply) {
-    Runnable rewrite =
-        () -> {
-          try {
-            context.store().defragment();
-            reply.send(response);
-          } catch (InsufficientSpaceException e) {
-            reply.fail(Status.RESOURCE_EXHAUSTED.withDescription("kvorum: " + e.getMessage()));
-          } catch (RuntimeException e) {
-            reply.fail(UnexpectedFailures.toStatus(e));
-          }
-        };
-    try {
-      context.pools().background().execute(rewrite);
-    } catch (RejectedExecutionException e) {
-      reply.fail(GrpcErrors.STOPPED);
-    }
   }
 
   private <T> void start(Supplier<StoreScan<T>> factory, StreamObserver<T> observer) {
