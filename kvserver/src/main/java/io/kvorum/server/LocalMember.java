@@ -288,6 +288,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
             report -> {
               report.getHistoryBuilder().setUndoWindow(trimmer.report());
               report.addAllRejections(replica.peers().rejections());
+              report.addAllProtocolMismatches(replica.peers().protocolMismatches());
               features.addHealth(report);
             },
             InstantSource.system());
@@ -531,7 +532,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
             () ->
                 replica
                     .progress(CLOCK.getAsLong())
-                    .rejection()
+                    .lastingOutage()
                     .map(state -> "the member is " + state.description()));
   }
 

@@ -361,6 +361,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
         voters.size(),
         storage.store().appliedIndex(),
         peers.rejections(voters),
+        peers.protocolMismatches(voters),
         peers.voteGuard().abstains(),
         peers.highestAppliedIndex());
   }

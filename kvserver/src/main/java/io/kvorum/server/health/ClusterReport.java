@@ -59,6 +59,14 @@ public record ClusterReport(
         .anyMatch(report -> report.getRepairingPeersList().contains(member.getId()));
   }
 
+  /// Returns what any of the others has reported about a member's incompatible peer protocol.
+  public Optional<HealthReport.ProtocolMismatch> protocolMismatch(Member member) {
+    return reports().stream()
+        .flatMap(report -> report.getProtocolMismatchesList().stream())
+        .filter(mismatch -> mismatch.getMemberId() == member.getId())
+        .findFirst();
+  }
+
   /// Returns whether a member is still connected, and has only missed the deadline for its report.
   /// If it has stopped for good, its connection will time out.
   public boolean isSlow(Member member) {

@@ -181,12 +181,13 @@ final class HandshakeCodec {
     if (reply.getMemberId() != peer.value()) {
       return Optional.of("member " + Long.toHexString(reply.getMemberId()) + " responded instead");
     }
-    if (reply.getResult() != HandshakeReply.Result.ACCEPTED) {
-      return Optional.of("the peer rejected this member: " + describe(reply.getResult()));
+    Optional<ProtocolMismatch> mismatch = ProtocolMismatch.find(reply, self, peer);
+    if (mismatch.isPresent()) {
+      return mismatch.map(ProtocolMismatch::describe);
     }
-    return reply.getProtocolVersion() < HandshakeValidator.MIN_VERSION
-        ? Optional.of("unsupported protocol version " + reply.getProtocolVersion())
-        : Optional.empty();
+    return reply.getResult() == HandshakeReply.Result.ACCEPTED
+        ? Optional.empty()
+        : Optional.of("the peer rejected this member: " + describe(reply.getResult()));
   }
 
   /// Returns why this member's data directory cannot be used with the replying peer, if that is so.

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /// Dials a peer whenever its [PeerLink] is disconnected, rotating through the peer's addresses and
 /// backing off after each failure.
 ///
-/// Confined to the event loop.
+/// Confined to the event loop, except for [#protocolMismatch].
 final class PeerDialer {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
 
@@ -45,6 +45,8 @@ final class PeerDialer {
   private boolean
       isRejected; // whether the peer has rejected this member since the last connection to or from
   // it
+  private volatile @Nullable ProtocolMismatch mismatch;
+  private int failuresSinceMismatch; // includes the attempt that has found it
   private @Nullable Attempt attempt;
   private @Nullable ScheduledFuture<?> retry;
 
@@ -98,6 +100,12 @@ final class PeerDialer {
     return retry != null && failures >= addresses.size();
   }
 
+  /// Returns the mismatch that the peer's latest reply has shown. It is forgotten once all of the
+  /// peer's addresses have failed without a reply, because the peer may be getting a new build.
+  Optional<ProtocolMismatch> protocolMismatch() {
+    return Optional.ofNullable(mismatch);
+  }
+
   /// Cancels the current attempt and any scheduled retry.
   void cancel() {
     cancelRetry();
@@ -139,6 +147,9 @@ final class PeerDialer {
   /// Handles a failed attempt. Logs it only if the reason has changed.
   private void onAttemptFailed(PeerAddress address, String reason) {
     failures++;
+    if (mismatch != null && ++failuresSinceMismatch > addresses.size()) {
+      mismatch = null;
+    }
     if (!reason.equals(lastErrors.put(address, reason))) {
       LOG.atWarn()
           .addKeyValue("peer", peer)
@@ -250,6 +261,8 @@ final class PeerDialer {
     }
 
     private void onReply(HandshakeReply reply, Channel replyChannel) {
+      mismatch = ProtocolMismatch.find(reply, links.self(), peer).orElse(null);
+      failuresSinceMismatch = 0;
       Optional<PeerIdentity> identity = HandshakeCodec.extractIdentity(reply);
       if (identity.isEmpty()) {
         fail("invalid handshake reply");

@@ -241,6 +241,11 @@ final class PeerLink {
     return connection != null;
   }
 
+  /// Returns why the peer cannot be connected, if its protocol version is the reason. Thread-safe.
+  Optional<ProtocolMismatch> protocolMismatch() {
+    return dialer.protocolMismatch();
+  }
+
   void close() {
     isClosed = true;
     dialer.cancel();

@@ -11,6 +11,7 @@ import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.PeerPositions;
 import io.kvorum.raft.recovery.TermHistory;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -94,6 +95,14 @@ public final class PeerLinks implements AutoCloseable {
   /// peer connects.
   public void setHistory(Supplier<TermHistory> source) {
     history = source;
+  }
+
+  /// Returns the peers that have replied with an incompatible version of the peer protocol.
+  public List<ProtocolMismatch> protocolMismatches() {
+    return links.values().stream()
+        .flatMap(link -> link.protocolMismatch().stream())
+        .sorted(Comparator.comparing(ProtocolMismatch::peer))
+        .toList();
   }
 
   PeerSockets sockets() {

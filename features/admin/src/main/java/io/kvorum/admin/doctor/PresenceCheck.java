@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Checks that each member is connected and serves clients. Each member is in one of four cases:
+/// Checks that each member is connected and serves clients. Each member is in one of five cases:
 ///
 /// - *connected:* it has sent a health report.
 /// - *repairing:* it has told a peer that it is repairing its store.
+/// - *incompatible:* it has replied to a handshake, with an unsupported peer protocol.
 /// - *disconnected:* it has sent no report, but has responded with its status at a peer URL.
 /// - *unreachable:* it has not responded at all.
 ///
@@ -48,10 +49,13 @@ final class PresenceCheck {
     for (MemberResponse<HealthReport> part : cluster.members()) {
       Member member = part.member();
       Optional<ServerStatus> status = cluster.statusOf(member);
+      Optional<HealthReport.ProtocolMismatch> mismatch = cluster.protocolMismatch(member);
       if (part.response().isPresent()) {
         check.connected(member, part.response().get());
       } else if (cluster.isRepairing(member)) {
         check.repairing(member);
+      } else if (mismatch.isPresent()) {
+        check.incompatible(member, mismatch.get());
       } else if (status.isPresent()) {
         check.disconnected(member, status.get());
       } else if (cluster.isSlow(member)) {
@@ -97,6 +101,25 @@ final class PresenceCheck {
         subject(member) + " has a damaged store, and does not serve until it has been repaired.",
         "It repairs itself with a snapshot. If that takes long, its log and its /readyz"
             + " endpoint say what it is waiting for.");
+  }
+
+  /// If the newer members have a quorum, there is no reason to stop them.
+  private void incompatible(Member member, HealthReport.ProtocolMismatch mismatch) {
+    boolean isLeftBehind =
+        mismatch.getPeerVersion() < mismatch.getOwnVersion()
+            && cluster.quorum().failureTolerance() >= 0;
+    findings.add(
+        Severity.WARNING,
+        "%s speaks version %d of the peer protocol, but %s speaks version %d."
+            .formatted(
+                subject(member),
+                mismatch.getPeerVersion(),
+                cluster.observer(),
+                mismatch.getOwnVersion()),
+        isLeftBehind
+            ? "Restart it with the build that %s runs, on its existing data directory."
+                .formatted(cluster.observer())
+            : QuorumCheck.UPGRADE_AT_ONCE);
   }
 
   private void disconnected(Member member, ServerStatus status) {

@@ -18,6 +18,10 @@ final class QuorumCheck {
   private static final String LAST_RESORT =
       "and check /readyz on any that run but do not connect. Only " + Remedies.RECOVER_QUORUM + ".";
 
+  static final String UPGRADE_AT_ONCE =
+      "Stop all members once, and start them with the newer build on their existing data"
+          + " directories. No data is lost.";
+
   /// The name of the member that collected the reports.
   private final String observer;
 
@@ -30,6 +34,9 @@ final class QuorumCheck {
   /// The voters that are running, but are not connected to the observer.
   private final List<String> disconnected;
 
+  /// The voters that are running, but share no version of the peer protocol with the observer.
+  private final List<String> incompatible;
+
   /// The voters that responded, but whose disks are stalled.
   private final List<String> stalled;
 
@@ -37,8 +44,11 @@ final class QuorumCheck {
     this.observer = cluster.observer();
     this.quorum = cluster.quorum();
     this.voters = quorum.voters();
-    this.unreachable = absentVoters(cluster, member -> cluster.statusOf(member).isEmpty());
-    this.disconnected = absentVoters(cluster, member -> cluster.statusOf(member).isPresent());
+    Predicate<Member> isCompatible = member -> cluster.protocolMismatch(member).isEmpty();
+    Predicate<Member> hasStatus = member -> cluster.statusOf(member).isPresent();
+    this.unreachable = absentVoters(cluster, isCompatible.and(hasStatus.negate()));
+    this.disconnected = absentVoters(cluster, isCompatible.and(hasStatus));
+    this.incompatible = absentVoters(cluster, isCompatible.negate());
     this.stalled = quorum.stalled().stream().map(ClusterReport::name).toList();
   }
 
@@ -57,8 +67,17 @@ final class QuorumCheck {
     return quorum.failureTolerance();
   }
 
+  /// Returns whether there would be a quorum if all members ran the same build.
+  private boolean isSplitByProtocol() {
+    return available() < quorum.size() && available() + incompatible.size() >= quorum.size();
+  }
+
   /// Returns the result in one sentence.
   String summary() {
+    if (isSplitByProtocol()) {
+      return observer
+          + " cannot reach a quorum, because the members speak different versions of the peer protocol.";
+    }
     return switch (quorum.state()) {
       case HELD ->
           failureTolerance() == 0
@@ -83,6 +102,10 @@ final class QuorumCheck {
   Findings findings() {
     Findings findings = new Findings("quorum");
     String availability = describeAvailability();
+    if (isSplitByProtocol()) {
+      findings.add(Severity.CRITICAL, availability, UPGRADE_AT_ONCE);
+      return findings;
+    }
     switch (quorum.state()) {
       case HELD -> addTolerance(findings, availability);
       case HELD_BY_LEADER ->
@@ -120,7 +143,9 @@ final class QuorumCheck {
       findings.add(
           Severity.WARNING,
           availability + " One more failure will stop the cluster.",
-          "Do not restart or upgrade another member until all of them are available again.");
+          incompatible.isEmpty()
+              ? "Do not restart or upgrade another member until all of them are available again."
+              : "Run the same build on all members, as described below.");
     } else {
       findings.add(
           Severity.INFO,
@@ -136,6 +161,10 @@ final class QuorumCheck {
     }
     if (!disconnected.isEmpty()) {
       causes.add(subjects(disconnected, "is", "are") + " running but not connected");
+    }
+    if (!incompatible.isEmpty()) {
+      causes.add(
+          subjects(incompatible, "speaks", "speak") + " another version of the peer protocol");
     }
     if (!stalled.isEmpty()) {
       causes.add(subjects(stalled, "has a stalled disk", "have stalled disks"));

@@ -149,6 +149,16 @@ class DiagnosisTest {
     return diagnose().getFindings(0);
   }
 
+  @Test
+  void quorumOfNewerMembers_oneSpeaksAnOlderProtocol_onlyThatOneIsToBeRestarted() {
+    stop(3);
+    changeAll("protocol_mismatches { member_id: 3 peer_version: 4 own_version: 5 }");
+
+    assertThat(problems()).containsExactly("WARNING quorum", "WARNING members");
+    assertThat(diagnose().getFindings(1).getRemedy())
+        .startsWith("Restart it with the build that n1 runs");
+  }
+
   private void assertOnlyProblem(Severity severity, String check, String message, String remedy) {
     assertThat(problems()).containsExactly(severity + " " + check);
     assertThat(diagnose().getSeverity()).isEqualTo(severity);

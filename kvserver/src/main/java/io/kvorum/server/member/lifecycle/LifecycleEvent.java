@@ -24,6 +24,7 @@ public sealed interface LifecycleEvent {
   ///
   /// @param connectedVoters includes this member, if it votes
   /// @param rejections one reason for each voter that rejects the data directory
+  /// @param protocolMismatches one line for each voter that speaks an incompatible peer protocol
   /// @param abstains whether the member stays out of elections because of a rejection
   /// @param peerAppliedIndex the highest index that a peer had applied when it was dialed
   record RaftProgress(
@@ -34,6 +35,7 @@ public sealed interface LifecycleEvent {
       int voters,
       long appliedIndex,
       List<String> rejections,
+      List<String> protocolMismatches,
       boolean abstains,
       long peerAppliedIndex)
       implements LifecycleEvent {
@@ -45,17 +47,35 @@ public sealed interface LifecycleEvent {
           : Optional.of(new ServerState.Rejected(rejections));
     }
 
+    /// Returns the state that explains an outage which only an operator can end. A member that is
+    /// already serving stays in its state, but gives this reason at `/readyz`.
+    public Optional<ServerState> lastingOutage() {
+      boolean isOutnumbered =
+          !hasLeader && connectedVoters <= voters / 2 && !protocolMismatches.isEmpty();
+      return rejection()
+          .or(
+              () ->
+                  isOutnumbered
+                      ? Optional.of(new ServerState.WaitingForQuorum(this))
+                      : Optional.empty());
+    }
+
     /// Returns why voters that are running may still not form a quorum, each with a leading
     /// separator.
     String obstacles() {
+      String incompatible =
+          protocolMismatches.isEmpty()
+              ? ""
+              : "; " + String.join("; ", protocolMismatches) + "; " + Remedies.UPGRADE_AT_ONCE;
       String rejected =
           rejections.stream().map(reason -> "; " + reason).collect(Collectors.joining())
               + (abstains
                   ? "; it does not vote, because a peer has rejected its data directory"
                   : "");
       return connectedVoters <= voters / 2 || peerAppliedIndex <= appliedIndex
-          ? rejected
-          : rejected
+          ? incompatible + rejected
+          : incompatible
+              + rejected
               + "; a peer has applied index "
               + peerAppliedIndex
               + ", and only a member with that entry can be elected."

@@ -35,5 +35,11 @@ public final class Remedies {
           + " or, if this member's files are readable, start it with "
           + FORCE;
 
+  /// For members that share no version of the peer protocol. `doctor` on a peer with an older build
+  /// has no such advice, but quotes this member's status, which therefore keeps it.
+  public static final String UPGRADE_AT_ONCE =
+      "a rolling upgrade between these builds is not possible, so stop all members once, and start"
+          + " them with the newer build on their existing data directories";
+
   private Remedies() {}
 }

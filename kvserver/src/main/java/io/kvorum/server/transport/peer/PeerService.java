@@ -16,6 +16,7 @@ import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerListener.Direction;
 import io.kvorum.raft.peer.PeerServer;
 import io.kvorum.raft.peer.PeerTransport;
+import io.kvorum.raft.peer.ProtocolMismatch;
 import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
@@ -25,6 +26,7 @@ import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.replica.peer.PeerConnectionTracker;
 import io.kvorum.replica.peer.PeerRpc;
+import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
@@ -146,6 +148,27 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   /// Returns the rejections by all peers, for a health report.
   public List<ServerStatus.Rejection> rejections() {
     return StatusEndpoint.toProto(rejections);
+  }
+
+  /// Returns one line for each of `members` that speaks an incompatible peer protocol.
+  public List<String> protocolMismatches(Set<MemberId> members) {
+    return transport.links().protocolMismatches().stream()
+        .filter(mismatch -> members.contains(mismatch.peer()))
+        .map(ProtocolMismatch::describe)
+        .toList();
+  }
+
+  /// Returns the mismatches with all peers, for a health report.
+  public List<HealthReport.ProtocolMismatch> protocolMismatches() {
+    return transport.links().protocolMismatches().stream()
+        .map(
+            mismatch ->
+                HealthReport.ProtocolMismatch.newBuilder()
+                    .setMemberId(mismatch.peer().value())
+                    .setPeerVersion(mismatch.peerVersion())
+                    .setOwnVersion(mismatch.ownVersion())
+                    .build())
+        .toList();
   }
 
   /// Records that a peer has stopped its Raft node to repair its store. If it was the leader, there

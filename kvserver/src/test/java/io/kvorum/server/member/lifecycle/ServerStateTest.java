@@ -58,6 +58,7 @@ class ServerStateTest {
         3,
         17,
         rejections,
+        List.of(),
         false,
         0);
   }
