@@ -46,6 +46,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The part "upgrade" builds the released commits, so it needs the whole history.
+          fetch-depth: ${{ matrix.tier == 'full upgrade' && '0' || '1' }}
       - uses: actions/setup-java@v5
         with:
           distribution: temurin

@@ -4,14 +4,20 @@ import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.proto.admin.AdminGrpc;
+import io.kvorum.proto.admin.DoctorRequest;
+import io.kvorum.proto.admin.DoctorResponse;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
 import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.mvcc.KeyValue;
+import io.kvorum.replica.command.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,59 +25,122 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/// Tests feature levels in a real cluster (decision 17). The "next version" is this build with one
-/// extra level.
+/// Upgrades real clusters (decision 17): from each released commit to this build, and from this
+/// build to a "next version", which has one extra feature level.
 @Tag("full")
 class UpgradeIT {
 
-  private static final int NEXT_LEVEL = 2;
+  private static final int NEXT_LEVEL = FeatureLevel.latest() + 1;
+  private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
 
   /// Runs the corruption check continuously, so the old and new binaries must compute the same
   /// hashes.
   private static final String PERIODIC_CORRUPT_CHECK = "--corrupt-check-time=500ms";
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+  private static final RangeRequest EVERYTHING =
+      RangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
 
   @TempDir Path directory;
 
-  private List<String> nextVersion;
+  static List<String> rollingReleases() throws IOException {
+    return releases("rolling");
+  }
 
-  @BeforeEach
-  void buildNextVersion() throws IOException {
+  static List<String> atOnceReleases() throws IOException {
+    return releases("at-once");
+  }
+
+  private static List<String> releases(String upgrade) throws IOException {
+    return Files.readAllLines(ROOT.resolve("e2e/src/test/releases/commits")).stream()
+        .filter(line -> line.matches("\\p{XDigit}+ +" + upgrade + " .*"))
+        .map(line -> line.substring(0, line.indexOf(' ')))
+        .toList();
+  }
+
+  /// Builds a commit from the Git history, and returns the command that starts its server.
+  private static List<String> buildRelease(String commit) throws IOException {
+    String jdk = "KVORUM_JAVA_HOME=" + System.getProperty("java.home");
+    Processes.run("env", jdk, ROOT.resolve("e2e/src/test/releases/build").toString(), commit);
+    Path launcher = ROOT.resolve("target/released").resolve(commit).resolve("kvorum");
+    return List.of(
+        "env", jdk, "KVORUM_JAVA_OPTS=-XX:TieredStopAtLevel=1", launcher.toString(), "server");
+  }
+
+  private List<String> buildNextVersion() throws IOException {
     Path original =
-        Path.of(System.getProperty("kvorum.root", "."))
-            .resolve("replica/src/main/java/io/kvorum/replica/command/FeatureLevel.java");
+        ROOT.resolve("replica/src/main/java/io/kvorum/replica/command/FeatureLevel.java");
     Path patch = Files.createDirectory(directory.resolve("patch"));
     Path source = patch.resolve(original.getFileName());
     String current = Files.readString(original);
     String next = current.replaceFirst("int LATEST = \\w+;", "int LATEST = " + NEXT_LEVEL + ";");
     assertThat(next).as("the patched source").isNotEqualTo(current);
     Files.writeString(source, next);
-    nextVersion = ServerKind.patchedKvorum(patch);
+    List<String> nextVersion = ServerKind.patchedKvorum(patch);
     String classPath = nextVersion.get(nextVersion.indexOf("-cp") + 1);
     String[] arguments = {
       "-proc:none", "-cp", classPath, "-d", patch.toString(), source.toString()
     };
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+    return nextVersion;
   }
 
   @Test
   void rollingUpgradeUnderLoad_noCallFails_levelRisesAfterLastMember() throws Exception {
-    try (Cluster cluster = Cluster.start(directory, PERIODIC_CORRUPT_CHECK)) {
-      List<ClusterMember> order = new ArrayList<>(cluster.followers());
-      order.add(cluster.leader());
-      upgradeUnderLoad(cluster, order);
+    upgradeUnderLoad(ServerKind.KVORUM.command(), buildNextVersion(), NEXT_LEVEL);
+  }
+
+  @ParameterizedTest
+  @MethodSource("rollingReleases")
+  void releasedCommit_rollingUpgradeUnderLoad_losesNoWrite(String commit) throws Exception {
+    upgradeUnderLoad(buildRelease(commit), ServerKind.KVORUM.command(), FeatureLevel.latest());
+  }
+
+  @ParameterizedTest
+  @MethodSource("atOnceReleases")
+  void olderPeerProtocol_firstMemberUpgraded_namesARemedyThatLosesNoWrite(String commit)
+      throws Exception {
+    List<String> current = ServerKind.KVORUM.command();
+    try (Cluster cluster = Cluster.builder(directory).command(buildRelease(commit)).build()) {
+      cluster.start();
+      ClusterMember first = cluster.member(0);
+      put(first, "before");
+      first.stop();
+      first.setCommand(current);
+      first.start();
+
+      await("/readyz and doctor to name the versions")
+          .ignoreExceptions()
+          .untilAsserted(
+              () -> {
+                assertNamesVersionsAndRemedy(first.process().get("/readyz"));
+                assertNamesVersionsAndRemedy(doctor(first).toString());
+              });
+      put(cluster.member(1), "meanwhile");
+
+      cluster.stop();
+      cluster.members().forEach(member -> member.setCommand(current));
+      cluster.start();
+
+      for (ClusterMember member : cluster.members()) {
+        assertThat(member.kv().range(EVERYTHING).getKvsList())
+            .map(kv -> kv.getKey().toStringUtf8())
+            .containsExactly("before", "meanwhile");
+      }
+      KeyHash.assertEqualOn(cluster.members());
     }
   }
 
   @Test
   void newCluster_oneMemberNeverStarts_usesBinaryLevelAndSupportsAuth() throws Exception {
-    try (Cluster cluster = Cluster.builder(directory).command(nextVersion).stableLeader().build()) {
+    try (Cluster cluster =
+        Cluster.builder(directory).command(buildNextVersion()).stableLeader().build()) {
       ClusterMember first = cluster.member(0);
       ClusterMember second = cluster.member(1);
       first.start();
@@ -94,55 +163,89 @@ class UpgradeIT {
     }
   }
 
-  /// Upgrades the members in this order. The load's streams start on the second member and fail
-  /// over to the first, which has been upgraded by then.
-  private void upgradeUnderLoad(Cluster cluster, List<ClusterMember> order) throws Exception {
-    List<String> endpoints =
-        Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
-    try (SteadyLoad load = SteadyLoad.start(endpoints)) {
-      load.awaitMoreWrites();
+  private void upgradeUnderLoad(List<String> older, List<String> newer, int newLevel)
+      throws Exception {
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .command(older)
+            .stableLeader()
+            .flags(PERIODIC_CORRUPT_CHECK)
+            .build()) {
+      cluster.start();
+      List<ClusterMember> order = new ArrayList<>(cluster.followers());
+      order.add(cluster.leader());
+      // The load's streams start on the second member and fail over to the first, which has been
+      // upgraded by then.
+      List<String> endpoints =
+          Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
+      try (SteadyLoad load = SteadyLoad.start(endpoints)) {
+        load.awaitMoreWrites();
+        int oldLevel = level(order.getLast());
 
-      replace(order.getFirst());
-      load.awaitMoreWrites();
-      assertThat(order.getLast().isLeader()).as("the new member follows an older one").isTrue();
-      assertMixedVersions(order);
+        replace(order.getFirst(), newer);
+        assertMixedVersionsWork(load, order, oldLevel);
+        assertThat(order.getLast().isLeader()).as("the new member follows an older one").isTrue();
 
-      cluster.transferLeadership(order.getFirst());
-      load.awaitMoreWrites();
-      assertMixedVersions(order);
+        cluster.transferLeadership(order.getFirst());
+        assertMixedVersionsWork(load, order, oldLevel);
 
-      replace(order.get(1));
-      load.awaitMoreWrites();
-      assertThat(order.getFirst().isLeader()).as("older members follow a new one").isTrue();
-      assertMixedVersions(order);
+        replace(order.get(1), newer);
+        assertMixedVersionsWork(load, order, oldLevel);
+        assertThat(order.getFirst().isLeader()).as("older members follow a new one").isTrue();
 
-      replace(order.getLast());
-      load.awaitMoreWrites();
-      for (ClusterMember member : order) {
-        await("the next feature level").until(() -> level(member) == NEXT_LEVEL);
+        // The old build has to read what the new one has written, as the leader.
+        replace(order.getFirst(), older);
+        assertMixedVersionsWork(load, order, oldLevel);
+
+        // The member that was rolled back is now the only one that holds the level down.
+        replace(order.getLast(), newer);
+        assertMixedVersionsWork(load, order, oldLevel);
+
+        replace(order.getFirst(), newer);
+        load.awaitMoreWrites();
+        for (ClusterMember member : order) {
+          await("the new feature level").until(() -> level(member) == newLevel);
+        }
+        load.finish();
+        KeyHash.assertEqualOn(order);
+        assertThat(order.getFirst().status().getErrorsList()).as("alarms").isEmpty();
       }
-      load.finish();
-      KeyHash.assertEqualOn(order);
-      assertThat(order.getFirst().status().getErrorsList()).as("alarms").isEmpty();
     }
   }
 
-  private void replace(ClusterMember member) throws Exception {
+  private static void replace(ClusterMember member, List<String> command) throws Exception {
     assertThat(member.process().terminate()).isZero();
-    member.setCommand(nextVersion);
+    member.setCommand(command);
     member.restart();
   }
 
-  private static void assertMixedVersions(List<ClusterMember> order) throws Exception {
-    assertSameKeys(order);
-    assertThat(level(order.getFirst())).isEqualTo(NEXT_LEVEL - 1);
+  private static void assertMixedVersionsWork(
+      SteadyLoad load, List<ClusterMember> members, int oldLevel) throws Exception {
+    load.awaitMoreWrites();
+    assertSameKeys(members);
+    assertThat(level(members.getFirst())).isEqualTo(oldLevel);
+  }
+
+  private static void assertNamesVersionsAndRemedy(String diagnosis) {
+    assertThat(diagnosis)
+        .containsPattern("speaks version \\d+ .* speaks version \\d+")
+        .containsIgnoringCase("stop all members once")
+        .doesNotContain("force-new-cluster");
+  }
+
+  private static DoctorResponse doctor(ClusterMember member) {
+    return AdminGrpc.newBlockingStub(member.channel()).doctor(DoctorRequest.getDefaultInstance());
+  }
+
+  /// Waits for a leader first, so that the write is not lost in an election.
+  private static void put(ClusterMember member, String key) throws IOException {
+    member.awaitHealthy();
+    var _ = member.kv().put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());
   }
 
   private static void assertSameKeys(List<ClusterMember> members) {
     RangeRequest everything =
-        RangeRequest.newBuilder()
-            .setKey(ZERO)
-            .setRangeEnd(ZERO)
+        EVERYTHING.toBuilder()
             .setRevision(members.getFirst().status().getHeader().getRevision())
             .build();
     List<KeyValue> expected = members.getFirst().kv().range(everything).getKvsList();
