@@ -53,6 +53,7 @@
     <!-- Maven starts the modules that are ready in this order, and e2e takes longer than all that follow it. -->
     <module>e2e</module>
     <module>e2e/simulation</module>
+    <module>e2e/chain</module>
     <module>client-java/grpc</module>
     <module>embedded/testkit</module>
     <module>embedded/testcontainers</module>
