@@ -204,6 +204,29 @@ class ForceNewClusterRecoveryIT {
   }
 
   @Test
+  void lostMembersMayHaveLaterRevisions_forceNewCluster_skipsThemOnce() throws Exception {
+    writeUncommittedTail();
+
+    assertBumpedOnce(builder().set("force-new-cluster", "true"));
+    assertBumpedOnce(builder().set("force-new-cluster", "true"));
+    assertBumpedOnce(builder());
+  }
+
+  private void assertBumpedOnce(KvorumServer.Builder builder) throws Exception {
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
+    try (KvorumServer _ = builder.start()) {
+      var kv = KVGrpc.newBlockingStub(channel);
+      RangeRequest.Builder get = RangeRequest.newBuilder().setKey(KEY);
+      assertThat(kv.range(get.build()).getHeader().getRevision()).isEqualTo(1_000_000_002);
+      assertThatThrownBy(() -> kv.range(get.setRevision(3).build()))
+          .hasMessageContaining("required revision has been compacted");
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
   void killedAfterLogRewrite_restartedWithoutFlag_isSingleMemberCluster() throws Exception {
     writeUncommittedTail();
     List<Long> self = new ArrayList<>();

@@ -71,7 +71,7 @@ public final class BackupBenchmark {
   private BackupBenchmark(int keys, History history, Path directory) throws IOException {
     this.history = history;
     this.benchmarkKeys = BenchmarkKeys.of(keys);
-    add(ServerKind.KVORUM, ServerKind.snapshotCommand("restore"), directory);
+    add(ServerKind.KVORUM, ServerKind.snapshotCommand("restore", "--bump-revision=0"), directory);
     add(ServerKind.ETCD, List.of(findBinary("etcdutl"), "snapshot", "restore"), directory);
   }
 

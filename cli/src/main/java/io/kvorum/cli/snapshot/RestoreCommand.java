@@ -19,6 +19,7 @@ import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.cli.command.UsageHints;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.state.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,8 +40,6 @@ import picocli.CommandLine.Spec;
     description =
         "Create a new member's data directory from a backup or an archive. Changes no running cluster.")
 final class RestoreCommand implements Callable<Integer>, UsageHints {
-  private static final long DEFAULT_ARCHIVE_BUMP = 1_000_000_000;
-
   private final CommandContext context;
 
   @SuppressWarnings("NullAway.Init") // injected by picocli
@@ -63,12 +62,12 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
       names = "--bump-revision",
       paramLabel = "<amount>",
       description =
-          "Increase the latest revision by this amount. For a file, requires --mark-compacted. For an archive, the default is 1000000000.")
+          "Increase the latest revision by this amount, and compact there, so that clients reload what they have cached (default: 1000000000). 0 keeps the revision and the history.")
   private @Nullable Long revisionBump;
 
   @Option(
       names = "--mark-compacted",
-      description = "Compact the history up to the bumped revision.")
+      description = "Accepted as in etcdutl. A bump always compacts the history.")
   private boolean markCompacted;
 
   @Option(
@@ -122,8 +121,11 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
 
   private long bumpOr(long defaultBump) {
     long bump = revisionBump == null ? defaultBump : revisionBump;
-    if (bump < 0 || bump > BackupRestore.MAX_REVISION_BUMP) {
+    if (bump < 0 || bump > RevisionBump.MAX) {
       throw CommandException.badArguments("--bump-revision is out of range: " + bump);
+    }
+    if (bump == 0 && markCompacted) {
+      throw CommandException.badArguments("--mark-compacted requires a --bump-revision above 0");
     }
     return bump;
   }
@@ -131,11 +133,7 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
   private void restoreFile(Path file) throws IOException, DataDirectoryException {
     BackupFiles.requireRegularFile(file);
     point.checkForFile();
-    long bump = bumpOr(0);
-    if (markCompacted != (bump > 0)) {
-      throw CommandException.badArguments(
-          "--bump-revision and --mark-compacted must be used together");
-    }
+    long bump = bumpOr(RevisionBump.DEFAULT);
     if (output != null) {
       throw CommandException.badArguments("--output applies only to an archive");
     }
@@ -147,11 +145,16 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
                 LogOptions.defaults(System::nanoTime),
                 new RestoreProgress(Files.size(file), System::nanoTime, context.host().err()),
                 warning -> context.warn("Warning: " + warning));
+    if (revisionBump == null) {
+      context.warn(
+          "If a cluster has run from an earlier restore since this backup was taken, it has used the same revisions. In that case, restore every member with --bump-revision %d instead, or more after several."
+              .formatted(2 * RevisionBump.DEFAULT));
+    }
     report(target, revision, bump);
   }
 
   private void restoreArchive() throws IOException, DataDirectoryException {
-    long bump = bumpOr(DEFAULT_ARCHIVE_BUMP);
+    long bump = bumpOr(RevisionBump.DEFAULT);
     BackupRestore.Target target = member.target();
     ArchiveRestorer archive = point.open(source, context);
     if (!point.isExact() && target.bootstrap().members().size() > 1) {
@@ -162,7 +165,7 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
     if (bump > 0 && bump <= archive.bumpToUnusedRevisions()) {
       String problem =
           "another incarnation has already used the revisions at which this cluster would start, so its clients would miss changes; restore every member with --bump-revision %d"
-              .formatted(archive.bumpToUnusedRevisions() + DEFAULT_ARCHIVE_BUMP);
+              .formatted(archive.bumpToUnusedRevisions() + RevisionBump.DEFAULT);
       if (revisionBump == null) {
         throw CommandException.badArguments(
             problem
@@ -194,8 +197,8 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
       context.warn(
           "Warning: existing watchers and caches that have seen a revision later than "
               + revision
-              + " will silently miss changes. Restart those clients, or restore every member with"
-              + " --bump-revision 1000000000 --mark-compacted.");
+              + " will silently miss changes. Restart those clients, or restore every member"
+              + " without --bump-revision 0.");
     }
     context.warn("Restored %s into %s.".formatted(source, target.dataDirectory()));
     context.warn(

@@ -84,7 +84,7 @@ public final class SaveCommand implements Callable<Integer> {
       OfflineBackup backup = new OfflineBackup(directory, wal);
       if (withoutLog) {
         context.warn(
-            "The backup ends at revision %d. Unless the member was stopped gracefully, later writes may be missing, so restore it with --bump-revision and --mark-compacted."
+            "The backup ends at revision %d. Unless the member was stopped gracefully, later writes may be missing."
                 .formatted(backup.saveDatabaseTo(file)));
       } else {
         backup.saveTo(file, LogOptions.defaults(System::nanoTime));

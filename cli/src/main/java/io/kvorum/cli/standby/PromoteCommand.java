@@ -17,6 +17,7 @@ import io.kvorum.proto.standby.StandbyGrpc;
 import io.kvorum.proto.standby.StandbyRequest;
 import io.kvorum.proto.standby.StandbyStatus;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
+import io.kvorum.replica.state.RevisionBump;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +57,6 @@ public final class PromoteCommand implements Callable<Integer> {
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
   /// The standby checks this too, but only at the commit, when the cutover has already run.
-  private static final long MAX_REVISION_BUMP = 1L << 60;
 
   private static final String STILL_FENCED =
       ". The source stays fenced until you run this command again, or with --abort";
@@ -117,7 +117,7 @@ public final class PromoteCommand implements Callable<Integer> {
       paramLabel = "<amount>",
       description =
           "The amount that an unverified promotion adds to the revision (default: 1000000000).")
-  private long revisionBump = 1_000_000_000;
+  private long revisionBump = RevisionBump.DEFAULT;
 
   public PromoteCommand(CommandContext context) {
     this.context = context;
@@ -130,7 +130,7 @@ public final class PromoteCommand implements Callable<Integer> {
       throw CommandException.badArguments(
           "--cutover, --dry-run, --abort, --accept-users and --force are mutually exclusive");
     }
-    if (revisionBump < 1 || revisionBump > MAX_REVISION_BUMP) {
+    if (revisionBump < 1 || revisionBump > RevisionBump.MAX) {
       throw CommandException.badArguments("--bump-revision is out of range: " + revisionBump);
     }
     if (cutover != null) {

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `kvorum snapshot save --data-dir`, which reads a stopped member's directory.
@@ -181,7 +182,10 @@ class OfflineBackupIT {
     assertThat(snapshot("restore", file, "--data-dir", restored, "--to-revision=4")).isEqualTo(1);
     assertThat(restored).doesNotExist();
 
-    assertThat(snapshot("restore", file, "--data-dir", restored, "--to-revision=2")).isZero();
+    assertThat(
+            snapshot(
+                "restore", file, "--data-dir", restored, "--to-revision=2", "--bump-revision=0"))
+        .isZero();
 
     try (KvorumServer server = member(restored).start();
         RpcClient client = RpcClient.of(server.endpoint().toString())) {
@@ -189,6 +193,31 @@ class OfflineBackupIT {
       assertThat(client.lease().timeToLive(7).join().getGrantedTTL()).isEqualTo(60);
       assertThat(client.lease().revoke(7).join().getHeader().getRevision()).isEqualTo(3);
       assertThat(client.kv().get("leased").join().getCount()).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--skip-hash-check=false, 1000000002",
+    "--mark-compacted, 1000000002",
+    "--bump-revision=5, 7"
+  })
+  void backup_restored_reusesNoRevision(String flag, long revision) throws Exception {
+    Path data = directory.resolve("stopped");
+    Path file = directory.resolve("backup.db");
+    Path restored = directory.resolve("restored");
+    put(member(data), "key");
+    assertThat(snapshot("save", file, "--data-dir", data)).isZero();
+
+    assertThat(snapshot("restore", file, "--data-dir", restored, flag)).isZero();
+
+    try (KvorumServer server = member(restored).start();
+        RpcClient client = RpcClient.of(server.endpoint().toString())) {
+      var current = client.kv().get("key").join();
+      assertThat(current.getCount()).isOne();
+      assertThat(current.getHeader().getRevision()).isEqualTo(revision);
+      assertThatThrownBy(() -> client.kv().get(Get.of("key").revision(3)).join())
+          .hasMessageContaining("compacted");
     }
   }
 

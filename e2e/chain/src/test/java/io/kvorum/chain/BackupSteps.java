@@ -49,7 +49,11 @@ record BackupSteps(Chain chain) {
       flags.add("--to-revision=" + revision);
       chain.model.rewindTo(revision);
     }
-    flags.addAll(maybeBump(latest));
+    if (chain.random.nextInt(4) == 0) {
+      chain.model.bumpTo(latest + Chain.DEFAULT_BUMP);
+    } else {
+      flags.addAll(maybeBump(latest));
+    }
     chain.node = chain.startKvorum(restore(chain.kvorum, backup, flags));
   }
 

@@ -25,6 +25,9 @@ import java.util.stream.Stream;
 final class Chain implements AutoCloseable {
   static final int STEPS = 6;
 
+  /// What a restore and a forced recovery add to the revision, unless they are given an amount.
+  static final long DEFAULT_BUMP = 1_000_000_000;
+
   /// The files that released builds have written, and the key of the encrypted archives.
   static final Path RELEASES =
       Path.of(System.getProperty("kvorum.root", "."), "e2e/src/test/releases");

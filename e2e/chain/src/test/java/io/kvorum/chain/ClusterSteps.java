@@ -108,6 +108,12 @@ record ClusterSteps(Chain chain) {
     }
     survivor.kill();
     Member member = survivor.member().withoutExtraSettings().with("force-new-cluster", true);
+    if (chain.random.nextBoolean()) {
+      member = member.with("force-new-cluster-bump", 0);
+    } else {
+      chain.model.bumpTo(chain.model.revision() + Chain.DEFAULT_BUMP);
+      chain.model.forgetUndoWindow();
+    }
     chain.node = chain.startKvorum(member);
   }
 

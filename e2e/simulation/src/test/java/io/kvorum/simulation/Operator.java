@@ -224,6 +224,7 @@ final class Operator {
     cluster.nodes().forEach(Node::hold);
     cluster.nodes().forEach(cluster::useJoin);
     survivor.settings().put("force-new-cluster", "true");
+    survivor.settings().put("force-new-cluster-bump", "0"); // no revision is lost
     String join = survivor.settings().remove("join");
     survivor.release();
     waitUntil(() -> survivor.status().isPresent());

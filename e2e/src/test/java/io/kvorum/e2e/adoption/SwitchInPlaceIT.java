@@ -228,7 +228,7 @@ class SwitchInPlaceIT {
       verify(cluster);
 
       cluster.killAll();
-      nodes.get(0).start(KVORUM, "--force-new-cluster");
+      nodes.get(0).start(KVORUM, "--force-new-cluster", "--force-new-cluster-bump=0");
       nodes.get(0).process().awaitHealthy();
       var _ = writes.verify(nodes.get(0));
       assertThat(members(cluster).getMembersList()).hasSize(1);

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ForceNewClusterIT {
   private static final String FORCE = "--force-new-cluster";
   private static final String NO_STRICT_CHECK = "--strict-reconfig-check=false";
+  private static final String KEEP_HISTORY = "--force-new-cluster-bump=0";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration TTL = Duration.ofMinutes(10);
   private static final long NO_QUORUM_WAIT_MILLIS = 2_000;
@@ -48,7 +49,7 @@ class ForceNewClusterIT {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = Cluster.start(directory, NO_STRICT_CHECK);
+    cluster = Cluster.start(directory, NO_STRICT_CHECK, KEEP_HISTORY);
     ClusterMember leader = cluster.leader();
     survivor = cluster.followers().getFirst();
     lost = List.of(leader, cluster.followers().getLast());

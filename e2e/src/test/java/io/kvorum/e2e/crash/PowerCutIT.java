@@ -299,6 +299,7 @@ class PowerCutIT {
         ServerKind.snapshotCommand(
             "restore",
             backup().toString(),
+            "--bump-revision=0",
             "--name=" + member.name(),
             "--initial-advertise-peer-urls=" + member.peerUrl(),
             Cluster.initialClusterFlag(cluster.members()));

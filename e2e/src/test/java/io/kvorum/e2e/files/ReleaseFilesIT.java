@@ -56,7 +56,7 @@ class ReleaseFilesIT {
 
   @Test
   void backup_restored_hasEverythingAndSoHasItsBackup() throws Exception {
-    restore("backup.db");
+    restore("backup.db", "--bump-revision=0");
 
     assertStoreAndItsBackupAreWhole();
   }
@@ -90,7 +90,7 @@ class ReleaseFilesIT {
       store.assertServedBy(server);
     }
 
-    restore(backup);
+    restore(backup, "--bump-revision=0");
     try (ServerProcess server = ServerProcess.kvorum(directory)) {
       store.assertServedBy(server);
     }

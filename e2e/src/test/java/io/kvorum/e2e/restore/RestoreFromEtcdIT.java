@@ -114,7 +114,7 @@ class RestoreFromEtcdIT {
     Path data = directory.resolve("killed");
     Path output = Files.createDirectory(directory.resolve("killed-output"));
     List<String> command = ServerKind.snapshotCommand("restore");
-    command.addAll(List.of(file.toString(), "--data-dir=" + data));
+    command.addAll(List.of(file.toString(), "--data-dir=" + data, "--bump-revision=0"));
     for (int i = 0; i < KILLS; i++) {
       Process restore = new ProcessBuilder(command).inheritIO().start();
       boolean hasExited = restore.waitFor(random.nextInt(2_000), TimeUnit.MILLISECONDS);
@@ -158,6 +158,7 @@ class RestoreFromEtcdIT {
     for (ClusterMember member : cluster.members()) {
       List<String> command = ServerKind.snapshotCommand("restore");
       command.add(file.toString());
+      command.add("--bump-revision=0");
       command.addAll(
           List.of(
               "--name=" + member.name(),

@@ -112,15 +112,10 @@ class EtcdImportIT {
   @Test
   @Tag("full")
   void sameBackup_restoredByEitherTool_hasTheSameFingerprint() throws Exception {
-    restore("--bump-revision=1000", "--mark-compacted");
+    restore("--bump-revision=1000000000", "--mark-compacted");
     Path other = directory.resolve("other");
     List<String> restore = ServerKind.snapshotCommand("restore");
-    restore.addAll(
-        List.of(
-            backup(),
-            "--data-dir=" + other.resolve("default.etcd"),
-            "--bump-revision=1000",
-            "--mark-compacted"));
+    restore.addAll(List.of(backup(), "--data-dir=" + other.resolve("default.etcd")));
     Processes.run(restore);
 
     assertThat(loggedFingerprint(directory)).isEqualTo(loggedFingerprint(other));

@@ -56,7 +56,11 @@ class SnapshotFilesIT {
           .contains("\"revision\":" + source.currentRevision() + ",", "\"version\":\"3.7.0\"");
       run("etcdutl", "snapshot", "restore", file, "--data-dir", etcdDir.resolve("default.etcd"));
       List<String> restore = ServerKind.snapshotCommand("restore");
-      restore.addAll(List.of(file.toString(), "--data-dir=" + kvorumDir.resolve("default.etcd")));
+      restore.addAll(
+          List.of(
+              file.toString(),
+              "--data-dir=" + kvorumDir.resolve("default.etcd"),
+              "--bump-revision=0"));
       String _ = run(restore);
 
       try (ServerProcess etcd = ServerProcess.start(ServerKind.ETCD.command(), etcdDir);
@@ -97,7 +101,7 @@ class SnapshotFilesIT {
 
     List<String> restore = ServerKind.snapshotCommand("restore");
     restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
-    assertThat(run(restore)).contains("at revision 2", "watchers", "--bump-revision");
+    assertThat(run(restore)).contains("at revision 1000000002", "--bump-revision 2000000000");
   }
 
   /// Runs an etcd tool and returns its output.

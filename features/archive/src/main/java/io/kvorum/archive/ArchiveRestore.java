@@ -3,11 +3,11 @@ package io.kvorum.archive;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
-import io.kvorum.mvcc.StoreRebase;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.RevisionBump;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
@@ -57,9 +57,7 @@ public record ArchiveRestore(
     try (MvccStore keys = restored.store()) {
       ApplyBatch batch = keys.newBatch();
       if (revisionBump > 0) {
-        StoreRebase rebase = batch.rebase();
-        rebase.begin(roundUp(plan.timeline().lastRevision()) + revisionBump);
-        rebase.finish();
+        RevisionBump.skipTo(roundUp(plan.timeline().lastRevision()) + revisionBump, batch);
       }
       ClusterState.bootstrap(
           batch,

@@ -16,6 +16,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.replica.standby.StandbyCommands;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.RevisionBump;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ServiceContext;
@@ -33,9 +34,6 @@ import java.util.Optional;
 /// that never reach the log, such as reads and keep-alives.
 record StandbyService(ServiceContext context, Standby standby)
     implements StandbyGrpc.AsyncService, ServerInterceptor {
-  /// The largest revision bump that is accepted, which leaves the revision far from overflowing.
-  private static final long MAX_REVISION_BUMP = 1L << 60;
-
   @Override
   public void status(StandbyRequest request, StreamObserver<StandbyResponse> observer) {
     Reply<StandbyResponse> reply = Reply.to(observer);
@@ -59,7 +57,7 @@ record StandbyService(ServiceContext context, Standby standby)
       reply.fail(Status.INVALID_ARGUMENT.withDescription("kvorum: unknown action"));
     } else if ((request.getAction() == PromoteRequest.Action.FORCE
             || request.getAction() == PromoteRequest.Action.COMMIT_UNCONFIRMED)
-        && (bump < 1 || bump > MAX_REVISION_BUMP)) {
+        && (bump < 1 || bump > RevisionBump.MAX)) {
       reply.fail(
           Status.INVALID_ARGUMENT.withDescription(
               "kvorum: the revision bump must be between 1 and 2^60"));

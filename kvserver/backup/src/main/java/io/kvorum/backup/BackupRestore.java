@@ -40,9 +40,6 @@ import java.util.function.LongConsumer;
 ///   so that clients' watchers and caches detect the restore
 public record BackupRestore(
     Path file, DigestPolicy digest, OptionalLong toRevision, long revisionBump, Target target) {
-  /// The maximum revision bump, which still leaves room for revisions to grow.
-  public static final long MAX_REVISION_BUMP = 1L << 61;
-
   /// The log position of every restored member. Members bootstrapped without a backup start empty
   /// at (1, 1); a restored leader lacks the entry after that, so it sends them a snapshot
   /// (raft-M14).

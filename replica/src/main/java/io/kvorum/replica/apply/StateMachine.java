@@ -14,8 +14,10 @@ import io.kvorum.replica.lease.LeaseCommands;
 import io.kvorum.replica.maintenance.AlarmCommands;
 import io.kvorum.replica.membership.MembershipCommands;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.standby.StandbyCommands;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.RevisionBump;
 import java.util.Optional;
 
 /// Executes commands deterministically: the same log produces the same state and responses on every
@@ -85,7 +87,7 @@ final class StateMachine {
       case ALARM -> alarms.execute(command.getAlarm(), applyContext);
       case QUOTA_ALARM -> alarms.execute(command.getQuotaAlarm(), applyContext);
       case MEMBER_ATTRIBUTES -> members.execute(command.getMemberAttributes(), applyContext);
-      case MEMBER_CHANGE -> members.execute(command.getMemberChange(), applyContext);
+      case MEMBER_CHANGE -> changeMembers(command.getMemberChange(), applyContext);
       case MEMBER_ADDRESSES -> members.execute(command.getMemberAddresses(), applyContext);
       case CLUSTER_VERSION -> members.execute(command.getClusterVersion(), applyContext);
       case AUTH_CHANGE -> auth.execute(command.getAuthChange(), applyContext);
@@ -98,5 +100,15 @@ final class StateMachine {
                   + applyContext.entry()
                   + " contains a command that this build does not know about");
     };
+  }
+
+  /// A forced recovery also skips the revisions that the other members may have used. A standby's
+  /// are those of its source, from which it copies the lost ones again.
+  private ApplyResult changeMembers(MemberChange change, ApplyContext applyContext) {
+    long bump = change.getSoleMember().getRevisionBump();
+    if (bump > 0 && !standby.isStandby()) {
+      RevisionBump.skipTo(applyContext.batch().currentRevision() + bump, applyContext.batch());
+    }
+    return members.execute(change, applyContext);
   }
 }

@@ -15,6 +15,7 @@ import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.data.MemberStorage.ForcedRecovery;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.state.ClusterState;
@@ -55,21 +56,24 @@ final class ForceNewCluster {
   /// Durably appends the entry and logs a warning.
   ///
   /// @param storedState the cluster state at the applied index
-  /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
   /// @throws DataDirectoryException if the member has no data to start a cluster from
   static void apply(
-      OpenedLog openedLog, DataDirectory directory, ClusterState storedState, List<String> peerUrls)
+      OpenedLog openedLog,
+      DataDirectory directory,
+      ClusterState storedState,
+      ForcedRecovery recovery)
       throws IOException, DataDirectoryException {
     RecoveredLog recovered = openedLog.recoveredLog();
     StoreIdentity identity = directory.identity();
     long incarnationId = Incarnation.newId(new SecureRandom());
-    Persist entry = buildWrite(recovered, identity, peerUrls, incarnationId);
+    Persist entry = buildWrite(recovered, identity, recovery, incarnationId);
     log.atWarn()
         .addKeyValue("cluster-id", Long.toHexString(identity.clusterId()))
         .addKeyValue("local-member-id", identity.memberId())
         .addKeyValue("removed-members", otherMembers(identity.memberId(), storedState))
         .addKeyValue("commit-index", recovered.hardState().commitIndex())
         .addKeyValue("last-index", recovered.lastIndex())
+        .addKeyValue("revision-bump", recovery.revisionBump())
         .log(
             "FORCING A NEW CLUSTER: all other members are permanently"
                 + " removed, and data stored only on them is lost; remove --force-new-cluster"
@@ -81,7 +85,7 @@ final class ForceNewCluster {
 
   /// Returns the log write: the entry, and a hard state that commits it and all earlier entries.
   static Persist buildWrite(
-      RecoveredLog recovered, StoreIdentity identity, List<String> peerUrls, long incarnationId)
+      RecoveredLog recovered, StoreIdentity identity, ForcedRecovery recovery, long incarnationId)
       throws DataDirectoryException {
     if (recovered.lastIndex() <= BootstrapInfo.BOOTSTRAP_ENTRY.index()) {
       throw new DataDirectoryException(
@@ -97,7 +101,8 @@ final class ForceNewCluster {
             .setSoleMember(
                 MemberChange.SoleMember.newBuilder()
                     .setId(identity.memberId().value())
-                    .addAllPeerUrls(peerUrls)
+                    .addAllPeerUrls(recovery.peerUrls())
+                    .setRevisionBump(recovery.revisionBump())
                     .setIncarnationId(incarnationId));
     ProposalId proposal =
         new ProposalId(new ProposalId.Proposer(identity.memberId(), recovered.bootEpoch()), 1);

@@ -52,13 +52,16 @@ public record MemberStorage(
   /// Options for opening the storage.
   ///
   /// @param version this member's API version. Data from a cluster with a later version is rejected
-  /// @param forceNewCluster if present, all other members are removed from the cluster, and this
-  ///   member gets these peer URLs
+  /// @param forceNewCluster if present, all other members are removed from the cluster
   public record Options(
       ApiVersion version,
       StoreOptions store,
       LogOptions log,
-      Optional<List<String>> forceNewCluster) {}
+      Optional<ForcedRecovery> forceNewCluster) {}
+
+  /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
+  /// @param revisionBump the amount to add to the revision, or 0 to keep it and the history
+  public record ForcedRecovery(List<String> peerUrls, long revisionBump) {}
 
   /// Opens the log and the store in `directory`, creating them if the directory is new. Takes
   /// ownership of `directory`, even on failure.

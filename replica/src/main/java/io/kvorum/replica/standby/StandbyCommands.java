@@ -6,7 +6,6 @@ import static io.kvorum.proto.standby.StandbyStatus.Phase.FOLLOWING;
 import static io.kvorum.proto.standby.StandbyStatus.Phase.PROMOTED;
 import static io.kvorum.proto.standby.StandbyStatus.Phase.STOPPED;
 
-import io.kvorum.mvcc.StoreRebase;
 import io.kvorum.proto.standby.PromoteRequest;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.replica.auth.AuthCommands;
@@ -22,6 +21,7 @@ import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.RevisionBump;
 import java.util.List;
 import java.util.Optional;
 
@@ -53,6 +53,10 @@ public final class StandbyCommands {
 
   public Optional<StandbyRecord> record() {
     return record;
+  }
+
+  public boolean isStandby() {
+    return isStandby(record);
   }
 
   private static boolean isStandby(Optional<StandbyRecord> record) {
@@ -250,7 +254,8 @@ public final class StandbyCommands {
       case ABORT -> abort(next);
       case COMMIT_UNCONFIRMED, FORCE -> {
         promote(action, next, context);
-        bumpRevision(request.getRevisionBump(), context);
+        RevisionBump.skipTo(
+            context.batch().currentRevision() + request.getRevisionBump(), context.batch());
       }
       case UNRECOGNIZED -> throw unknown(context);
     }
@@ -264,14 +269,6 @@ public final class StandbyCommands {
     next.getPromotionBuilder()
         .setAction(action)
         .setSourceRevision(context.batch().currentRevision());
-  }
-
-  /// Skips the revisions that the source may have given to writes that the standby lacks, and
-  /// compacts the history, so that a client that has seen such a write must relist.
-  private static void bumpRevision(long amount, ApplyContext context) {
-    StoreRebase rebase = context.batch().rebase();
-    rebase.begin(context.batch().currentRevision() + amount);
-    rebase.finish();
   }
 
   private ApplyResult store(StandbyRecord.Builder next, ApplyContext context) {

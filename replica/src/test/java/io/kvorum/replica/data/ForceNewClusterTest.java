@@ -21,7 +21,10 @@ class ForceNewClusterTest {
         new RecoveredLog(
             HardState.NONE, Optional.empty(), EntryId.NONE, EntryId.NONE, List.of(), 1);
 
-    assertThatThrownBy(() -> ForceNewCluster.buildWrite(empty, identity, List.of(), 7))
+    assertThatThrownBy(
+            () ->
+                ForceNewCluster.buildWrite(
+                    empty, identity, new MemberStorage.ForcedRecovery(List.of(), 0), 7))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("received none of its data");
   }

@@ -13,6 +13,7 @@ import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.command.StandbyError;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.storage.SourceSnapshot;
 import io.kvorum.replica.proto.storage.StandbyRecord;
@@ -216,6 +217,17 @@ class StandbyCommandsTest {
 
     run(fence(0, StandbyStep.Fence.State.CONFIRMED));
     assertThat(record().getPhase()).isEqualTo(Phase.PROMOTED);
+  }
+
+  @Test
+  void standby_forcedIntoANewCluster_keepsItsSourcesRevision() {
+    followEmptySource();
+    run(revisions(put("a", 2, 2, 1)));
+    var sole = MemberChange.SoleMember.newBuilder().setId(7).setRevisionBump(100);
+
+    run(LogCommand.newBuilder().setMemberChange(MemberChange.newBuilder().setSoleMember(sole)));
+
+    assertThat(member.store.currentRevision()).isEqualTo(2);
   }
 
   @Test

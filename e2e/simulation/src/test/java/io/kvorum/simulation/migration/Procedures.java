@@ -246,6 +246,8 @@ final class Procedures {
                   "--initial-advertise-peer-urls=" + server.machine().peerUrl()));
       if (isBumped) {
         arguments.addAll(List.of("--bump-revision=1000", "--mark-compacted"));
+      } else if (site.program() == Program.KVORUM) {
+        arguments.add("--bump-revision=0");
       }
       snapshot(server, site.program(), arguments);
     }
@@ -323,7 +325,11 @@ final class Procedures {
       }
     }
     site.setProgram(Program.KVORUM);
-    site.start(survivor, Program.KVORUM, Map.of("force-new-cluster", "true"));
+    // The ledger would take a bump for that of a forced promotion, which excuses a loss.
+    site.start(
+        survivor,
+        Program.KVORUM,
+        Map.of("force-new-cluster", "true", "force-new-cluster-bump", "0"));
     site.settle(8_000);
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.server.member.bootstrap;
 
 import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
 import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER;
+import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER_BUMP;
 
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
@@ -75,7 +76,10 @@ public final class Bootstrapper {
             storeOptions,
             logOptions,
             config.get(FORCE_NEW_CLUSTER)
-                ? Optional.of(MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()))
+                ? Optional.of(
+                    new MemberStorage.ForcedRecovery(
+                        MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()),
+                        config.get(FORCE_NEW_CLUSTER_BUMP)))
                 : Optional.empty()));
   }
 

@@ -21,6 +21,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.common.Invariant;
 import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.replica.state.RevisionBump;
 import io.kvorum.server.member.config.MemberConfig.AutoCompaction;
 import io.kvorum.server.member.config.MemberConfig.TokenKind;
 import io.kvorum.server.member.config.Setting.Policy;
@@ -667,6 +668,14 @@ public final class Settings {
           "false",
           NOT_COMPARED,
           "Replace this member in its cluster if its data directory is empty or stale.");
+  public static final Setting<Long> FORCE_NEW_CLUSTER_BUMP =
+      KVORUM.add(
+          "force-new-cluster-bump",
+          INT.check(bump -> bump >= 0 && bump <= RevisionBump.MAX, "must be between 0 and 2^60"),
+          Long.toString(RevisionBump.DEFAULT),
+          NOT_COMPARED,
+          "Amount that `--force-new-cluster` adds to the revision before it compacts the history."
+              + " 0 keeps both.");
   public static final Setting<Optional<Path>> BOOTSTRAP_MARKER =
       KVORUM.add(
           "bootstrap-marker",
