@@ -37,6 +37,7 @@ public final class ReadTxn implements AutoCloseable {
   private final MvccStore store;
   private final PinnedState pinnedState;
   private @Nullable StateView limitedView; // null if reads are unlimited
+  private boolean isUndoWindowHidden;
   private boolean closed;
 
   ReadTxn(MvccStore store, PinnedState pinnedState) {
@@ -72,7 +73,12 @@ public final class ReadTxn implements AutoCloseable {
   /// Returns the latest published start of the [UndoWindow], which can be newer than the pinned
   /// state. Only [#versions] and [#metadata] can read between it and the compacted revision.
   public long retainedRevision() {
-    return store.retainedRevision();
+    return isUndoWindowHidden ? store.compactedRevision() : store.retainedRevision();
+  }
+
+  /// Makes subsequent reads behave as if the store had no [UndoWindow].
+  public void hideUndoWindow() {
+    isUndoWindowHidden = true;
   }
 
   /// Returns a view at `revision`. A value of 0 or less selects the current revision of the pinned

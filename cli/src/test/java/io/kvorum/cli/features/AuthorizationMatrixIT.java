@@ -222,8 +222,12 @@ class AuthorizationMatrixIT {
       };
     }
 
-    /// As in etcd, only KV requests check the token's auth revision.
+    /// Of etcd's methods, only those that access keys check the token's auth revision.
     private boolean checksAuthRevision() {
+      if (AdminGrpc.SERVICE_NAME.equals(method.getServiceName())
+          || method.equals(StandbyGrpc.getPromoteMethod())) {
+        return true;
+      }
       return switch (requirement) {
         case READ, READ_SOME, WRITE, READ_AND_WRITE, READ_AS_ROOT -> true;
         case NO_FALSE_TOKEN -> KVGrpc.SERVICE_NAME.equals(method.getServiceName());

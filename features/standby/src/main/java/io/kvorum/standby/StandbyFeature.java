@@ -11,6 +11,7 @@ import static io.kvorum.server.pipeline.api.AuditPolicy.IF_DENIED;
 import static io.kvorum.server.pipeline.api.MethodAuthPolicy.ANY_USER;
 import static io.kvorum.server.pipeline.api.MethodAuthPolicy.ROOT_MUTATION;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.CRITICAL;
+import static io.kvorum.server.pipeline.api.RpcTable.Trait.CURRENT_TOKEN;
 import static io.kvorum.server.pipeline.api.RpcTable.Trait.WITHOUT_USERS;
 
 import com.google.protobuf.MessageLite;
@@ -97,7 +98,7 @@ public record StandbyFeature(Supplier<StandbyLimits> limits) implements Feature 
   public List<RpcTable.Service> rpcs() {
     var standby = new RpcTable.Service("kvorum.v1.Standby", "/kvorum/v1/", StandbyFeature::audit);
     standby.add("Status", "standby", ANY_USER, IF_DENIED, WITHOUT_USERS);
-    standby.add("Promote", "promote", ROOT_MUTATION, ALWAYS, CRITICAL);
+    standby.add("Promote", "promote", ROOT_MUTATION, ALWAYS, CRITICAL, CURRENT_TOKEN);
     return List.of(standby);
   }
 

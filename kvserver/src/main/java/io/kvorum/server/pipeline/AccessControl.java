@@ -73,6 +73,13 @@ public final class AccessControl {
     return state.isEnabled() ? principal(ClientCredentials.current(), state) : ANONYMOUS;
   }
 
+  /// Returns whether the current call's token predates a change to users or roles.
+  boolean hasStaleToken() {
+    long revision = state().revision();
+    return principal().orElse(Principal.ANONYMOUS) instanceof Principal.User user
+        && user.authRevision() < revision;
+  }
+
   /// Attributes the current call to the owner of its token, if the token is valid.
   void attributeToUser(CallAccount account) {
     Optional<String> token = ClientCredentials.current().token();
@@ -296,5 +303,15 @@ public final class AccessControl {
   /// with [#authorize(ReadTxn, RequiredAccess)].
   public ReadTxn pinUnchecked() {
     return store.read();
+  }
+
+  /// Like [#pinUnchecked], for a call that can read history. Only the root role gets the undo
+  /// window: a permission that is granted today must not reveal what was compacted before.
+  public ReadTxn pinHistory() {
+    ReadTxn txn = store.read();
+    if (authorize(txn, RequiredAccess.ROOT).isPresent()) {
+      txn.hideUndoWindow();
+    }
+    return txn;
   }
 }

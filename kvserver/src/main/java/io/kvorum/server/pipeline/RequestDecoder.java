@@ -12,6 +12,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.kvorum.replica.auth.RequiredAccess;
+import io.kvorum.replica.command.AuthError;
 import io.kvorum.server.pipeline.RequestMarshaller.Decoded;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.pipeline.admission.Refusals;
@@ -137,15 +138,18 @@ final class RequestDecoder {
           new AbortableCall<>(call, method, authorizationCheck(row.auth().responseAccess()));
       DecodingListener<ReqT, RespT> listener =
           new DecodingListener<>(
-              abortable,
-              handler.startCall(abortable, headers),
-              authorizationCheck(row.auth().requestAccess()),
-              account);
+              abortable, handler.startCall(abortable, headers), requestCheck(), account);
       Optional<CallStream> stream = StreamResetTracer.currentStream();
       if (stream.isPresent()) {
         listener.enforceLimits(stream.get(), row.is(RpcTable.Trait.LONG_LIVED));
       }
       return listener;
+    }
+
+    private Supplier<Optional<Status>> requestCheck() {
+      return row.is(RpcTable.Trait.CURRENT_TOKEN) && access.hasStaleToken()
+          ? () -> Optional.of(GrpcErrors.toStatus(AuthError.OLD_REVISION))
+          : authorizationCheck(row.auth().requestAccess());
     }
 
     /// Returns a reusable authorization check for the current call. The client's token is allowed

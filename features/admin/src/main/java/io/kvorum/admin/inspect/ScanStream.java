@@ -116,7 +116,7 @@ final class ScanStream<T> {
     if (call.isCancelled()) {
       return;
     }
-    try (ReadTxn txn = context.access().pinUnchecked()) {
+    try (ReadTxn txn = context.access().pinHistory()) {
       RevisionResolver resolver = resolvers.apply(txn);
       try {
         StoreScan.Step<T> step =

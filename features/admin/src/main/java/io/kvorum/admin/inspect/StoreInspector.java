@@ -92,7 +92,7 @@ public final class StoreInspector {
       return;
     }
     RevisionsResponse.Builder response = RevisionsResponse.newBuilder();
-    try (ReadTxn txn = context.access().pinUnchecked()) {
+    try (ReadTxn txn = context.access().pinHistory()) {
       RevisionResolver resolver = resolver(txn);
       response
           .setHeader(context.headers().at(txn.currentRevision()))

@@ -8,6 +8,7 @@ import static io.kvorum.admin.inspect.UndoClient.end;
 import static io.kvorum.admin.inspect.UndoClient.putRequest;
 import static io.kvorum.admin.inspect.UndoClient.rollbackOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ClientInterceptors;
 import io.grpc.Grpc;
@@ -15,6 +16,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import com.google.protobuf.ByteString;
 import io.kvorum.admin.AdminFeature;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.DiffResponse;
@@ -22,10 +24,13 @@ import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.HistoryResponse;
 import io.kvorum.proto.admin.KeySelector;
 import io.kvorum.proto.admin.KeyVersion;
+import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.PurgeRequest;
+import io.kvorum.proto.admin.RevisionsRequest;
 import io.kvorum.proto.admin.RollbackRequest;
 import io.kvorum.proto.admin.RollbackResponse;
 import io.kvorum.proto.admin.RollbackSummary;
+import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ValueOptions;
 import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.etcd.AuthEnableRequest;
@@ -53,6 +58,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -133,6 +139,7 @@ class UndoModelIT {
           }
         }
         User user = random.nextBoolean() ? root : alice;
+        checkOlderRevisionIsRefused(user);
         checkHistory(user, randomSelector(user));
         checkDiff(user, randomSelector(user));
         checkRollback(user, randomSelector(user));
@@ -280,8 +287,8 @@ class UndoModelIT {
   }
 
   private void checkHistory(User user, Selector selector) {
-    long since = random.nextBoolean() ? 0 : recentRevision();
-    long until = random.nextBoolean() ? revision : recentRevision();
+    long since = random.nextBoolean() ? 0 : recentRevision(user);
+    long until = random.nextBoolean() ? revision : recentRevision(user);
     int limit = random.nextInt(3) * 3;
     HistoryRequest.Builder request =
         HistoryRequest.newBuilder()
@@ -300,7 +307,7 @@ class UndoModelIT {
             .filter(change -> selector.matches().test(change.key()) && selector.isByAuthor(change))
             .filter(change -> !selector.message().getOnlyDeleted() || change.entry().isEmpty())
             .filter(change -> change.revision() > since && change.revision() <= until)
-            .filter(change -> change.revision() >= retainedRevision)
+            .filter(change -> change.revision() >= oldestRevision(user))
             .map(
                 change ->
                     line(change.key(), change.revision(), change.user(), describe(change.entry())))
@@ -318,12 +325,12 @@ class UndoModelIT {
         .as("%s", request)
         .isEqualTo(limited(expected, limit));
     assertThat(responses.getLast().getMore()).isEqualTo(limit > 0 && expected.size() > limit);
-    assertThat(responses.getLast().getRetainedRevision()).isEqualTo(retainedRevision);
+    assertThat(responses.getLast().getRetainedRevision()).isEqualTo(oldestRevision(user));
   }
 
   private void checkDiff(User user, Selector selector) {
-    long from = recentRevision();
-    long to = recentRevision();
+    long from = recentRevision(user);
+    long to = recentRevision(user);
     int limit = random.nextInt(3) * 2;
     DiffRequest request =
         DiffRequest.newBuilder()
@@ -359,8 +366,8 @@ class UndoModelIT {
   }
 
   private void checkRollback(User user, Selector selector) {
-    long target = recentRevision();
-    long base = random.nextBoolean() ? revision : Math.max(target, recentRevision());
+    long target = recentRevision(user);
+    long base = random.nextBoolean() ? revision : Math.max(target, recentRevision(user));
     boolean isDryRun = random.nextInt(4) == 0;
     boolean includesLeased = random.nextBoolean();
     var request =
@@ -502,8 +509,35 @@ class UndoModelIT {
     return values;
   }
 
-  private long recentRevision() {
-    return Math.max(Math.max(1, retainedRevision), revision - random.nextInt(25));
+  private long recentRevision(User user) {
+    return Math.max(Math.max(1, oldestRevision(user)), revision - random.nextInt(25));
+  }
+
+  private long oldestRevision(User user) {
+    return user.name().equals("root") ? retainedRevision : compactRevision;
+  }
+
+  private void checkOlderRevisionIsRefused(User user) {
+    if (oldestRevision(user) < 2) {
+      return;
+    }
+    long older = oldestRevision(user) - 1;
+    KeySelector keys = randomSelector(user).message();
+    var show = ShowRequest.newBuilder().setKey(ByteString.copyFromUtf8("a/1")).setAt(at(older));
+    var list = ListRequest.newBuilder().setAt(at(older));
+    var history = HistoryRequest.newBuilder().setSelector(keys).setUntil(at(older));
+    var diff = DiffRequest.newBuilder().setSelector(keys).setFrom(at(older));
+    var admin = user.client().admin();
+    List<ThrowingCallable> calls =
+        List.of(
+            () -> admin.show(show.build()),
+            () -> all(admin.list(list.build())),
+            () -> all(admin.history(history.build())),
+            () -> all(admin.diff(diff.build())),
+            () -> user.client().rollback(rollbackOf("", older).setSelector(keys)));
+    calls.forEach(call -> assertThatThrownBy(call).hasMessageContaining("has been compacted"));
+    assertThat(admin.revisions(RevisionsRequest.getDefaultInstance()).getOldest().getRevision())
+        .isEqualTo(oldestRevision(user));
   }
 
   private <T> T pick(List<T> choices) {
