@@ -155,7 +155,7 @@ final class ClientApi {
             quota,
             self,
             threads.pools().bulkReads(),
-            replica::clusterState,
+            member::lacksDiskSpace,
             isThrottled ? this::applyDelayNanos : () -> 0,
             isThrottled ? member.watches()::dispatchDelayNanos : () -> 0,
             task -> threads.scheduleAtFixedRate(TICK_MILLIS, now -> task.run()),
@@ -166,15 +166,7 @@ final class ClientApi {
     if (server.tracing.isPresent()) {
       submitter = server.tracing.get().instrument(submitter);
     }
-    var writes =
-        new WriteExecutor(
-            submitter,
-            quota,
-            headers,
-            server.clients.loops(),
-            self,
-            access,
-            member::lacksDiskSpace);
+    var writes = new WriteExecutor(submitter, headers, server.clients.loops(), access);
     var readBudget =
         new MemoryBudget(
             new MemoryBudget.Size(

@@ -4,6 +4,7 @@ import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.proto.auth.Permission.Type.WRITE;
 import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
@@ -38,6 +39,7 @@ import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
+import io.kvorum.proto.etcd.StatusRequest;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
@@ -71,7 +73,10 @@ class AccessControlIT {
 
   @BeforeEach
   void start() throws Exception {
-    member = new RunningMember(directory, builder -> builder.set("bcrypt-cost", "4"));
+    member =
+        new RunningMember(
+            directory,
+            builder -> builder.set("bcrypt-cost", "4").set("quota-backend-bytes", "1000000"));
     client = member.channel(protocol);
     kv = KVGrpc.newBlockingStub(client);
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(client);
@@ -285,6 +290,42 @@ class AccessControlIT {
     assertDenied(() -> bob.deleteRange(deleteOp("a").getRequestDeleteRange()));
     assertDenied(() -> bobAuth.authDisable(AuthDisableRequest.getDefaultInstance()));
     assertThat(bob.deleteRange(deleteOp("b").getRequestDeleteRange()).getDeleted()).isZero();
+  }
+
+  @Test
+  void putBeyondTheQuota_denied_raisesNoAlarm() {
+    PutRequest put =
+        PutRequest.newBuilder().setKey(bytes("a")).setValue(bytes("v".repeat(1_000_000))).build();
+
+    assertThatThrownBy(() -> kv.put(put)).hasMessageContaining("user name is empty");
+    assertDenied(() -> as("bob", kv).put(put));
+
+    assertThat(
+            as("root", MaintenanceGrpc.newBlockingStub(client))
+                .alarm(AlarmRequest.getDefaultInstance())
+                .getAlarmsList())
+        .isEmpty();
+  }
+
+  @Test
+  void noSpaceAlarm_deniedPut_doesNotReachTheLog() {
+    var maintenance = as("root", MaintenanceGrpc.newBlockingStub(client));
+    KVBlockingStub bob = as("bob", kv);
+    var _ =
+        maintenance.alarm(
+            AlarmRequest.newBuilder()
+                .setAction(AlarmAction.ACTIVATE)
+                .setAlarm(AlarmType.NOSPACE)
+                .build());
+    long index = maintenance.status(StatusRequest.getDefaultInstance()).getRaftIndex();
+
+    for (int i = 0; i < 20; i++) {
+      assertDenied(() -> bob.put(PutRequest.newBuilder().setKey(bytes("a")).build()));
+    }
+
+    // The member can append a few entries of its own, such as the cluster's version.
+    assertThat(maintenance.status(StatusRequest.getDefaultInstance()).getRaftIndex())
+        .isLessThan(index + 20);
   }
 
   @Test

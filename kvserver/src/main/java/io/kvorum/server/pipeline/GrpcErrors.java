@@ -258,7 +258,7 @@ public final class GrpcErrors {
       case ProposalFailure.StoppedBeforePropose stoppedBeforePropose -> STOPPED;
       case ProposalFailure.StoppedAfterPropose stoppedAfterPropose -> STOPPED;
       case ProposalFailure.SupersededBySnapshot superseded -> TIMED_OUT;
-      case ProposalFailure.TimedOut(var timeoutCause) ->
+      case ProposalFailure.TimedOut(var timeoutCause, var lateResult) ->
           switch (timeoutCause) {
             case UNKNOWN -> TIMED_OUT;
             case LEADER_FAILURE -> timedOut("possibly due to previous leader failure");

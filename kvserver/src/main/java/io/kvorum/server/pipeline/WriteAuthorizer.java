@@ -15,7 +15,6 @@ import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.server.pipeline.admission.CallAccount;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.BiPredicate;
 
 /// Rejects unauthorized commands before they are proposed. Otherwise any client could make every
 /// member replicate and fsync megabytes of commands that are denied at apply time.
@@ -24,19 +23,10 @@ import java.util.function.BiPredicate;
 /// denied here only after a read index confirms them. Keys attached to leases are checked only by
 /// the applier.
 ///
-/// etcd reports some errors, such as a size limit or an alarm, ahead of a permission error. An
-/// unauthorized command that may fail with one of those is passed on, so that the client gets the
-/// same error as from etcd. Thread-safe.
-///
-/// @param nextWithoutQuota receives those unauthorized commands. Unlike `next`, it reserves no
-///   quota
-/// @param hasHigherPriorityError tests whether a command may fail with such an error
+/// Unlike in etcd, a permission error precedes those for alarms and the size limit, and a denied
+/// client never raises an alarm. Thread-safe.
 record WriteAuthorizer(
-    WriteExecutor.Submitter next,
-    WriteExecutor.Submitter nextWithoutQuota,
-    AccessControl access,
-    LinearizableReads.Barrier reads,
-    BiPredicate<Principal, LogCommand.Builder> hasHigherPriorityError)
+    WriteExecutor.Submitter next, AccessControl access, LinearizableReads.Barrier reads)
     implements WriteExecutor.Submitter {
   @Override
   public void submit(
@@ -46,14 +36,6 @@ record WriteAuthorizer(
       ProposalTracker.Callback callback) {
     if (checkPermission(principal, command).isEmpty()) {
       next.submit(principal, command, loop, callback);
-      return;
-    }
-    // For lease grants and revocations, etcd reports a missing user even ahead of an alarm.
-    boolean lacksUser =
-        principal instanceof Principal.Anonymous
-            && (command.hasLeaseGrant() || command.hasLeaseRevoke());
-    if (!lacksUser && hasHigherPriorityError.test(principal, command)) {
-      nextWithoutQuota.submit(principal, command, loop, callback);
       return;
     }
     Context callContext = Context.current();

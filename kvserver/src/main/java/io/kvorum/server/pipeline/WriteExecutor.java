@@ -9,28 +9,23 @@ import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.maintenance.StorageQuota;
+import io.kvorum.replica.proposal.ProposalException;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.replica.proto.command.QuotaAlarm;
 import io.kvorum.replica.read.LinearizableReads;
-import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.transport.net.EventLoops;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/// Executes requests that go through Raft: checks the quota, proposes the command, and responds
-/// once the outcome is known. May be called from any event loop.
+/// Executes requests that go through Raft: proposes the command, and responds once the outcome is
+/// known. May be called from any event loop.
 public final class WriteExecutor {
   /// Proposes commands. Backed by `ProposalTracker` in production and by a scripted log in tests.
   @FunctionalInterface
@@ -46,36 +41,18 @@ public final class WriteExecutor {
 
   private static final Outcome INVALID_TOKEN =
       new Outcome.Completed(new ApplyResult.Rejected(new Rejection.Auth(AuthError.INVALID_TOKEN)));
-  private static final Outcome NO_SPACE =
-      new Outcome.Completed(new ApplyResult.Rejected(new Rejection.NoSpace()));
 
   private final Submitter submitter;
-  private final StorageQuota quota;
   private final ResponseHeaders headers;
   private final EventLoops loops;
-  private final MemberId self;
   private final AccessControl access;
-  private final BooleanSupplier isDiskSpaceLow;
-  private final AtomicReference<@Nullable CompletableFuture<Void>> pendingAlarm =
-      new AtomicReference<>();
 
-  /// @param isDiskSpaceLow whether too few voters have free disk space to accept writes that
-  ///   increase usage (decision 11)
   public WriteExecutor(
-      Submitter submitter,
-      StorageQuota quota,
-      ResponseHeaders headers,
-      EventLoops loops,
-      MemberId self,
-      AccessControl access,
-      BooleanSupplier isDiskSpaceLow) {
+      Submitter submitter, ResponseHeaders headers, EventLoops loops, AccessControl access) {
     this.submitter = submitter;
-    this.quota = quota;
     this.headers = headers;
     this.loops = loops;
-    this.self = self;
     this.access = access;
-    this.isDiskSpaceLow = isDiskSpaceLow;
   }
 
   /// Returns the submitter for client commands, which pass through [WriteAuthorizer],
@@ -93,7 +70,7 @@ public final class WriteExecutor {
       StorageQuota quota,
       MemberId self,
       Executor reads,
-      Supplier<ClusterState> clusterState,
+      BooleanSupplier isDiskSpaceLow,
       LongSupplier applyDelayNanos,
       LongSupplier watchDelayNanos,
       Consumer<Runnable> timer,
@@ -101,44 +78,14 @@ public final class WriteExecutor {
       LongSupplier nanoClock) {
     var admission =
         new WriteAdmissionController(
-            new QuotaEnforcer(proposals::submit, quota, self, access::valueSize, reads),
+            new QuotaEnforcer(
+                proposals::submit, quota, isDiskSpaceLow, self, access::valueSize, reads),
             access::canReadInline,
             () -> applyDelayNanos.getAsLong() + watchDelayNanos.getAsLong(),
             requestTimeout,
             nanoClock);
     timer.accept(() -> admission.tick(applyDelayNanos.getAsLong()));
-    // Unauthorized commands that have to be proposed get a controller of their own, so that they
-    // take no capacity from authorized ones.
-    return new WriteAuthorizer(
-        admission,
-        new WriteAdmissionController(
-            proposals::submit, access::canReadInline, () -> 0, requestTimeout, nanoClock),
-        access,
-        readIndex,
-        (principal, command) ->
-            !clusterState.get().alarms().isEmpty() || proposals.isTooLarge(principal, command));
-  }
-
-  /// Checks the quota, which, as in etcd, precedes request validation. If the quota is exceeded,
-  /// proposes the alarm that blocks writes cluster-wide, and fails the call once that proposal
-  /// completes. A lack of disk space fails the call with the same error, but without an alarm.
-  ///
-  /// Reserves nothing, because the call is not yet authorized; see [QuotaEnforcer].
-  public boolean checkQuota(long costBytes, Reply<?> reply) {
-    if (lacksDiskSpaceFor(costBytes)) {
-      reply.fail(GrpcErrors.NO_SPACE);
-      return false;
-    }
-    if (quota.hasCapacityFor(costBytes)) {
-      return true;
-    }
-    var unused =
-        raiseNoSpaceAlarm().thenRunAsync(() -> reply.fail(GrpcErrors.NO_SPACE), loops.current());
-    return false;
-  }
-
-  private boolean lacksDiskSpaceFor(long costBytes) {
-    return costBytes > 0 && isDiskSpaceLow.getAsBoolean();
+    return new WriteAuthorizer(admission, access, readIndex);
   }
 
   /// Proposes a command and, once it is applied, sends the message that `response` builds from the
@@ -154,7 +101,8 @@ public final class WriteExecutor {
   }
 
   /// Proposes a command and, once it is applied, runs `responder` in the call's context to complete
-  /// the call. If the command is rejected or fails, the call is closed with the error.
+  /// the call. If the command is rejected or fails, the call is closed with the error. The cause of
+  /// a timeout is a [ProposalException], from which an in-process caller can learn the result.
   public void proposeAndHandle(
       LogCommand.Builder command,
       Reply<?> reply,
@@ -168,6 +116,8 @@ public final class WriteExecutor {
                 callContext.run(() -> responder.accept(applied, headers.at(applied.revision())));
             case Outcome.Completed(ApplyResult.Rejected(var rejection)) ->
                 reply.fail(GrpcErrors.toStatus(rejection));
+            case Outcome.Failed(ProposalFailure.TimedOut failure) ->
+                reply.fail(GrpcErrors.toStatus(failure).withCause(new ProposalException(failure)));
             case Outcome.Failed(var failure) -> reply.fail(GrpcErrors.toStatus(failure));
           }
         });
@@ -185,22 +135,6 @@ public final class WriteExecutor {
     } else {
       loops.current().execute(() -> onOutcome.accept(INVALID_TOKEN));
     }
-  }
-
-  /// Like [#submit(LogCommand.Builder, Consumer)], for a command that counts against the quota. If
-  /// the quota is exceeded, raises the alarm and rejects the command.
-  public void submitWithinQuota(
-      LogCommand.Builder command, long costBytes, Consumer<Outcome> onOutcome) {
-    if (lacksDiskSpaceFor(costBytes)) {
-      loops.current().execute(() -> onOutcome.accept(NO_SPACE));
-      return;
-    }
-    if (!quota.hasCapacityFor(costBytes)) {
-      var unused =
-          raiseNoSpaceAlarm().thenRunAsync(() -> onOutcome.accept(NO_SPACE), loops.current());
-      return;
-    }
-    submit(command, onOutcome);
   }
 
   /// Proposes an internal command on behalf of this member and passes the outcome to `onOutcome` on
@@ -228,23 +162,6 @@ public final class WriteExecutor {
             onOutcome.accept(new Outcome.Failed(failure));
           }
         });
-  }
-
-  /// Proposes the alarm. The future completes normally even if the proposal fails. Writes rejected
-  /// in the meantime share the same proposal.
-  private CompletableFuture<Void> raiseNoSpaceAlarm() {
-    CompletableFuture<Void> future = new CompletableFuture<>();
-    CompletableFuture<Void> inFlight = pendingAlarm.compareAndExchange(null, future);
-    if (inFlight != null) {
-      return inFlight;
-    }
-    submitInternal(
-        LogCommand.newBuilder().setQuotaAlarm(QuotaAlarm.newBuilder().setMemberId(self.value())),
-        ignored -> {
-          pendingAlarm.set(null);
-          future.complete(null);
-        });
-    return future;
   }
 
   /// The outcome of a proposal: the command's result, or a failure.

@@ -358,14 +358,10 @@ public final class ApiServerFixture implements AutoCloseable {
   }
 
   WriteExecutor writes() {
-    return new WriteExecutor(
-        commands,
-        new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get),
-        headers,
-        loops(),
-        MEMBER,
-        access,
-        () -> areDisksFull);
+    var quota = new StorageQuota(QUOTA_BYTES, quotaUsedBytes::get);
+    var enforcer =
+        new QuotaEnforcer(commands, quota, () -> areDisksFull, MEMBER, _ -> 0, Runnable::run);
+    return new WriteExecutor(enforcer, headers, loops(), access);
   }
 
   /// Simulates a cluster in which too few voters have disk space.

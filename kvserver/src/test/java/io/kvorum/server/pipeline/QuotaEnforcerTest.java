@@ -29,6 +29,7 @@ class QuotaEnforcerTest {
             inFlight.add(callback);
           },
           quota,
+          () -> false,
           new MemberId(1),
           _ -> 6_000,
           Runnable::run);
@@ -47,11 +48,11 @@ class QuotaEnforcerTest {
   @Test
   void putInFlight_fails_releasesItsReservation() {
     putIgnoringValue();
-    assertThat(quota.hasCapacityFor(9_999)).isFalse();
+    assertThat(quota.tryReserve(9_999)).isFalse();
 
     inFlight.getFirst().onFailed(new ProposalFailure.NoLeader());
 
-    assertThat(quota.hasCapacityFor(9_999)).isTrue();
+    assertThat(quota.tryReserve(9_999)).isTrue();
   }
 
   private void putIgnoringValue() {

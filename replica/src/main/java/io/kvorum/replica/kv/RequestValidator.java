@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Performs stateless request validation. Checks run in the same order as in etcd, so a request
-/// with several violations gets the same error (spec/api.md §3.1, §3.2, §4.1 step 7). Rules that
+/// with several violations gets the same error (spec/api.md §3.1, §3.2, §4.1 step 6). Rules that
 /// depend on the store are checked at apply time, and sizes by [RequestMarshaller] and
 /// `ProposalTracker`.
 ///

@@ -103,13 +103,6 @@ public final class StorageQuota {
     return total;
   }
 
-  /// Returns whether a request of this cost fits. A zero-cost request always fits.
-  public boolean hasCapacityFor(long costBytes) {
-    return costBytes == 0
-        || quotaBytes < 0
-        || storedBytes.getAsLong() + inFlightBytes.get() + costBytes < quotaBytes;
-  }
-
   /// Reserves space for a write if it fits. The caller must [#release] it once the write completes.
   public boolean tryReserve(long costBytes) {
     long reservedBytes = inFlightBytes.addAndGet(costBytes);

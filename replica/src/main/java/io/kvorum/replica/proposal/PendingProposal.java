@@ -32,6 +32,7 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
 
   final EntryKind kind;
   final CommandTraits traits;
+  final boolean isTransaction;
   final ByteString payload;
   final long submittedNanos;
   private final Executor eventLoop;
@@ -42,12 +43,14 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
   PendingProposal(
       EntryKind kind,
       CommandTraits traits,
+      boolean isTransaction,
       ByteString payload,
       long submittedNanos,
       Executor eventLoop,
       ProposalTracker.Callback callback) {
     this.kind = kind;
     this.traits = traits;
+    this.isTransaction = isTransaction;
     this.payload = payload;
     this.submittedNanos = submittedNanos;
     this.eventLoop = eventLoop;
@@ -57,6 +60,10 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
   /// Records the only term in which the current attempt can become an entry.
   void onProposed(long attemptTerm) {
     term = attemptTerm;
+  }
+
+  long term() {
+    return term;
   }
 
   /// Returns whether the current attempt was made in a term before `laterTerm`.

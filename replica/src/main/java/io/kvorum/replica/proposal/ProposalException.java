@@ -1,10 +1,10 @@
 package io.kvorum.replica.proposal;
 
-/// Fails the future of [ProposalTracker#propose].
+/// Carries a [ProposalFailure], for example to fail the future of [ProposalTracker#propose].
 public final class ProposalException extends Exception {
   private final transient ProposalFailure failure;
 
-  ProposalException(ProposalFailure failure) {
+  public ProposalException(ProposalFailure failure) {
     super(
         failure.description(),
         null,

@@ -1,6 +1,9 @@
 package io.kvorum.replica.proposal;
 
+import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.MembershipError;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /// The reason a proposal failed, and whether its command can still take effect.
 public sealed interface ProposalFailure {
@@ -16,8 +19,8 @@ public sealed interface ProposalFailure {
       case StoppedBeforePropose failure -> "server stopped";
       case StoppedAfterPropose failure -> "server stopped";
       case SupersededBySnapshot failure -> "superseded by a snapshot";
-      case TimedOut(TimeoutCause cause) ->
-          switch (cause) {
+      case TimedOut timeout ->
+          switch (timeout.cause()) {
             case UNKNOWN -> "timed out";
             case LEADER_FAILURE -> "timed out, possibly due to a leader failure";
             case CONNECTION_LOST -> "timed out, possibly due to a lost connection";
@@ -55,7 +58,15 @@ public sealed interface ProposalFailure {
   record StoppedBeforePropose() implements NotApplied {}
 
   /// The request timed out after the command was proposed.
-  record TimedOut(TimeoutCause cause) implements Indeterminate {}
+  ///
+  /// @param lateResult for a transaction, completes on any thread if this member applies it after
+  ///   all. It may never complete
+  record TimedOut(TimeoutCause cause, Optional<CompletableFuture<ApplyResult>> lateResult)
+      implements Indeterminate {
+    public TimedOut(TimeoutCause cause) {
+      this(cause, Optional.empty());
+    }
+  }
 
   /// The member stopped after the command was proposed.
   record StoppedAfterPropose() implements Indeterminate {}

@@ -74,6 +74,7 @@ public final class ProposalTracker implements AutoCloseable {
   private final Map<Executor, WakeupCoalescer> coalescers =
       new ConcurrentHashMap<>(); // by event loop
 
+  private final LateResults lateResults = new LateResults();
   private final AtomicLong lastSequence = new AtomicLong();
   private final AtomicLong pendingBytes = new AtomicLong();
   private volatile boolean closed;
@@ -191,19 +192,9 @@ public final class ProposalTracker implements AutoCloseable {
     EntryKind kind = command.hasMemberChange() ? EntryKind.CONFIGURATION : EntryKind.NORMAL;
     add(
         toToken(sequence),
-        new PendingProposal(kind, traits, payload, nowNanos, eventLoop, callback));
+        new PendingProposal(
+            kind, traits, command.hasTxn(), payload, nowNanos, eventLoop, callback));
     coalescers.computeIfAbsent(eventLoop, key -> new WakeupCoalescer(key, log::wake)).add();
-  }
-
-  /// Returns whether [#submit] would reject the command as too large.
-  public boolean isTooLarge(Principal principal, LogCommand.Builder command) {
-    ProposalId id = new ProposalId(self, lastSequence.get());
-    Priority priority = CommandTraits.of(command.getCommandCase()).priority();
-    return !command.getSizeChecked()
-        && isTooLarge(
-            priority,
-            CommandCodec.encode(principal, command.clone(), id, 0),
-            CommandCodec.headerSize(command, id, 0));
   }
 
   private boolean isTooLarge(Priority priority, ByteString payload, int headerBytes) {
@@ -220,15 +211,24 @@ public final class ProposalTracker implements AutoCloseable {
   /// Returns whether this member is still waiting for the command's result. If not, no response
   /// needs to be built.
   public boolean isPending(ProposalId id) {
-    return id.proposer().equals(self) && pending.containsKey(toToken(id.sequence()));
+    long token = toToken(id.sequence());
+    return id.proposer().equals(self)
+        && (pending.containsKey(token) || lateResults.contains(token));
   }
 
   /// Removes a pending command and returns a handle to complete it. Returns empty if the command
   /// has already completed, or was not proposed by this member since it last started.
   public Optional<CompletionHandle> take(ProposalId id) {
-    return id.proposer().equals(self)
-        ? Optional.ofNullable(remove(toToken(id.sequence())))
-        : Optional.empty();
+    if (!id.proposer().equals(self)) {
+      return Optional.empty();
+    }
+    long token = toToken(id.sequence());
+    PendingProposal command = remove(token);
+    return command != null
+        ? Optional.of(command)
+        : lateResults
+            .remove(token)
+            .map(late -> (result, tasks) -> tasks.add(DIRECT, () -> late.complete(result)));
   }
 
   /// Returns the backlog, which the apply thread updates. New commands are rejected while it is too
@@ -277,6 +277,7 @@ public final class ProposalTracker implements AutoCloseable {
   /// follower applies the first entry of term 5, it has applied every entry of term 4 that will
   /// ever be committed. If the put is still pending, it is not among them.
   public void onTermApplied(long term) {
+    lateResults.onTermApplied(term);
     pending.forEach(
         (token, command) -> {
           if (command.wasProposedBefore(term)) {
@@ -330,10 +331,7 @@ public final class ProposalTracker implements AutoCloseable {
           long elapsedNanos = nowNanos - command.submittedNanos;
           if (elapsedNanos >= timeoutNanos
               || (elapsedNanos >= UPGRADE_TIMEOUT_NANOS && requiresUpgrade(command))) {
-            PendingProposal expired = remove(token);
-            if (expired != null) {
-              expired.fail(timeoutFailure(expired), tasks);
-            }
+            expire(token, command, tasks);
           }
         });
     tasks.dispatch();
@@ -416,16 +414,27 @@ public final class ProposalTracker implements AutoCloseable {
     return !log.supportsFeatureLevel(command.traits.featureLevel());
   }
 
-  private ProposalFailure timeoutFailure(PendingProposal expired) {
-    if (expired.markCompleted()) {
-      return requiresUpgrade(expired)
-          ? new ProposalFailure.UpgradeRequired()
-          : new ProposalFailure.NoLeader();
+  private void expire(long token, PendingProposal command, CallbackBatch tasks) {
+    // Added before it is removed from the map, so that the applier finds it in one of the two.
+    Optional<CompletableFuture<ApplyResult>> lateResult =
+        command.isTransaction && !command.isParked()
+            ? Optional.of(lateResults.add(token, command.term()))
+            : Optional.empty();
+    if (remove(token) == null) {
+      var unused = lateResults.remove(token);
+    } else if (command.markCompleted()) {
+      command.fail(
+          requiresUpgrade(command)
+              ? new ProposalFailure.UpgradeRequired()
+              : new ProposalFailure.NoLeader(),
+          tasks);
+    } else {
+      ProposalFailure.TimeoutCause cause =
+          leaderChanges.overlapsElection(command.submittedNanos)
+              ? ProposalFailure.TimeoutCause.LEADER_FAILURE
+              : ProposalFailure.TimeoutCause.UNKNOWN;
+      command.fail(new ProposalFailure.TimedOut(cause, lateResult), tasks);
     }
-    return new ProposalFailure.TimedOut(
-        leaderChanges.overlapsElection(expired.submittedNanos)
-            ? ProposalFailure.TimeoutCause.LEADER_FAILURE
-            : ProposalFailure.TimeoutCause.UNKNOWN);
   }
 
   private @Nullable PendingProposal remove(long token) {

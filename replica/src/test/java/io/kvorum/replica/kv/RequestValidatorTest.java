@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Tests request validation (spec/api.md §3.1, §3.2, §4.1 step 7). Case numbers refer to
+/// Tests request validation (spec/api.md §3.1, §3.2, §4.1 step 6). Case numbers refer to
 /// spec/api.md §8.
 class RequestValidatorTest {
   private static final int MAX_TXN_OPERATIONS = 128;

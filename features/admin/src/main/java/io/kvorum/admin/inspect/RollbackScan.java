@@ -23,7 +23,6 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.pipeline.GrpcErrors;
@@ -214,9 +213,8 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     }
     context
         .writes()
-        .submitWithinQuota(
+        .submit(
             LogCommand.newBuilder().setTxn(batch.txn()).setSizeChecked(true),
-            StorageQuota.cost(batch.txn()),
             outcome -> {
               switch (outcome) {
                 case Outcome.Completed(ApplyResult.Applied applied) ->

@@ -26,7 +26,6 @@ import io.kvorum.replica.kv.DeferredReadMerger;
 import io.kvorum.replica.kv.RequestValidator;
 import io.kvorum.replica.kv.RequestValidator.ValidationError;
 import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
@@ -150,8 +149,7 @@ public final class KvService implements BindableService {
 
   private void put(PutRequest request, StreamObserver<ResponsePayload<PutResponse>> observer) {
     Reply<ResponsePayload<PutResponse>> reply = Reply.to(observer);
-    long cost = StorageQuota.cost(request);
-    if (writeExecutor.checkQuota(cost, reply) && checkValid(validator.check(request), reply)) {
+    if (checkValid(validator.check(request), reply)) {
       writeExecutor.proposeAndHandle(
           LogCommand.newBuilder().setPut(request),
           reply,
@@ -180,8 +178,7 @@ public final class KvService implements BindableService {
 
   private void txn(TxnRequest request, StreamObserver<ResponsePayload<TxnResponse>> observer) {
     Reply<ResponsePayload<TxnResponse>> reply = Reply.to(observer);
-    long cost = StorageQuota.cost(request);
-    if (!writeExecutor.checkQuota(cost, reply) || !checkValid(validator.check(request), reply)) {
+    if (!checkValid(validator.check(request), reply)) {
       return;
     }
     if (ReadOnlyTxnHandler.isReadOnly(request)) {

@@ -20,7 +20,6 @@ import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.replica.lease.LeaseFailure;
 import io.kvorum.replica.lease.Lessor;
-import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
@@ -87,9 +86,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
     Reply<LeaseGrantResponse> reply = Reply.to(observer);
-    if (!writeExecutor.checkQuota(StorageQuota.cost(request), reply)) {
-      return;
-    }
     if (grantPolicy.isFull().getAsBoolean()) {
       reply.fail(GrpcErrors.TOO_MANY_LEASES);
       return;

@@ -25,6 +25,8 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.kv.WatchRequests;
+import io.kvorum.replica.proposal.ProposalException;
+import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
@@ -139,6 +141,15 @@ final class CallScopedStoreFactory {
         ReqT request,
         Reply<?> reply,
         Consumer<RespT> callback) {
+      call(method, request, callback, failure -> reply.fail(toStatus(failure)));
+    }
+
+    /// Executes a request, and passes its outcome to one of the callbacks.
+    <ReqT, RespT> void call(
+        MethodDescriptor<ReqT, RespT> method,
+        ReqT request,
+        Consumer<RespT> onSuccess,
+        Consumer<Throwable> onFailure) {
       var unused =
           call(method, request)
               .whenComplete(
@@ -146,11 +157,20 @@ final class CallScopedStoreFactory {
                       loop.execute(
                           () -> {
                             if (failure == null) {
-                              callback.accept(response);
+                              onSuccess.accept(response);
                             } else {
-                              reply.fail(toStatus(failure));
+                              onFailure.accept(failure);
                             }
                           }));
+    }
+
+    /// If a transaction has timed out, runs `action` if this member applies it after all.
+    void onLateResult(Throwable failure, Consumer<ApplyResult> action) {
+      if (Status.fromThrowable(failure).getCause() instanceof ProposalException cause
+          && cause.failure() instanceof ProposalFailure.TimedOut timeout
+          && timeout.lateResult().isPresent()) {
+        var unused = timeout.lateResult().get().thenAcceptAsync(action, loop);
+      }
     }
 
     /// Passes the requested lease to `callback`. If none was requested, grants a lease that is

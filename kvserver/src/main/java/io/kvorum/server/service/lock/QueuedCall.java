@@ -31,6 +31,10 @@ import java.util.function.Consumer;
 /// other call has written it since. If the key existed before, an earlier call may be about to
 /// acquire the lock with it, so it is deleted only while an older key is ahead of it.
 ///
+/// If the write times out, the call fails, but the write can still be applied once a quorum has
+/// returned. The key is then deleted if that write has created it, and no other call has written
+/// it.
+///
 /// Confined to the call's event loop.
 final class QueuedCall<RespT> implements QueuedKey.Listener {
   /// Builds the response to a call.
@@ -98,7 +102,6 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
     store.call(
         KVGrpc.getTxnMethod(),
         QueuedKey.enqueueTxn(key, value.orElse(ByteString.EMPTY), lease, overwrite).request(),
-        reply,
         enqueueResult -> {
           QueuedKey current = QueuedKey.fromEnqueueResponse(name, enqueueResult);
           entry =
@@ -110,7 +113,21 @@ final class QueuedCall<RespT> implements QueuedKey.Listener {
           } else {
             current.trackOnSameMember(requestSequencer, this);
           }
+        },
+        failure -> {
+          reply.fail(CallScopedStoreFactory.toStatus(failure));
+          store.onLateResult(failure, result -> deleteIfCreated(key, result));
         });
+  }
+
+  private void deleteIfCreated(ByteString key, ApplyResult lateResult) {
+    if (lateResult instanceof ApplyResult.Applied applied
+        && applied.response() instanceof TxnResponse response
+        && response.getSucceeded()) {
+      RequestRange keyRange = RequestRange.key(key);
+      Guard isUnchanged = Guard.modRevision(keyRange, CompareResult.EQUAL, applied.revision());
+      submit(Txn.when(isUnchanged).then(Delete.of(keyRange)), result -> {});
+    }
   }
 
   @Override
