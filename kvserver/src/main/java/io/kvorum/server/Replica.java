@@ -363,6 +363,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
         peers.rejections(voters),
         peers.protocolMismatches(voters),
         peers.voteGuard().abstains(),
+        peers.ignoresUnknownPeers(),
         peers.highestAppliedIndex());
   }
 

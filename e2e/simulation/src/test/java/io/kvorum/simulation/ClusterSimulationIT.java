@@ -62,6 +62,12 @@ class ClusterSimulationIT {
     assertThat(lastTrace("--restarts", "--seeds", IS_EXHAUSTIVE ? "30" : "2")).isNotEmpty();
   }
 
+  @Test
+  void peersReplacedWhileAMemberIsDown_memberReturns_electsOneUnlessAWriteWouldBeLost()
+      throws Exception {
+    assertThat(lastTrace("--absence", "--seeds", IS_EXHAUSTIVE ? "30" : "3")).isNotEmpty();
+  }
+
   private String lastTrace(String... arguments) throws IOException, InterruptedException {
     Path log = directory.resolve("log");
     Process runner =

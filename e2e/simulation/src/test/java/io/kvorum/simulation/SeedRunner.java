@@ -33,7 +33,8 @@ final class SeedRunner {
           "--archive",
           "--overload",
           "--round-trips",
-          "--restarts");
+          "--restarts",
+          "--absence");
   private static final List<String> OPTIONS =
       List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
@@ -161,6 +162,7 @@ final class SeedRunner {
           case "--overload" -> OverloadSimulation.run(seed, timeline);
           case "--round-trips" -> RoundTripSimulation.run(seed, timeline);
           case "--restarts" -> RestartSimulation.run(seed, timeline);
+          case "--absence" -> AbsenceSimulation.run(seed, timeline);
           case "--promotion" ->
               SimulatedPlatform.run(
                   seed, timeline, it -> new MigrationRun(it, MigrationRun.Method.PROMOTION)::run);

@@ -87,8 +87,13 @@ final class HandshakeCodec {
   }
 
   /// @param voters the cluster's voters, included only in the reply to a removed member
+  /// @param isSenderUnknown whether the dialing member is outside this member's configuration
   static ByteBuf encodeReply(
-      PeerIdentity self, HandshakeResult result, Set<MemberId> voters, ByteBufAllocator allocator) {
+      PeerIdentity self,
+      HandshakeResult result,
+      Set<MemberId> voters,
+      boolean isSenderUnknown,
+      ByteBufAllocator allocator) {
     return frame(
         HandshakeReply.newBuilder()
             .setProtocolVersion(HandshakeValidator.MAX_VERSION)
@@ -99,6 +104,7 @@ final class HandshakeCodec {
             .setBootId(self.boot().id())
             .setLineage(toLineage(self))
             .setResult(toProto(result))
+            .setWantsIntroduction(result == HandshakeResult.ACCEPTED && isSenderUnknown)
             .addAllVoters(
                 result == HandshakeResult.REMOVED
                     ? voters.stream().map(MemberId::value).sorted().toList()

@@ -89,7 +89,11 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
     var unused =
         channel.writeAndFlush(
             HandshakeCodec.encodeReply(
-                server.links().handshakeIdentity(), result, server.voters(), channel.alloc()));
+                server.links().handshakeIdentity(),
+                result,
+                server.voters(),
+                !server.links().isMember(handshakeRequest.sender().member()),
+                channel.alloc()));
     String peerName = "member " + handshakeRequest.sender().member();
     switch (result) {
       case ACCEPTED -> accept(handshakeRequest);

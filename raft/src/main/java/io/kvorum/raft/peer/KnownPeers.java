@@ -164,7 +164,7 @@ public final class KnownPeers {
 
   /// Drops the rejections by members that have been removed, which could otherwise keep the epoch
   /// from ever advancing again. Durable on return.
-  void dropRejections(Predicate<MemberId> isRemoved) throws IOException {
+  public void dropRejections(Predicate<MemberId> isRemoved) throws IOException {
     for (Map.Entry<MemberId, KnownPeer> member : List.copyOf(members.entrySet())) {
       KnownPeer known = member.getValue();
       if (known.rejects() && isRemoved.test(member.getKey())) {

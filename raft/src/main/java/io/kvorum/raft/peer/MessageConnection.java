@@ -133,7 +133,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     return written;
   }
 
-  /// Writes a small message on a connection that has no link attached, and therefore no queue.
+  /// Writes a small message at once, without a link's queue.
   ///
   /// @return false if the message was dropped, because the peer is not reading
   boolean tryWrite(Envelope message) {
@@ -143,6 +143,7 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
     ByteBuf frame =
         channel.alloc().directBuffer(FrameDecoder.LENGTH_BYTES + message.getSerializedSize());
     put(message, frame);
+    links.listener().onBytesSent(peer, frame.readableBytes());
     var unused = channel.writeAndFlush(frame, channel.voidPromise());
     return true;
   }
@@ -256,6 +257,11 @@ final class MessageConnection extends ChannelInboundHandlerAdapter {
       case Decoded.SnapshotConnectionRequest(var from, var to) -> {
         if (hasValidRoute(from, to)) {
           links.onSnapshotConnectionRequest(from);
+        }
+      }
+      case Decoded.Introduction(var from, var to, var members) -> {
+        if (hasValidRoute(from, to)) {
+          links.onIntroduction(this, members);
         }
       }
       case Decoded.Fragment fragment -> reject("member %s sent a nested fragment".formatted(peer));

@@ -76,6 +76,15 @@ public record PeerAddress(SocketAddress socket, Security security) {
     return Optional.of(new PeerAddress(UnixDomainSocketAddress.of(path), security));
   }
 
+  /// Returns a URL that [#parse] turns into this address, with any hostname unresolved.
+  String toUrl() {
+    String scheme = socket instanceof InetSocketAddress ? "http" : "unix";
+    String location = toString();
+    return scheme
+        + (security == Security.TLS ? "s://" : "://")
+        + (location.startsWith("[") ? location.replace("%", "%25") : location);
+  }
+
   /// Sorts addresses into dial order, TLS addresses first.
   static List<PeerAddress> sortTlsFirst(List<PeerAddress> addresses) {
     return addresses.stream()

@@ -274,7 +274,7 @@ final class PeerDialer {
         cancelDeadline();
         links.verifyIdentity(
             identity.get(),
-            isVerified -> onHandshakeAccepted(replyChannel, identity.get(), isVerified));
+            isVerified -> onHandshakeAccepted(replyChannel, reply, identity.get(), isVerified));
         return;
       }
       if (reply.getResult() == HandshakeReply.Result.DIFFERENT_INCARNATION
@@ -312,7 +312,7 @@ final class PeerDialer {
     }
 
     private void onHandshakeAccepted(
-        Channel acceptedChannel, PeerIdentity identity, boolean isVerified) {
+        Channel acceptedChannel, HandshakeReply reply, PeerIdentity identity, boolean isVerified) {
       if (attempt != this) {
         return;
       }
@@ -339,6 +339,9 @@ final class PeerDialer {
         links.recordPosition(identity);
       }
       link.activate(connection);
+      if (reply.getWantsIntroduction()) {
+        link.introduceOn(connection);
+      }
     }
 
     @Override

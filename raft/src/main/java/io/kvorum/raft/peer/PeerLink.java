@@ -31,6 +31,7 @@ final class PeerLink {
 
   private @Nullable MessageConnection connection; // null unless connected
   private @Nullable MessageConnection inbound; // the latest one opened by the peer
+  private boolean isIntroduced; // whether the peer has asked for an introduction on the connection
   private boolean isClosed;
 
   PeerLink(PeerLinks links, MemberId peer, Backoff backoff) {
@@ -207,9 +208,25 @@ final class PeerLink {
     scheduleDrain();
   }
 
+  /// Tells a peer that does not know this member where to dial it and the other members (raft-M19).
+  ///
+  /// The introduction bypasses the queue, where a heartbeat could overtake it. The peer would reply
+  /// to that on this connection, which is then closed as superseded when the peer dials.
+  void introduceOn(MessageConnection newConnection) {
+    isIntroduced = newConnection.tryWrite(links.introductionFor(peer));
+  }
+
+  /// Updates the introduction, if the peer has asked for one, because the members have changed.
+  void reintroduce() {
+    if (isIntroduced) {
+      send(links.introductionFor(peer));
+    }
+  }
+
   /// Handles the closing of the active connection.
   void onConnectionClosed(MessageConnection closedConnection, String reason) {
     connection = null;
+    isIntroduced = false;
     roundTripProber.stop();
     isAcceptingMessages = false;
     queue.clear();

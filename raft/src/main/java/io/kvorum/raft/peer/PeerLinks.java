@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /// Manages the message connections to all peers, with one [PeerLink] per peer for sending. Inbound
 /// messages are accepted from only one connection per peer at a time, which preserves their order.
+/// The peers are the members in the configuration, and those in the [Introductions].
 ///
 /// Public methods are thread-safe, and those called by the Raft node never block. All other methods
 /// run on the event loop.
@@ -38,10 +39,15 @@ public final class PeerLinks implements AutoCloseable {
   private final RandomGenerator random;
   private final UnknownPeerLimiter unknownPeerLimiter;
   private final PeerPositions positions = new PeerPositions(); // confined to the event loop
+  private final Introductions introductions = new Introductions(); // confined to the event loop
   private final Object lock = new Object();
 
   @GuardedBy("lock")
   private boolean isClosed;
+
+  /// The peers that are dialed although they are not in the configuration.
+  @GuardedBy("lock")
+  private Map<MemberId, List<PeerAddress>> introduced = Map.of();
 
   /// Only the incarnation ever changes.
   private volatile PeerIdentity self;
@@ -51,7 +57,7 @@ public final class PeerLinks implements AutoCloseable {
   /// Copy-on-write.
   private volatile Map<MemberId, PeerLink> links = Map.of();
 
-  /// Copy-on-write.
+  /// The members in the configuration, including this one. Copy-on-write.
   private volatile Map<MemberId, List<PeerAddress>> addresses = Map.of();
 
   /// Receives inbound messages; null until this member is listening.
@@ -136,9 +142,10 @@ public final class PeerLinks implements AutoCloseable {
 
   /// Replies to a leader outside the configuration, on the connection that it has opened (raft-T3).
   ///
-  /// That leader was added while this member was down. Its address is in entries that it sends only
-  /// after this member has replied. Votes never take this path: only by dialing does a member learn
-  /// that a peer rejects it, or has applied entries that the candidate lacks (raft-M12, raft-M17).
+  /// That leader has sent no introduction, or this member has ignored it. Its address is in entries
+  /// that it sends only after this member has replied. Votes never take this path: only by dialing
+  /// does a member learn that a peer rejects it, or has applied entries that the candidate lacks
+  /// (raft-M12, raft-M17).
   private void replyToUnknownLeader(Envelope reply) {
     MemberId peer = reply.to();
     MessageConnection connection = incoming.get(peer);
@@ -185,21 +192,85 @@ public final class PeerLinks implements AutoCloseable {
       if (isClosed) {
         return;
       }
-      Map<MemberId, PeerLink> previous = links;
-      Map<MemberId, PeerLink> updated = new TreeMap<>();
-      for (MemberId peer : peers.keySet()) {
-        if (!peer.equals(self.member())) {
-          PeerLink existing = previous.get(peer);
-          updated.put(peer, existing != null ? existing : newLink(peer));
-        }
-      }
       Map<MemberId, List<PeerAddress>> newAddresses = new TreeMap<>();
       peers.forEach(
           (peer, configuredAddresses) ->
               newAddresses.put(peer, PeerAddress.sortTlsFirst(configuredAddresses)));
-      links = updated;
       addresses = newAddresses;
-      sockets.runOnLoop(() -> applyUpdate(previous, updated, newAddresses));
+      updateLinks();
+      sockets.runOnLoop(this::onConfigurationChanged);
+    }
+  }
+
+  /// Keeps one link for each configured or introduced peer.
+  @GuardedBy("lock")
+  private void updateLinks() {
+    Map<MemberId, List<PeerAddress>> peers = new TreeMap<>(introduced);
+    peers.putAll(addresses);
+    peers.remove(self.member());
+    Map<MemberId, PeerLink> previous = links;
+    Map<MemberId, PeerLink> updated = new TreeMap<>();
+    for (MemberId peer : peers.keySet()) {
+      PeerLink existing = previous.get(peer);
+      updated.put(peer, existing != null ? existing : newLink(peer));
+    }
+    links = updated;
+    sockets.runOnLoop(() -> applyUpdate(previous, updated, peers));
+  }
+
+  /// Forgets the peers that are still outside the configuration. Those that have this member in
+  /// theirs dial it again, and introduce themselves anew.
+  private void onConfigurationChanged() {
+    introductions.clear();
+    dialIntroduced();
+    for (MessageConnection connection : List.copyOf(incoming.values())) {
+      if (isMember(connection.peer())) {
+        unknownPeerLimiter.remove(connection);
+      } else {
+        connection.close("the peer is not a member");
+      }
+    }
+    links.values().forEach(PeerLink::reintroduce);
+  }
+
+  /// Whether `peer` is in the configuration.
+  boolean isMember(MemberId peer) {
+    return addresses.containsKey(peer);
+  }
+
+  io.kvorum.raft.proto.Envelope introductionFor(MemberId peer) {
+    return WireCodec.encodeIntroduction(self.member(), peer, addresses);
+  }
+
+  /// Dials those of an unknown peer's `members` that this member does not know (raft-M19).
+  ///
+  /// A member without an incarnation ID dials none of them. Its directory could have been wiped,
+  /// and a peer that has never met it has no store UUID to compare.
+  void onIntroduction(MessageConnection connection, Map<MemberId, List<PeerAddress>> members) {
+    MemberId peer = connection.peer();
+    if (isMember(peer)
+        || connection.dialedAddress().isPresent()
+        || !(connection.isTls() || allowsPlaintext(peer))) {
+      return;
+    }
+    if (!self.incarnation().isCommitted()) {
+      listener.onIntroductionIgnored();
+      return;
+    }
+    Map<MemberId, List<PeerAddress>> unknown = new TreeMap<>(members);
+    unknown.keySet().removeIf(member -> isMember(member) || requireServer().isRemoved(member));
+    List<MessageConnection> evicted = introductions.put(connection, unknown);
+    evicted.forEach(oldest -> oldest.reject("too many unknown members have been introduced"));
+    dialIntroduced();
+  }
+
+  private void dialIntroduced() {
+    Map<MemberId, List<PeerAddress>> peers = introductions.peers();
+    synchronized (lock) {
+      if (!isClosed && !peers.equals(introduced)) {
+        introduced = peers;
+        updateLinks();
+      }
     }
   }
 
@@ -272,13 +343,6 @@ public final class PeerLinks implements AutoCloseable {
             link.close();
           }
         });
-    for (MessageConnection connection : List.copyOf(incoming.values())) {
-      if (updated.containsKey(connection.peer())) {
-        unknownPeerLimiter.remove(connection);
-      } else {
-        connection.close("the peer is not a member");
-      }
-    }
     updated.forEach(
         (peer, link) -> {
           link.updateAddresses(newAddresses.getOrDefault(peer, List.of()));
@@ -328,8 +392,6 @@ public final class PeerLinks implements AutoCloseable {
     PeerLink link = links.get(connection.peer());
     if (link != null) {
       link.onPeerUp();
-    } else {
-      unknownPeerLimiter.add(connection);
     }
   }
 
@@ -351,11 +413,17 @@ public final class PeerLinks implements AutoCloseable {
     }
     incoming.put(connection.peer(), connection);
     listener.onConnected(connection.peer(), Direction.INCOMING);
+    if (!isMember(connection.peer())) {
+      unknownPeerLimiter.add(connection);
+    }
   }
 
   /// Handles a closed connection.
   void onClosed(MessageConnection connection) {
     unknownPeerLimiter.remove(connection);
+    if (introductions.remove(connection)) {
+      dialIntroduced();
+    }
     if (incoming.remove(connection.peer(), connection)) {
       LOG.atInfo().addKeyValue("peer", connection.peer()).log("peer disconnected");
       listener.onDisconnected(connection.peer(), Direction.INCOMING);

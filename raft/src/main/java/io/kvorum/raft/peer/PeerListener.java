@@ -36,6 +36,10 @@ public interface PeerListener {
   /// Reported along with [#onRejected].
   default void onDifferentIncarnation(MemberId peer) {}
 
+  /// A peer outside the configuration has connected, but is not dialed and gets no vote, because
+  /// this member's incarnation has no ID (raft-M19).
+  default void onIntroductionIgnored() {}
+
   /// A fatal error: peer identities can no longer be persisted, or there is a bug. The member must
   /// stop.
   default void onFailure(Throwable cause) {}

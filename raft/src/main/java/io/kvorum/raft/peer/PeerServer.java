@@ -61,7 +61,7 @@ public final class PeerServer implements AutoCloseable {
   /// The state and callbacks that the member supplies to the server.
   ///
   /// @param knownPeers the server takes ownership of it
-  /// @param isRemoved called on the `peer-files` thread
+  /// @param isRemoved called on the `peer-files` thread and the event loop, and must not block
   /// @param consumer receives Raft messages, in order per peer; called on the event loop and must
   ///   not block
   /// @param serverMessages receives server messages and their senders, ordered with the Raft
@@ -185,6 +185,10 @@ public final class PeerServer implements AutoCloseable {
   /// Holds a member to the identity with which it has connected, until it can be dialed.
   void rememberClaim(PeerIdentity peer) {
     claims.put(peer.member(), new KnownPeer(peer));
+  }
+
+  boolean isRemoved(MemberId member) {
+    return context.isRemoved().test(member);
   }
 
   Boot boot() {

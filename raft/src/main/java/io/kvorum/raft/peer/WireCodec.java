@@ -18,6 +18,7 @@ import io.kvorum.raft.proto.ForwardedProposal;
 import io.kvorum.raft.proto.Fragment;
 import io.kvorum.raft.proto.HeartbeatReply;
 import io.kvorum.raft.proto.HeartbeatRequest;
+import io.kvorum.raft.proto.Introduction;
 import io.kvorum.raft.proto.Ping;
 import io.kvorum.raft.proto.Pong;
 import io.kvorum.raft.proto.PreVoteReply;
@@ -40,6 +41,7 @@ import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 
 /// Encodes Raft messages and server messages as `peer.proto` messages. Stateless; payloads are
@@ -48,6 +50,9 @@ public final class WireCodec {
   /// The maximum size of a server message, which bounds how long it can delay the appends queued
   /// behind it.
   public static final int MAX_SERVER_MESSAGE_BYTES = 256 << 10;
+
+  /// The maximum size of an introduction, which is kept in memory although anyone can send one.
+  static final int MAX_INTRODUCTION_BYTES = 64 << 10;
 
   private WireCodec() {}
 
@@ -158,6 +163,19 @@ public final class WireCodec {
         .build();
   }
 
+  /// Encodes the addresses of `members` for a peer that does not know the sender.
+  static io.kvorum.raft.proto.Envelope encodeIntroduction(
+      MemberId from, MemberId to, Map<MemberId, List<PeerAddress>> members) {
+    Introduction.Builder introduction = Introduction.newBuilder();
+    members.forEach(
+        (member, addresses) ->
+            introduction.addMembers(
+                Introduction.Member.newBuilder()
+                    .setId(member.value())
+                    .addAllPeerUrls(addresses.stream().map(PeerAddress::toUrl).toList())));
+    return newEnvelope(from, to).setIntroduction(introduction).build();
+  }
+
   private static io.kvorum.raft.proto.Envelope.Builder newEnvelope(MemberId from, MemberId to) {
     return io.kvorum.raft.proto.Envelope.newBuilder().setFrom(from.value()).setTo(to.value());
   }
@@ -210,6 +228,10 @@ public final class WireCodec {
 
     /// A request to open a connection so that the sender can stream a snapshot.
     record SnapshotConnectionRequest(MemberId from, MemberId to) implements Decoded {}
+
+    /// The members in the sender's configuration, each with at least one address.
+    record Introduction(MemberId from, MemberId to, Map<MemberId, List<PeerAddress>> members)
+        implements Decoded {}
 
     /// A fragment of a message of `totalBytes`.
     record Fragment(int totalBytes, ByteString content) implements Decoded {}

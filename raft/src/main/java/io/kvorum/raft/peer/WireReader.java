@@ -15,6 +15,7 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.WireCodec.Decoded;
 import io.kvorum.raft.proto.AppendRequest;
+import io.kvorum.raft.proto.Introduction;
 import io.kvorum.raft.proto.ProposalForward;
 import io.kvorum.raft.proto.ProposalForwardReply;
 import io.kvorum.raft.proto.RejectedProposal;
@@ -23,7 +24,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Decodes and validates untrusted input from a peer. Any field that would violate an invariant of
@@ -51,6 +54,9 @@ final class WireReader {
       }
       if (proto.hasSnapshotConnectionRequest()) {
         return new Decoded.SnapshotConnectionRequest(from, to);
+      }
+      if (proto.hasIntroduction()) {
+        return new Decoded.Introduction(from, to, parseIntroduction(proto.getIntroduction()));
       }
       if (proto.hasFragment()) {
         return new Decoded.Fragment(
@@ -149,10 +155,31 @@ final class WireReader {
           PING,
           PONG,
           SNAPSHOT_CONNECTION_REQUEST,
+          INTRODUCTION,
           FRAGMENT,
           MESSAGE_NOT_SET ->
           throw new UnknownKindException();
     };
+  }
+
+  /// Skips the URLs that cannot be dialed, as a member does with those in its own configuration.
+  private static Map<MemberId, List<PeerAddress>> parseIntroduction(Introduction proto)
+      throws MalformedMessageException {
+    if (proto.getSerializedSize() > WireCodec.MAX_INTRODUCTION_BYTES) {
+      throw new MalformedMessageException(
+          "introduction of %d bytes is too large".formatted(proto.getSerializedSize()));
+    }
+    Map<MemberId, List<PeerAddress>> members = new TreeMap<>();
+    for (Introduction.Member member : proto.getMembersList()) {
+      List<PeerAddress> addresses =
+          member.getPeerUrlsList().stream()
+              .flatMap(url -> PeerAddress.parse(url).stream())
+              .toList();
+      if (!addresses.isEmpty()) {
+        members.put(new MemberId(member.getId()), addresses);
+      }
+    }
+    return Collections.unmodifiableMap(members);
   }
 
   private static ByteString parseServerMessage(ByteString proto) throws MalformedMessageException {

@@ -1,7 +1,8 @@
 /// The peer transport: length-prefixed protobuf frames over TCP or TLS. See decision 5.
 ///
 /// There is normally one connection per direction. If a peer cannot be dialed, messages to it are
-/// sent over the connection that it opened.
+/// sent over the connection that it opened. A member that has missed the addition of a peer learns
+/// its address from that peer (`Introductions`).
 ///
 /// A single event loop owns all connections. File writes and DNS lookups run on other threads so
 /// that a slow disk or resolver never delays a heartbeat. Senders only add messages to bounded

@@ -56,6 +56,20 @@ class PeerAddressTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "http://app_etcd_1:2380",
+        "https://10.0.0.7:2380",
+        "http://[::1]:2380",
+        "https://[fe80::1%25eth0]:2380",
+        "unix://a:1",
+        "unixs:///run/a:1"
+      })
+  void url_parsedAndFormatted_isUnchanged(String url) {
+    assertThat(PeerAddress.parse(url).orElseThrow().toUrl()).isEqualTo(url);
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", "a:2380", "http://a", "http://:2380", "ftp://a:21", "http://a b:1"})
   void invalidAddresses_parsed_areRejected(String text) {
     assertThat(PeerAddress.parse(text)).isEmpty();

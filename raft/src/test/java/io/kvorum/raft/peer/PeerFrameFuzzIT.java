@@ -19,6 +19,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /// Feeds an input to every decoder of the peer protocol, both as one frame and as a stream of them.
@@ -41,6 +42,8 @@ class PeerFrameFuzzIT implements FuzzTarget {
             it -> fragments.writeInt(it.getSerializedSize()).writeBytes(it.toByteArray()));
     seeds.add(ByteBufUtil.getBytes(fragments));
     seeds.add(WireCodec.encodePing(SECOND, FIRST, 1).toByteArray());
+    List<PeerAddress> addresses = List.of(PeerAddress.parse("http://127.0.0.1:1").orElseThrow());
+    seeds.add(WireCodec.encodeIntroduction(SECOND, FIRST, Map.of(SECOND, addresses)).toByteArray());
     seeds.add(RawPeer.handshakeBytes(HandshakeValidator.MAX_VERSION, SECOND_IDENTITY));
     seeds.add(
         body(
@@ -48,6 +51,7 @@ class PeerFrameFuzzIT implements FuzzTarget {
                 SECOND_IDENTITY,
                 HandshakeValidator.HandshakeResult.ACCEPTED,
                 Set.of(),
+                /* isSenderUnknown= */ true,
                 ALLOCATOR)));
     for (SnapshotMessage snapshotMessage :
         List.of(

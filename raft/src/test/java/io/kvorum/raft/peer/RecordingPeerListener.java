@@ -67,6 +67,16 @@ final class RecordingPeerListener implements PeerListener {
   }
 
   @Override
+  public void onRejectedAsStale(MemberId peer) {
+    add("stale according to " + peer);
+  }
+
+  @Override
+  public void onIntroductionIgnored() {
+    add("ignored an introduction");
+  }
+
+  @Override
   public void onFailure(Throwable cause) {
     add("failed");
   }

@@ -21,6 +21,7 @@ import io.kvorum.raft.RaftMessage.VoteReply;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.quorum.VoteTally.Response;
+import io.kvorum.raft.recovery.Incarnation;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -37,7 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Member 2 was added while member 1 was down, so member 1 has no address for it (raft-T3).
+/// Member 2 was added while member 1 was down, so member 1 has no address for it (raft-T3). Member
+/// 1 has no incarnation ID, and therefore ignores the introduction that would supply the address.
 class UnknownPeerIT {
   private static final RaftMessage REPLY = new AppendReply.Matched(9);
 
@@ -47,7 +49,7 @@ class UnknownPeerIT {
 
   @BeforeEach
   void startFirst() throws IOException {
-    first = start(FIRST_IDENTITY);
+    first = start(FIRST_IDENTITY.withIncarnation(Incarnation.NONE));
     first.setPeer(THIRD, List.of());
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.OpenedLog;
 import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.Principal;
@@ -80,7 +81,10 @@ final class ForceNewCluster {
                 + " before the next restart");
     openedLog.log().append(List.of(entry));
     IncarnationFile.update(directory, Incarnation.forced(incarnationId));
-    StoreIdentity.replaceFile(directory.files(directory.knownPeersDirectory()), MARKER, "");
+    LogFiles files = directory.files(directory.knownPeersDirectory());
+    // The entry cannot remove a peer that has rejected this member from outside its configuration.
+    KnownPeers.open(files, identity.storeUuid()).dropRejections(peer -> true);
+    StoreIdentity.replaceFile(files, MARKER, "");
   }
 
   /// Returns the log write: the entry, and a hard state that commits it and all earlier entries.

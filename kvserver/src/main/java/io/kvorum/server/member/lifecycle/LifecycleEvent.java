@@ -26,6 +26,7 @@ public sealed interface LifecycleEvent {
   /// @param rejections one reason for each voter that rejects the data directory
   /// @param protocolMismatches one line for each voter that speaks an incompatible peer protocol
   /// @param abstains whether the member stays out of elections because of a rejection
+  /// @param ignoresUnknownPeers whether it denies its vote to a peer outside its configuration
   /// @param peerAppliedIndex the highest index that a peer had applied when it was dialed
   record RaftProgress(
       long nowNanos,
@@ -37,6 +38,7 @@ public sealed interface LifecycleEvent {
       List<String> rejections,
       List<String> protocolMismatches,
       boolean abstains,
+      boolean ignoresUnknownPeers,
       long peerAppliedIndex)
       implements LifecycleEvent {
     /// Returns [ServerState.Rejected] if so many voters reject the member that the rest are no
@@ -71,6 +73,11 @@ public sealed interface LifecycleEvent {
           rejections.stream().map(reason -> "; " + reason).collect(Collectors.joining())
               + (abstains
                   ? "; it does not vote, because a peer has rejected its data directory"
+                  : "")
+              + (ignoresUnknownPeers && !hasLeader
+                  ? "; it does not vote for a peer outside its configuration, because its data"
+                      + " directory has never served this cluster and may have been wiped;"
+                      + " start the other voting members, which can have writes that this peer lacks"
                   : "");
       return connectedVoters <= voters / 2 || peerAppliedIndex <= appliedIndex
           ? incompatible + rejected

@@ -64,6 +64,7 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   private final Map<MemberId, String> rejections = new ConcurrentSkipListMap<>();
   private final VoteGuard voteGuard = new VoteGuard();
   private volatile long highestAppliedIndex;
+  private volatile boolean ignoresUnknownPeers;
   private volatile EntryId adoptedEntry = EntryId.NONE;
 
   /// Notified of conditions that require this member to shut down.
@@ -137,6 +138,12 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     return highestAppliedIndex;
   }
 
+  /// Returns whether a peer outside the current configuration has been denied a vote, because this
+  /// member's incarnation has no ID (raft-M19).
+  public boolean ignoresUnknownPeers() {
+    return ignoresUnknownPeers;
+  }
+
   /// Returns one line for each of `members` that rejects this member's data directory.
   public List<String> rejections(Set<MemberId> members) {
     return rejections.entrySet().stream()
@@ -192,8 +199,9 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   public void updatePeers(ClusterState state) {
     Map<MemberId, List<PeerAddress>> peers = addresses(state.membership().getMembersList());
     connections.setExpectedPeers(peers.keySet());
-    voteGuard.onMembership(peers.keySet());
-    rejections.keySet().retainAll(peers.keySet());
+    voteGuard.dropRejections(state::isRemoved);
+    rejections.keySet().removeIf(peer -> !peers.containsKey(peer) && !voteGuard.isRejectedBy(peer));
+    ignoresUnknownPeers = false;
     transport.links().updateIncarnation(state.incarnation());
     transport.links().update(peers);
   }
@@ -341,6 +349,11 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     @Override
     public void onDifferentIncarnation(MemberId peer) {
       voteGuard.dropRejection(peer);
+    }
+
+    @Override
+    public void onIntroductionIgnored() {
+      ignoresUnknownPeers = true;
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.membership.MemberId;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Predicate;
 
 /// Keeps a starting member out of elections while a peer rejects its data directory as stale
 /// (raft-M12).
@@ -28,9 +29,14 @@ public final class VoteGuard {
     rejectingPeers.remove(peer);
   }
 
-  /// Drops the rejections by peers that are no longer among `members`.
-  public void onMembership(Set<MemberId> members) {
-    rejectingPeers.retainAll(members);
+  /// Drops the rejections by peers that have been removed. Absence from the configuration is not
+  /// enough, because a rolled-back configuration lacks the peers that were added since (raft-M19).
+  public void dropRejections(Predicate<MemberId> isRemoved) {
+    rejectingPeers.removeIf(isRemoved);
+  }
+
+  boolean isRejectedBy(MemberId peer) {
+    return rejectingPeers.contains(peer);
   }
 
   public void onLeader() {

@@ -60,6 +60,7 @@ class ServerStateTest {
         rejections,
         List.of(),
         false,
+        false,
         0);
   }
 

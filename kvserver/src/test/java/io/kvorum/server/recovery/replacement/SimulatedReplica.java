@@ -138,10 +138,8 @@ final class SimulatedReplica {
                     || disk.state().member(peer.disk.id()).isEmpty()
                     || peer.disk.state().isRemoved(disk.id()));
     isRejected = false;
-    Set<MemberId> members = new TreeSet<>();
-    disk.state().membership().getMembersList().forEach(it -> members.add(new MemberId(it.getId())));
-    voteGuard.onMembership(members);
-    warnedBy.retainAll(members);
+    voteGuard.dropRejections(disk.state()::isRemoved);
+    warnedBy.removeIf(disk.state()::isRemoved);
     for (Member member : disk.state().membership().getMembersList()) {
       SimulatedReplica peer = world.server(server.site, member.getPeerUrls(0)).replica;
       if (peer == null

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.RaftMessage;
 import io.kvorum.raft.membership.MemberId;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class VoteGuardTest {
@@ -32,7 +31,7 @@ class VoteGuardTest {
     guard.dropRejection(SECOND);
 
     assertThat(guard.blocks(PRE_VOTE)).isTrue();
-    guard.onMembership(Set.of(SECOND));
+    guard.dropRejections(THIRD::equals);
     assertThat(guard.blocks(PRE_VOTE)).isFalse();
   }
 
