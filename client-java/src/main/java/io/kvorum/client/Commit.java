@@ -54,7 +54,10 @@ final class Commit {
                     result.complete(response);
                   } else if (canReplaceLeases
                       && Failures.translate(error).reason() == Reason.LEASE_LOST) {
-                    writer.runtime().ttlLeases().clear(); // someone has revoked a shared lease
+                    writer
+                        .runtime()
+                        .ttlLeases()
+                        .clear(); // a restore has lost a shared lease, or etcd has revoked it
                     attempt(false);
                   } else {
                     result.completeExceptionally(error);

@@ -69,7 +69,7 @@ public final class KeyValue<K, V> {
     return version;
   }
 
-  /// The lease that the key is attached to, if any.
+  /// The lease that the key is attached to, if any. A key with a TTL shares it with others.
   public OptionalLong leaseId() {
     return leaseId;
   }

@@ -1,6 +1,8 @@
 package io.kvorum.client;
 
 import io.kvorum.client.core.LeaseClient;
+import io.kvorum.client.core.SharedLeaseIds;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -34,6 +36,7 @@ final class TtlLeases {
   }
 
   private final LeaseClient client;
+  private final SecureRandom random = new SecureRandom();
   private final long originNanos = System.nanoTime();
 
   /// By the earliest time after `originNanos` at which they can expire. Guarded by itself.
@@ -66,7 +69,7 @@ final class TtlLeases {
     var unused =
         client
             .withTimeout(timeout)
-            .grant(leaseTtl)
+            .grant(SharedLeaseIds.next(random), leaseTtl)
             .whenComplete(
                 (granted, failure) -> {
                   if (failure == null) {

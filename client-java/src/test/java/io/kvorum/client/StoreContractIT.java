@@ -201,18 +201,6 @@ class StoreContractIT {
   }
 
   @ContractTest
-  void sharedLeaseRevoked_putWithTtl_grantsAnother(KvorumClient client) {
-    client.put("a", "v", Duration.ofHours(1));
-    long revoked = client.get("a").orElseThrow().leaseId().orElseThrow();
-    ((DefaultKvorumClient) client).runtime.rpc().lease().revoke(revoked).join();
-
-    long revision = client.put("b", "v", Duration.ofHours(1));
-
-    assertThat(client.get("b").orElseThrow().modRevision()).isEqualTo(revision);
-    assertThat(client.get("b").orElseThrow().leaseId().orElseThrow()).isNotEqualTo(revoked);
-  }
-
-  @ContractTest
   void builderNamespace_keysAndLocks_haveThePrefix(KvorumClient client, TestNamespace namespace) {
     client.put("k", "v");
     Permit lock = client.tryLock("lock", Duration.ZERO).orElseThrow();

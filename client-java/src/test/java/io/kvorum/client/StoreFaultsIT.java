@@ -41,6 +41,30 @@ class StoreFaultsIT {
   }
 
   @Test
+  void keysWithATtl_leaseOfOneRevoked_isRefusedAndAllStay() {
+    client.put("a", "v", Duration.ofHours(1));
+    client.put("b", "v", Duration.ofHours(1));
+    long shared = client.get("a").orElseThrow().leaseId().orElseThrow();
+
+    assertThatThrownBy(((DefaultKvorumClient) client).runtime.rpc().lease().revoke(shared)::join)
+        .hasMessageContaining("delete the key instead");
+
+    assertThat(client.scanPrefix("").keys()).containsExactly("a", "b");
+  }
+
+  @Test
+  void sharedLeaseGone_putWithTtl_grantsAnother() {
+    client.put("a", "v", Duration.ofHours(1));
+    long gone = client.get("a").orElseThrow().leaseId().orElseThrow();
+    kvorum.expireLease(gone);
+
+    long revision = client.put("b", "v", Duration.ofHours(1));
+
+    assertThat(client.get("b").orElseThrow().modRevision()).isEqualTo(revision);
+    assertThat(client.get("b").orElseThrow().leaseId().orElseThrow()).isNotEqualTo(gone);
+  }
+
+  @Test
   void putsTimeOutWhileUnreachable_serverReturns_neverRevertLaterWrites() {
     List<String> keys = IntStream.range(0, 20).mapToObj(i -> "key/" + i).toList();
     stopServer();

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// which write the stored value again. Their cost depends on the size of that value, and the fewer
 /// writes are ahead of such a put, the fewer can change the size after it has been looked up.
 /// Thread-safe.
-public final class QuotaEnforcer implements WriteExecutor.Submitter {
+final class QuotaEnforcer implements WriteExecutor.Submitter {
   private static final ApplyResult NO_SPACE = new ApplyResult.Rejected(new Rejection.NoSpace());
 
   private final WriteExecutor.Submitter next;
@@ -43,7 +43,7 @@ public final class QuotaEnforcer implements WriteExecutor.Submitter {
   ///   are then rejected with the same error, but without an alarm
   /// @param valueSizes returns the size of a key's stored value, and can block
   /// @param reads runs `valueSizes`
-  public QuotaEnforcer(
+  QuotaEnforcer(
       WriteExecutor.Submitter next,
       StorageQuota quota,
       BooleanSupplier isDiskSpaceLow,
