@@ -31,6 +31,8 @@ import picocli.CommandLine.Option;
     name = "clients",
     description = "List the clients of all members, or their connections, watches, and leases.")
 final class ClientsCommand implements Runnable {
+  private static final int MAX_REPORTED_LEASES = 10;
+
   private final CommandContext context;
 
   @Option(
@@ -170,7 +172,14 @@ final class ClientsCommand implements Runnable {
         for (WatchInfo watch : connection.getWatchesList()) {
           watches.add(id, Humanize.number(watch.getLagRevisions()), describeRange(watch));
         }
+        long unlisted = connection.getWatchCount() - connection.getWatchesCount();
+        if (unlisted > 0) {
+          watches.add(id, Humanize.NONE, "(" + Humanize.number(unlisted) + " more that lag less)");
+        }
         connection.getLeasesList().forEach(lease -> leases.add(id, Formatting.leaseId(lease)));
+        if (connection.getLeasesCount() == MAX_REPORTED_LEASES) {
+          leases.add(id, "(only the latest " + MAX_REPORTED_LEASES + "; see 'leases')");
+        }
       }
     }
     connections.flush();

@@ -171,6 +171,9 @@ final class DoctorCommand implements Callable<Integer> {
           change.getTerm(),
           change.hasLeader() ? Humanize.member(change.getLeader()) : "(none)");
     }
+    if (changes.size() > MAX_LEADER_CHANGES) {
+      table.add("(" + (changes.size() - MAX_LEADER_CHANGES) + " earlier; see -w json)");
+    }
     table.flush();
   }
 

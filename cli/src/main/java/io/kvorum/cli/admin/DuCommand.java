@@ -32,6 +32,8 @@ import picocli.CommandLine.Option;
 
 @Command(name = "du", description = "Show what takes up the space under a prefix, largest first.")
 final class DuCommand implements Runnable {
+  private static final String OTHERS = "(others; see --limit)";
+  private static final int MAX_REPORTED_WRITERS = 100;
   private static final int MAX_LIMIT = 10_000;
   private static final int MAX_SKIPPED_LEVELS = 8;
   private static final ByteString ROOT = ByteString.copyFromUtf8("/");
@@ -166,7 +168,7 @@ final class DuCommand implements Runnable {
       others.setHistoryBytes(Math.max(0, others.getHistoryBytes() - usage.getHistoryBytes()));
     }
     if (listing.getMore()) {
-      add(table, "(others)", others.build(), total);
+      add(table, OTHERS, others.build(), total);
     }
     add(table, "(total)", total, total);
     table.flush();
@@ -192,6 +194,7 @@ final class DuCommand implements Runnable {
     }
     context.println("");
     TextTable table = new TextTable(context::println, ">HISTORY", ">SHARE", "WRITER");
+    long otherBytes = history.getHistoryBytes();
     for (WriterUsage writer :
         history.getWritersList().subList(0, Math.min(limit, history.getWritersCount()))) {
       long bytes = writer.getHistoryBytes();
@@ -199,6 +202,10 @@ final class DuCommand implements Runnable {
           size(bytes),
           Humanize.percent(bytes, history.getHistoryBytes()),
           Humanize.name(writer.getPrincipal()));
+      otherBytes -= bytes;
+    }
+    if (otherBytes > 0 && history.getWritersCount() >= Math.min(limit + 1, MAX_REPORTED_WRITERS)) {
+      table.add(size(otherBytes), Humanize.percent(otherBytes, history.getHistoryBytes()), OTHERS);
     }
     table.flush();
   }

@@ -1,23 +1,21 @@
 package io.kvorum.cli.admin;
 
+import static io.kvorum.cli.output.ShellWord.VISIBLE;
 import static java.util.stream.Collectors.joining;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.cli.output.Formatting;
-import java.util.HexFormat;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Makes untrusted data safe to print. Control characters could otherwise drive the terminal or
 /// forge lines of output, and invisible characters could make one key look like another.
-public final class Escaping {
-  private static final String VISIBLE = "\\p{L}\\p{M}\\p{N}\\p{P}\\p{S}";
+final class Escaping {
   private static final Pattern NEEDS_QUOTES = Pattern.compile("[^" + VISIBLE + "]|^\"|^$");
   private static final Pattern UNPRINTABLE = Pattern.compile("[^" + VISIBLE + " ]");
   private static final Pattern UNPRINTABLE_EXCEPT_TAB = Pattern.compile("[^" + VISIBLE + " \t]");
-  private static final Pattern SHELL_WORD = Pattern.compile("[\\w@%+=:,./-]+");
 
   private Escaping() {}
 
@@ -45,27 +43,9 @@ public final class Escaping {
         character -> character.chars().mapToObj("\\u%04x"::formatted).collect(joining()));
   }
 
-  /// Quotes an argument so that it can be pasted into a shell.
-  public static String shellWord(String argument) {
-    if (SHELL_WORD.matcher(argument).matches()) {
-      return argument;
-    }
-    if (!UNPRINTABLE.matcher(argument).find()) {
-      return "'" + argument.replace("'", "'\\''") + "'";
-    }
-    String escaped = argument.replace("\\", "\\\\").replace("'", "\\'");
-    return "$'" + replace(UNPRINTABLE, escaped, Escaping::hexBytes) + "'";
-  }
-
   private static String escapeSequence(String character) {
     String quoted = Formatting.quote(SurrogateEscape.encode(character));
     return quoted.substring(1, quoted.length() - 1);
-  }
-
-  private static String hexBytes(String character) {
-    return HexFormat.of()
-        .withPrefix("\\x")
-        .formatHex(SurrogateEscape.encode(character).toByteArray());
   }
 
   private static String replace(Pattern pattern, String text, Function<String, String> escape) {

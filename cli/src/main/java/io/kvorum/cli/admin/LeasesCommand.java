@@ -58,7 +58,10 @@ final class LeasesCommand implements Runnable {
     StringJoiner keys = new StringJoiner(" ").setEmptyValue(Humanize.NONE);
     lease.getKeysList().forEach(key -> keys.add(Escaping.key(key)));
     if (lease.getKeyCount() > lease.getKeysCount()) {
-      keys.add("(" + Humanize.number(lease.getKeyCount() - lease.getKeysCount()) + " more)");
+      keys.add(
+          "("
+              + Humanize.number(lease.getKeyCount() - lease.getKeysCount())
+              + " more; see --key-limit)");
     }
     if (lease.getHasOtherKeys()) {
       keys.add("(also has keys elsewhere)");

@@ -109,7 +109,11 @@ final class LocksCommand implements Runnable {
           Humanize.name(shown.getModified().getPrincipal()));
     }
     if (queue.getMore()) {
-      table.add(name, "(" + Humanize.number(queue.getCount() - queue.getKvsCount()) + " more)");
+      table.add(
+          name,
+          "("
+              + Humanize.number(queue.getCount() - queue.getKvsCount())
+              + " more; see --key-limit)");
     }
   }
 }

@@ -7,6 +7,7 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.cli.command.Rpcs;
+import io.kvorum.cli.output.ShellWord;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.KeyChange;
@@ -246,7 +247,7 @@ final class RollbackOptions {
       words.add("--include-leased");
     }
     words.addAll(selection);
-    return words.stream().map(Escaping::shellWord).collect(joining(" "));
+    return words.stream().map(ShellWord::of).collect(joining(" "));
   }
 
   private static String formatValue(OptionSpec option) {

@@ -3,6 +3,7 @@ package io.kvorum.cli.admin;
 import com.google.protobuf.ByteString;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.SurrogateEscape;
+import io.kvorum.cli.output.ShellWord;
 import io.kvorum.proto.admin.KeySelector;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +62,7 @@ final class SelectorOptions {
         .map(
             key ->
                 key.contains("*")
-                    ? "for a pattern, use --glob " + Escaping.shellWord(key)
+                    ? "for a pattern, use --glob " + ShellWord.of(key)
                     : "for a prefix, add --prefix");
   }
 

@@ -29,6 +29,9 @@ final class TopCommand implements Runnable {
   private static final List<String> RATE_TITLES =
       List.of(">READS/S", ">WRITES/S", ">OTHER/S", ">IN/S", ">OUT/S");
 
+  /// The most that a member reports.
+  private static final int MAX_LIMIT = 100;
+
   private final CommandContext context;
 
   @Option(names = "--interval", description = "Time between updates (default: 2s).")
@@ -51,6 +54,9 @@ final class TopCommand implements Runnable {
     if (interval.compareTo(MIN_INTERVAL) < 0) {
       throw CommandException.badArguments("--interval must be at least 100ms");
     }
+    if (limit < 1) {
+      throw CommandException.badArguments("--limit must be positive");
+    }
     if (count != null && count < 0) {
       throw CommandException.badArguments("--count must not be negative");
     }
@@ -58,7 +64,11 @@ final class TopCommand implements Runnable {
     boolean isInteractive =
         !session.printer().isJson() && context.host().isTerminal().getAsBoolean();
     long updates = count != null ? count : isInteractive ? 0 : 1;
-    TopRequest request = TopRequest.newBuilder().setLimit(limit).build();
+    // One more than is shown, to learn whether there are more.
+    TopRequest request =
+        TopRequest.newBuilder()
+            .setLimit(session.printer().isJson() ? limit : Math.min(limit, MAX_LIMIT) + 1)
+            .build();
     for (long update = 1; ; update++) {
       String separator = isInteractive && updates != 1 ? CLEAR_SCREEN : update > 1 ? "\n" : "";
       try {
@@ -113,7 +123,7 @@ final class TopCommand implements Runnable {
     }
 
     TextTable clients = table("CLIENT", "USER", "USER AGENT");
-    for (ClientLoad client : top.getClientsList()) {
+    for (ClientLoad client : top.getClientsList().stream().limit(limit).toList()) {
       clients.add(
           row(
               client.getLoad(),
@@ -124,15 +134,25 @@ final class TopCommand implements Runnable {
     }
 
     TextTable prefixes = table("PREFIX");
-    for (PrefixLoad prefix : top.getPrefixesList()) {
+    for (PrefixLoad prefix : top.getPrefixesList().stream().limit(limit).toList()) {
       prefixes.add(row(prefix.getLoad(), windowMillis, Escaping.key(prefix.getPrefix())));
     }
 
+    addOmission(clients, top.getClientsCount());
+    addOmission(prefixes, top.getPrefixesCount());
     for (TextTable table : List.of(members, clients, prefixes)) {
       if (!table.isEmpty()) {
         context.println("");
         table.flush();
       }
+    }
+  }
+
+  private void addOmission(TextTable table, int reported) {
+    if (reported > limit) {
+      table.add("(more; see --limit)");
+    } else if (reported == MAX_LIMIT) {
+      table.add("(only the busiest " + MAX_LIMIT + ")");
     }
   }
 

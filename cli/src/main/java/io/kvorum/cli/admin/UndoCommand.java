@@ -6,7 +6,9 @@ import com.google.protobuf.ByteString;
 import io.kvorum.admin.client.AdminClient;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.SurrogateEscape;
 import io.kvorum.cli.command.UsageHints;
+import io.kvorum.cli.output.ShellWord;
 import io.kvorum.proto.admin.HistoryRequest;
 import io.kvorum.proto.admin.KeyChange;
 import io.kvorum.proto.admin.KeySelector;
@@ -123,8 +125,8 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording, UsageHints
     }
     if (deletion.isUnreadable || !isActive(session, key, deletion.first - 1)) {
       throw new CommandException(
-          "cannot tell where the deletion began, because the Namespace object is encrypted or its history is incomplete; find the update that marked it as terminating with 'kvorum ctl history %s', and use --rev FIRST..%d"
-              .formatted(Escaping.key(key), deletion.last));
+          "cannot tell where the deletion began, because the Namespace object is encrypted or its history is incomplete; find the update that marked it as terminating with `kvorum ctl history %s`, and use --rev FIRST..%d"
+              .formatted(ShellWord.of(SurrogateEscape.decode(key)), deletion.last));
     }
     return new RevisionSpan(deletion.first, deletion.last);
   }

@@ -2,8 +2,12 @@ package io.kvorum.cli.command;
 
 import java.io.File;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /// Runs the user's command for `lock`, `watch`, and `promote`.
 public final class ChildProcess {
@@ -15,15 +19,41 @@ public final class ChildProcess {
   ///
   /// @param variables added to the inherited environment
   public static int run(List<String> command, Map<String, String> variables) {
+    return start(command, variables).onExit().join().exitValue();
+  }
+
+  /// Like [#run], but does not wait.
+  public static Process start(List<String> command, Map<String, String> variables) {
     ProcessBuilder builder =
         new ProcessBuilder(command).inheritIO().redirectInput(new File("/dev/null"));
     restoreCallerVariables(builder.environment());
     builder.environment().putAll(variables);
     try {
-      return builder.start().onExit().join().exitValue();
+      return builder.start();
     } catch (IOException e) {
       throw new CommandException(String.valueOf(e.getMessage()));
     }
+  }
+
+  /// Sends SIGTERM to a process and its descendants, and SIGKILL to those that outlast `grace`.
+  /// They are listed first, because a child whose parent has exited can no longer be found.
+  public static void stop(Process process, Duration grace) {
+    List<ProcessHandle> tree = withDescendants(process.toHandle()).toList();
+    tree.forEach(ProcessHandle::destroy);
+    CompletableFuture.allOf(
+            tree.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, grace.toNanos(), TimeUnit.NANOSECONDS)
+        .join();
+    tree.stream()
+        .filter(ProcessHandle::isAlive)
+        .flatMap(ChildProcess::withDescendants)
+        .toList()
+        .forEach(ProcessHandle::destroyForcibly);
+    var _ = process.onExit().join();
+  }
+
+  private static Stream<ProcessHandle> withDescendants(ProcessHandle process) {
+    return Stream.concat(Stream.of(process), process.descendants());
   }
 
   /// Undoes the launcher's changes. It saves each of the caller's variables under a prefix, as

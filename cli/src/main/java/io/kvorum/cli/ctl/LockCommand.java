@@ -8,12 +8,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "lock", description = "Hold a lock until interrupted, or while a command runs.")
 final class LockCommand implements Runnable {
+  /// The loss of a lock is reported a twentieth of the TTL before its lease can expire. The command
+  /// gets half of that to exit, so that it is gone before the next holder begins.
+  private static final int GRACE_DIVISOR = 40;
+
   private final CommandContext context;
 
   @Parameters(index = "0")
@@ -40,16 +45,23 @@ final class LockCommand implements Runnable {
         name,
         ByteString.EMPTY,
         ttl,
-        command.isEmpty() ? LockHolder::holdUntilInterrupted : this::runCommand);
+        command.isEmpty() ? LockHolder::holdUntilInterrupted : lock -> runCommand(lock, ttl));
   }
 
-  private void runCommand(LockHolder lock) {
-    int exitCode =
-        ChildProcess.run(
+  private void runCommand(LockHolder lock, Duration ttl) {
+    Process child =
+        ChildProcess.start(
             command,
             Map.of(
                 "ETCD_LOCK_KEY", lock.handle().key().toStringUtf8(),
                 "ETCD_LOCK_REV", Long.toString(lock.key().getHeader().getRevision())));
+    CompletableFuture<?> lost = lock.handle().lost();
+    var _ = CompletableFuture.anyOf(child.onExit(), lost).join();
+    if (lost.isDone()) {
+      ChildProcess.stop(child, ttl.dividedBy(GRACE_DIVISOR));
+      throw new CommandException("lost the lock while " + command.getFirst() + " was running");
+    }
+    int exitCode = child.exitValue();
     if (exitCode != 0) {
       throw new CommandException(exitCode, command.getFirst() + " exited with code " + exitCode);
     }

@@ -45,6 +45,9 @@ record LockHolder(
       }
       LockHandle handle = await(acquired);
       RangeResponse key = await(client.kv().get(Get.of(RequestRange.key(handle.key()))));
+      if (key.getKvsCount() == 0) {
+        throw sessionExpired();
+      }
       action.accept(new LockHolder(context, handle, key, interrupted));
     } catch (LockLostException _) {
       throw sessionExpired();
@@ -53,9 +56,6 @@ record LockHolder(
 
   /// Prints the key and holds the lock until the process is interrupted.
   void holdUntilInterrupted() {
-    if (key.getKvsCount() == 0) {
-      throw sessionExpired();
-    }
     context.printer().print(key);
     context.host().out().flush();
     await(CompletableFuture.anyOf(interrupted, handle.lost()));

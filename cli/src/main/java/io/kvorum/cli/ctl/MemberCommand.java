@@ -1,12 +1,12 @@
 package io.kvorum.cli.ctl;
 
 import static io.kvorum.cli.command.Rpcs.await;
-import static io.kvorum.cli.output.Formatting.quote;
 
 import com.google.protobuf.Message;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.ctl.HexIds.MemberIdConverter;
 import io.kvorum.cli.output.OutputFormat;
+import io.kvorum.cli.output.ShellWord;
 import io.kvorum.client.core.ClusterClient;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.proto.etcd.MemberAddResponse;
@@ -57,10 +57,17 @@ record MemberCommand(CommandContext context) {
       member.getPeerURLsList().forEach(url -> cluster.add(memberName + "=" + url));
     }
     context.println("");
-    context.println("ETCD_NAME=" + quote(name));
-    context.println("ETCD_INITIAL_CLUSTER=" + quote(cluster.toString()));
-    context.println("ETCD_INITIAL_ADVERTISE_PEER_URLS=" + quote(String.join(",", peerUrls)));
-    context.println("ETCD_INITIAL_CLUSTER_STATE=" + quote("existing"));
+    printVariable("ETCD_NAME", name);
+    printVariable("ETCD_INITIAL_CLUSTER", cluster.toString());
+    printVariable("ETCD_INITIAL_ADVERTISE_PEER_URLS", String.join(",", peerUrls));
+    printVariable("ETCD_INITIAL_CLUSTER_STATE", "existing");
+  }
+
+  /// Uses double quotes, as etcdctl does, unless a shell would interpret something within them.
+  /// Each member chooses its own name.
+  private void printVariable(String name, String value) {
+    boolean isPlain = value.matches("[ -~&&[^\"$`\\\\!]]*");
+    context.println(name + "=" + (isPlain ? '"' + value + '"' : ShellWord.of(value)));
   }
 
   @Command(description = "Remove a member.")

@@ -10,7 +10,11 @@ import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.core.AuthClient;
 import io.kvorum.proto.etcd.AuthUserGetResponse;
-import java.util.Scanner;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.CharacterCodingException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,7 +44,7 @@ record UserCommand(CommandContext context) {
     if (name.isEmpty()) {
       throw CommandException.badArguments("the user name must not be empty");
     }
-    String secret = parts.length == 2 ? parts[1] : input.read(context, name);
+    String secret = parts.length == 2 ? requireNonEmpty(parts[1]) : input.read(context, name);
     context.print(auth().addUser(name, secret), "User " + name + " created");
   }
 
@@ -92,6 +96,13 @@ record UserCommand(CommandContext context) {
     context.print(auth().revokeRole(name, role), "Role " + role + " is revoked from user " + name);
   }
 
+  private static String requireNonEmpty(String password) {
+    if (password.isEmpty()) {
+      throw CommandException.badArguments("the password must not be empty");
+    }
+    return password;
+  }
+
   private AuthClient auth() {
     return context.client().auth();
   }
@@ -101,22 +112,30 @@ record UserCommand(CommandContext context) {
     @Option(
         names = "--interactive",
         fallbackValue = "true",
-        description = "Prompt for the password (default). If false, read it from stdin.")
+        description = "Prompt for the password (default). If false, read a line from stdin.")
     private boolean interactive = true;
 
     String read(CommandContext context, String user) {
       if (!interactive) {
-        Scanner stdin = new Scanner(context.host().in(), UTF_8);
-        return stdin.hasNext() ? stdin.next() : "";
+        return requireNonEmpty(readLine(context));
       }
-      String password = prompt("Password for " + user + ": ");
-      if (password.isEmpty()) {
-        throw CommandException.badArguments("the password must not be empty");
-      }
+      String password = requireNonEmpty(prompt("Password for " + user + ": "));
       if (!password.equals(prompt("Confirm the password: "))) {
         throw CommandException.badArguments("the passwords do not match");
       }
       return password;
+    }
+
+    private static String readLine(CommandContext context) {
+      var stdin =
+          new BufferedReader(new InputStreamReader(context.host().in(), UTF_8.newDecoder()));
+      try {
+        return Objects.requireNonNullElse(stdin.readLine(), "");
+      } catch (CharacterCodingException _) {
+        throw CommandException.invalidInput("the password on stdin is not UTF-8");
+      } catch (IOException e) {
+        throw new CommandException(e);
+      }
     }
 
     private static String prompt(String text) {

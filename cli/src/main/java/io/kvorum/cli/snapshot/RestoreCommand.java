@@ -7,7 +7,6 @@ import io.kvorum.archive.provider.FullArchiveProvider;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.backup.DigestPolicy;
 import io.kvorum.backup.OfflineBackup;
-import io.kvorum.cli.admin.Escaping;
 import io.kvorum.cli.archive.ArchiveRestorer;
 import io.kvorum.cli.archive.RestorePoint;
 import io.kvorum.cli.command.BackupFiles;
@@ -17,6 +16,7 @@ import io.kvorum.cli.command.NewMemberOptions;
 import io.kvorum.cli.command.RestoreProgress;
 import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.cli.command.UsageHints;
+import io.kvorum.cli.output.ShellWord;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.state.RevisionBump;
@@ -212,7 +212,7 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
         "To start it, add its usual flags, such as those for URLs and TLS, to this command:");
     context.warn(
         member.serverFlags().stream()
-            .map(Escaping::shellWord)
+            .map(ShellWord::of)
             .collect(joining(" ", "  kvorum server ", "")));
   }
 }

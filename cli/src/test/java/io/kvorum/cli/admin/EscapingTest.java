@@ -4,7 +4,6 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.cli.command.SurrogateEscape;
 import org.junit.jupiter.api.Test;
 
 class EscapingTest {
@@ -28,14 +27,5 @@ class EscapingTest {
     assertThat(Escaping.text(hostile)).isEqualTo("a\\u009b\\r\\t\\u202e$1");
     assertThat(Escaping.line(hostile)).isEqualTo("a\\u009b\\r\t\\u202e$1");
     assertThat(Escaping.json("\"\u009b\u007f\"")).isEqualTo("\"\\u009b\\u007f\"");
-  }
-
-  @Test
-  void shellMetacharacters_quoted_loseTheirMeaning() {
-    assertThat(Escaping.shellWord("/app/")).isEqualTo("/app/");
-    assertThat(Escaping.shellWord("")).isEqualTo("''");
-    assertThat(Escaping.shellWord("it's $(x)")).isEqualTo("'it'\\''s $(x)'");
-    assertThat(Escaping.shellWord(SurrogateEscape.decode(ByteString.fromHex("275c0aff"))))
-        .isEqualTo("$'\\'\\\\\\x0a\\xff'");
   }
 }

@@ -9,8 +9,10 @@ import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.server.KvorumServer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -106,13 +108,34 @@ class AdminCommandsIT {
     assertThat(output("search -i NEEDLE")).contains("/tree/large/a").doesNotContain("/tree/a");
   }
 
+  /// The shell and its child ignore SIGTERM, and the child would go on without the shell.
+  @Test
+  void lockWithACommand_leaseRevoked_stopsTheCommandAndFails(@TempDir Path files) throws Exception {
+    Path pid = files.resolve("pid");
+    Path script =
+        Files.writeString(
+            files.resolve("script"),
+            "trap '' TERM; sleep 30 & echo $! >%1$s.new; mv %1$s.new %1$s; wait".formatted(pid));
+    var result = CompletableFuture.supplyAsync(() -> ctl.run("lock /stopped -- sh " + script));
+    await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(pid));
+    long child = Long.parseLong(Files.readString(pid).strip());
+
+    long lease = client.kv().get(Get.prefix("/stopped/")).join().getKvs(0).getLease();
+    var _ = client.lease().revoke(lease).join();
+
+    assertThat(result.join().exitCode()).isOne();
+    assertThat(result.join().stderr()).contains("lost the lock while sh was running");
+    // A zombie that nobody has reaped has no command.
+    await().until(() -> ProcessHandle.of(child).flatMap(it -> it.info().command()).isEmpty());
+  }
+
   @Test
   void leases_listedByPrefix_showTheirKeys() {
     putWithNewLease(0x1a, "/leased/a", "/leased/b", "/leased/c");
     putWithNewLease(0x1b, "/leased/d", "/elsewhere");
 
     assertThat(output("leases /leased/ --key-limit 2"))
-        .containsPattern("0+1a +- +1h\\S* +3 +/leased/a /leased/b \\(1 more\\)\n")
+        .containsPattern("0+1a +- +1h\\S* +3 +/leased/a /leased/b \\(1 more; see --key-limit\\)\n")
         .containsPattern("0+1b +- +1h\\S* +1 +/leased/d \\(also has keys elsewhere\\)\n");
     assertThat(output("leases /leased/ -w json")).contains("\"key_count\":\"3\"");
     assertThat(ctl.run("leases /leased/ --limit 1").stderr()).contains("more leases");
@@ -130,7 +153,7 @@ class AdminCommandsIT {
             "LOCK POSITION REVISION KEY USER",
             "/locks/a/ holder /locks/a/2c -",
             "/locks/a/ 1 /locks/a/2a -",
-            "/locks/a/ (1 more)",
+            "/locks/a/ (1 more; see --key-limit)",
             "/locks/b/ holder /locks/b/2a -");
     assertThat(output("locks /locks/ -w json"))
         .hasLineCount(3)

@@ -162,7 +162,7 @@ class AdminCommandsTest {
               SIZE  HISTORY   SHARE  KEYS  NAME
                0 B    900 B   45.0%     0  gone/
              600 B    100 B   35.0%     7  c/
-             400 B        -   20.0%     2  (others)
+             400 B        -   20.0%     2  (others; see --limit)
             1000 B   1000 B  100.0%     9  (total)
 
             Live data:  1.5 KiB, including overhead
@@ -172,6 +172,49 @@ class AdminCommandsTest {
             HISTORY   SHARE  WRITER
              1000 B  100.0%  bob
             """);
+  }
+
+  @Test
+  void top_moreThanItsLimit_saysSo() {
+    ctl.server.respond(
+        AdminGrpc.getTopMethod(),
+        "clients { host: 'h1' } clients { host: 'h2' } prefixes { prefix: 'p1' } prefixes { prefix: 'p2' }");
+
+    assertThat(ctl.run("top --limit 1").output())
+        .containsSubsequence("h1", "(more; see --limit)", "p1", "(more; see --limit)")
+        .doesNotContain("h2", "p2");
+    assertThat(ctl.run("top --limit 2").output()).contains("h2", "p2").doesNotContain("more");
+  }
+
+  @Test
+  void du_moreWritersThanItsLimit_sumsUpTheOthers() {
+    ctl.server.respond(AdminGrpc.getListMethod(), "total { keys: 0 }");
+    ctl.server.respond(
+        AdminGrpc.getHistoryUsageMethod(),
+        """
+        history_bytes: 1000
+        writers { principal: "ann" history_bytes: 700 }
+        writers { principal: "bob" history_bytes: 300 }
+        """);
+
+    assertThat(ctl.run("du --limit 1").output()).endsWith("300 B  30.0%  (others; see --limit)\n");
+  }
+
+  @Test
+  void connections_moreWatchesAndLeasesThanAreReported_saySo() {
+    ctl.server.respond(
+        AdminGrpc.getClientsMethod(),
+        "members { reachable: true connections { watch_count: 12 watches { key: 'k' } leases: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10] } }");
+
+    assertThat(ctl.run("clients --connections").output())
+        .contains("(11 more that lag less)", "(only the latest 10; see 'leases')");
+  }
+
+  @Test
+  void doctor_manyLeaderChanges_saysHowManyItLeftOut() {
+    ctl.server.respond(AdminGrpc.getDoctorMethod(), "leader_changes { term: 1 } ".repeat(8));
+
+    assertThat(ctl.run("doctor").output()).contains("(3 earlier; see -w json)");
   }
 
   @Test

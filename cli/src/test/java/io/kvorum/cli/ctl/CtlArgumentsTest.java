@@ -7,6 +7,7 @@ import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
+import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -80,6 +81,16 @@ class CtlArgumentsTest {
   }
 
   @Test
+  void memberWithACommandInItsName_anotherIsAdded_theSettingsDoNotRunIt() {
+    ctl.server.respond(
+        ClusterGrpc.getMemberAddMethod(),
+        "member { ID: 2 } members { ID: 1 name: '$(run)' peerURLs: 'http://a:1' }");
+
+    assertThat(ctl.run("member add b --peer-urls http://b:1").output())
+        .contains("ETCD_NAME=\"b\"\n", "ETCD_INITIAL_CLUSTER='$(run)=http://a:1'\n");
+  }
+
+  @Test
   void binaryValueOnStdin_put_isSentUnchanged() {
     ctl.withStdin(ByteString.fromHex("00ff0a"))
         .assertSends("put a", PutRequest.newBuilder(), "key: 'a' value: '\\0\\xff\\n'");
@@ -121,6 +132,24 @@ class CtlArgumentsTest {
     assertThat(ctl.server.requests(AuthUserAddRequest.class))
         .map(user -> user.getName() + "/" + user.getPassword())
         .containsExactly("ann/se:cret");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "\n", "\r\n", "\nsecond line\n"})
+  void passwordWithSpaces_onStdin_isTheWholeLine(String ending) {
+    ctl.withStdin(" correct horse battery " + ending).run("user add ann --interactive=false");
+
+    assertThat(ctl.server.requests(AuthUserAddRequest.class))
+        .map(AuthUserAddRequest::getPassword)
+        .containsExactly(" correct horse battery ");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"add ann --interactive=false", "passwd ann --interactive=false", "add ann:"})
+  void emptyPassword_fromAnySource_isRefused(String arguments) {
+    assertThat(ctl.withStdin("\n").run("user " + arguments).stderr()).contains("must not be empty");
+    assertThat(ctl.server.requests(AuthUserAddRequest.class)).isEmpty();
   }
 
   @ParameterizedTest

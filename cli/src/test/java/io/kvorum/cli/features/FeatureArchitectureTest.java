@@ -111,7 +111,7 @@ class FeatureArchitectureTest {
         .that()
         .resideOutsideOfPackage("io.kvorum.adoption")
         .and()
-        .haveNameNotMatching(".*[.](ArchiveReader|ConsoleProxy|S3Store|StoreInspector)")
+        .haveNameNotMatching(".*[.](ArchiveReader|ConsoleProxy|Purger|S3Store)")
         .should()
         .accessTargetWhere(
             DescribedPredicate.describe(
