@@ -57,4 +57,21 @@ class BootstrapGuardIT {
           .noneMatch(member -> member.getIsLearner());
     }
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"..", "member"})
+  void dataDirectoryOneLevelOff_started_isRefusedAndNamesTheData(String level) throws Exception {
+    try (var member = new RunningMember(directory, builder -> builder)) {
+      member.stop();
+      Path data = member.embedded().data();
+      String wrong = data.resolve(level).normalize().toString();
+
+      member.launch(builder -> builder.set("data-dir", wrong));
+      assertThatThrownBy(member::server).hasMessageContaining("the data in " + data + " ");
+      member.launch(builder -> builder.set("data-dir", wrong).set("auto-replace", "true"));
+      eventually(() -> assertThat(member.get("/readyz")).contains("the data in " + data + " "));
+
+      assertThat(Path.of(wrong, "member", "identity")).doesNotExist();
+    }
+  }
 }

@@ -7,6 +7,7 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,6 +77,35 @@ final class ExistingCluster {
     Optional<StoredMember> first = stored.stream().filter(it -> it.self().isPresent()).findFirst();
     if (first.isPresent()) {
       new ExistingCluster(directory, stored, first.get()).check(plan.members());
+    }
+    checkMajorityHasData(plan);
+  }
+
+  /// Refuses a plan whose empty members are a majority. They could elect one of themselves before
+  /// they hear of the data, and serve an empty store.
+  private static void checkMajorityHasData(ClusterPlan plan) throws UsageException {
+    List<String> withData =
+        IntStream.range(0, ClusterPlan.MAX_SIZE)
+            .mapToObj(ClusterPlan::memberName)
+            .filter(name -> BootstrapGuard.hasMemberData(plan.directory().resolve(name)))
+            .toList();
+    List<String> empty =
+        plan.members().stream()
+            .map(ClusterPlan.Member::name)
+            .filter(name -> !withData.contains(name))
+            .toList();
+    if (!withData.isEmpty() && empty.size() > plan.members().size() / 2) {
+      throw new UsageException(
+          """
+          there is data in %s, but none for %s, which would form an empty cluster.
+          To keep the data, put the missing directories back, or start a member that has data \
+          with 'kvorum server --force-new-cluster', adding its name, data directory, and URLs.
+          To create a new cluster, choose another --data-dir."""
+              .formatted(
+                  withData.stream()
+                      .map(name -> plan.directory().resolve(name).toString())
+                      .collect(joining(", ")),
+                  String.join(", ", empty)));
     }
   }
 

@@ -136,6 +136,24 @@ class ExistingClusterTest {
     assertRefused("1", remedy(3, "'."));
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, 'n2, n3'", "2, 'n1, n3'", "3, 'n1, n2'"})
+  void twoOfThreeWiped_started_isRefusedAndNamesTheData(int survivor, String wiped)
+      throws Exception {
+    store(CLUSTER_ID, members(2380, 22380, 32380), survivor);
+
+    assertRefused("3", "data in " + directory.resolve("n" + survivor), "none for " + wiped);
+  }
+
+  @Test
+  void fiveMembers_started_areRefusedOnlyIfTheEmptyOnesAreAMajority() throws Exception {
+    store(CLUSTER_ID, members(2380, 22380, 32380, 42380, 52380), 1, 3, 5);
+
+    assertAccepted("5");
+    FileOperations.deleteTree(directory.resolve("n1/member"));
+    assertRefused("5", "none for n1, n2, n4");
+  }
+
   @Test
   void wipedMember_bootstrappedWithAnotherClusterId_doesNotBlockTheOthers() throws Exception {
     store(CLUSTER_ID + 1, members(2380, 22380, 32380), 1);
