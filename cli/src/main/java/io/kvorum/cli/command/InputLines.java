@@ -32,7 +32,12 @@ public final class InputLines {
       }
       line.write(next);
     }
-    return SurrogateEscape.decode(line.toByteString()).strip();
+    return withoutByteOrderMark(SurrogateEscape.decode(line.toByteString())).strip();
+  }
+
+  /// Removes the invisible character with which some editors begin a file.
+  public static String withoutByteOrderMark(String line) {
+    return line.startsWith("\uFEFF") ? line.substring(1) : line;
   }
 
   /// Splits a line at whitespace outside of single or double quotes.

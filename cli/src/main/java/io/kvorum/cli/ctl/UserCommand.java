@@ -8,6 +8,7 @@ import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandCredentials;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
+import io.kvorum.cli.command.InputLines;
 import io.kvorum.client.core.AuthClient;
 import io.kvorum.proto.etcd.AuthUserGetResponse;
 import java.io.BufferedReader;
@@ -130,7 +131,7 @@ record UserCommand(CommandContext context) {
       var stdin =
           new BufferedReader(new InputStreamReader(context.host().in(), UTF_8.newDecoder()));
       try {
-        return Objects.requireNonNullElse(stdin.readLine(), "");
+        return InputLines.withoutByteOrderMark(Objects.requireNonNullElse(stdin.readLine(), ""));
       } catch (CharacterCodingException _) {
         throw CommandException.invalidInput("the password on stdin is not UTF-8");
       } catch (IOException e) {

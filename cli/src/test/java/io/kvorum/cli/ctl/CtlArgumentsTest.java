@@ -144,6 +144,15 @@ class CtlArgumentsTest {
         .containsExactly(" correct horse battery ");
   }
 
+  @Test
+  void passwordFileWithAByteOrderMark_onStdin_setsTheVisiblePassword() {
+    ctl.withStdin("\uFEFFsecret\r\n").run("user add ann --interactive=false");
+
+    assertThat(ctl.server.requests(AuthUserAddRequest.class))
+        .map(AuthUserAddRequest::getPassword)
+        .containsExactly("secret");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {"add ann --interactive=false", "passwd ann --interactive=false", "add ann:"})

@@ -63,6 +63,13 @@ class TransactionCommandTest {
   }
 
   @Test
+  void fileWithAByteOrderMark_onStdin_isReadWithoutIt() {
+    ctl.withStdin("\uFEFF\r\ndel c\r\n\r\n\r\n")
+        .assertSends(
+            "txn", TxnRequest.newBuilder(), "success { request_delete_range { key: 'c' } }");
+  }
+
+  @Test
   void rawBinaryKey_onStdin_isSentUnchanged() {
     ByteString input =
         copyFromUtf8("\ndel ").concat(ByteString.fromHex("ffc3a4")).concat(copyFromUtf8("\n\n\n"));

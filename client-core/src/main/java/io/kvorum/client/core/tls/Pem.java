@@ -5,6 +5,7 @@ import java.math.BigInteger;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.KeyFactory;
@@ -14,6 +15,7 @@ import java.security.Signature;
 import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAKey;
 import java.security.spec.InvalidKeySpecException;
@@ -27,10 +29,12 @@ import java.util.regex.Pattern;
 
 /// Parses PEM certificates and keys, as written by openssl, cfssl and cert-manager.
 public final class Pem {
-  /// Both markers start a line, so a block that is commented out does not match.
+  /// Both markers start a line, so a block that is commented out does not match. Some editors begin
+  /// a file with a byte order mark, or end it without a newline, and a bundle is made by
+  /// concatenating such files.
   private static final Pattern BLOCK =
       Pattern.compile(
-          "^-----BEGIN ([A-Z0-9 ]+)-----(.*?)^-----END \\1-----",
+          "(?:^|\\G)\uFEFF?-----BEGIN ([A-Z0-9 ]+)-----(.*?)^-----END \\1-----",
           Pattern.DOTALL | Pattern.MULTILINE | Pattern.UNIX_LINES);
 
   /// A `Name: value` line inside a block.
@@ -50,6 +54,21 @@ public final class Pem {
   private static final byte[] EC = Der.oid("1.2.840.10045.2.1");
 
   private Pem() {}
+
+  /// One of the methods of this class that parse a file.
+  public interface Parser<T> {
+    T parse(byte[] content) throws GeneralSecurityException;
+  }
+
+  /// Parses the content of `file`, and names the file in an error.
+  public static <T> T parse(Path file, byte[] content, Parser<T> parser)
+      throws GeneralSecurityException {
+    try {
+      return parser.parse(content);
+    } catch (GeneralSecurityException e) {
+      throw new GeneralSecurityException(file + ": " + e.getMessage(), e);
+    }
+  }
 
   private record Block(String type, String base64) {
     /// Returns the decoded content, or an empty array, which every parser rejects, if the Base64 is
@@ -83,6 +102,20 @@ public final class Pem {
       throw new CertificateException("the file contains no certificate");
     }
     return certificates;
+  }
+
+  /// Returns all revocation lists in a file, which can also be a single one in DER.
+  ///
+  /// @throws GeneralSecurityException if there are none or one is malformed
+  public static List<X509CRL> revocationLists(byte[] file) throws GeneralSecurityException {
+    List<byte[]> encoded =
+        blocks(file).stream().filter(it -> it.type.endsWith("CRL")).map(Block::content).toList();
+    CertificateFactory factory = CertificateFactory.getInstance("X.509");
+    List<X509CRL> lists = new ArrayList<>();
+    for (byte[] content : encoded.isEmpty() ? List.of(file) : encoded) {
+      lists.add((X509CRL) factory.generateCRL(new ByteArrayInputStream(content)));
+    }
+    return lists;
   }
 
   /// Returns the first private key in a file. Supports unencrypted `PRIVATE KEY`, `RSA PRIVATE KEY`
@@ -168,7 +201,7 @@ public final class Pem {
 
   private static List<Block> blocks(byte[] file) {
     List<Block> blocks = new ArrayList<>();
-    Matcher matcher = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
+    Matcher matcher = BLOCK.matcher(new String(file, StandardCharsets.UTF_8));
     while (matcher.find()) {
       boolean isEncrypted = matcher.group(2).contains("Proc-Type: 4,ENCRYPTED");
       String base64 = HEADER.matcher(matcher.group(2)).replaceAll("");

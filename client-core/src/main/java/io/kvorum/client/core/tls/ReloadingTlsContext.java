@@ -184,16 +184,8 @@ public final class ReloadingTlsContext {
     roots = List.copyOf(trusted);
   }
 
-  private interface Parser<T> {
-    T parse(byte[] content) throws GeneralSecurityException;
-  }
-
-  private static <T> T parseFile(Path file, Map<Path, ByteString> contents, Parser<T> parser)
+  private static <T> T parseFile(Path file, Map<Path, ByteString> contents, Pem.Parser<T> parser)
       throws GeneralSecurityException {
-    try {
-      return parser.parse(contents.getOrDefault(file, ByteString.EMPTY).toByteArray());
-    } catch (GeneralSecurityException e) {
-      throw new GeneralSecurityException(file + ": " + e.getMessage(), e);
-    }
+    return Pem.parse(file, contents.getOrDefault(file, ByteString.EMPTY).toByteArray(), parser);
   }
 }

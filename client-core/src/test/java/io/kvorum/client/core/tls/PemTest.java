@@ -30,7 +30,7 @@ class PemTest {
   }
 
   private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.US_ASCII);
+    return text.getBytes(StandardCharsets.UTF_8);
   }
 
   private static X509Bundle selfSigned(Algorithm algorithm) throws Exception {
@@ -144,6 +144,24 @@ class PemTest {
             Pem.certificates(
                 bytes("a note\n" + first.getCertificatePEM() + second.getCertificatePEM())))
         .containsExactly(first.getCertificate(), second.getCertificate());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\uFEFF%s\n", "\uFEFF%s\r\n", "\uFEFF%s", "%s", "# Zürich\n%s\n"})
+  void filesAsEditorsSaveThem_concatenated_loseNoBlock(String file) throws Exception {
+    X509Bundle first = selfSigned(Algorithm.ecp256);
+    X509Bundle second = selfSigned(Algorithm.ecp256);
+    byte[] bundle =
+        bytes(
+            String.join(
+                "",
+                file.formatted(first.getCertificatePEM().strip()),
+                file.formatted(second.getCertificatePEM().strip()),
+                file.formatted(first.getPrivateKeyPEM().strip())));
+
+    assertThat(Pem.certificates(bundle))
+        .containsExactly(first.getCertificate(), second.getCertificate());
+    assertThat(Pem.keyMatches(Pem.privateKey(bundle), first.getCertificate())).isTrue();
   }
 
   @Test

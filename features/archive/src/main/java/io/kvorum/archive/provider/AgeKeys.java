@@ -70,12 +70,15 @@ public final class AgeKeys {
 
   private static List<RecipientStanzaReader> read(Path identityFile) throws IOException {
     List<RecipientStanzaReader> identities = new ArrayList<>();
-    for (String line : Files.readAllLines(identityFile, StandardCharsets.ISO_8859_1)) {
+    List<String> lines =
+        new String(Files.readAllBytes(identityFile), StandardCharsets.UTF_8).lines().toList();
+    for (int i = 0; i < lines.size(); i++) {
+      String line = lines.get(i).replace("\uFEFF", ""); // a byte order mark
       if (!line.isBlank() && !line.startsWith("#")) {
         try {
           identities.add(X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(line.strip()));
         } catch (GeneralSecurityException | IllegalArgumentException unused) {
-          throw new IOException(identityFile + " has a line that is not a private age key");
+          throw new IOException(identityFile + ": line " + (i + 1) + " is not a private age key");
         }
       }
     }

@@ -109,14 +109,19 @@ final class JwtTokenProvider implements TokenProvider {
     Optional<Key> signingKey = Optional.empty();
     Optional<Key> verificationKey = Optional.empty();
     if (options.privateKey().isPresent()) {
-      PrivateKey key = Pem.privateKey(Files.readAllBytes(options.privateKey().get()));
+      PrivateKey key = read(options.privateKey().get(), Pem::privateKey);
       signingKey = Optional.of(key);
       verificationKey = Optional.of(Jwks.builder().key(key).build().toPublicJwk().toKey());
     }
     if (options.publicKey().isPresent()) {
-      verificationKey = Optional.of(Pem.publicKey(Files.readAllBytes(options.publicKey().get())));
+      verificationKey = Optional.of(read(options.publicKey().get(), Pem::publicKey));
     }
     return new Keys(signingKey, verificationKey.orElseThrow(JwtTokenProvider::missingKey));
+  }
+
+  private static <T> T read(Path file, Pem.Parser<T> parser)
+      throws IOException, GeneralSecurityException {
+    return Pem.parse(file, Files.readAllBytes(file), parser);
   }
 
   /// Returns an HMAC key. Unlike etcd, the library rejects short keys, so they are padded with

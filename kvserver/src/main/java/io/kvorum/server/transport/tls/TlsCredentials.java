@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
@@ -127,13 +126,13 @@ final class TlsCredentials {
         OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
   }
 
-  private byte[] fileBytes(Path file) {
-    return files.getOrDefault(file, ByteString.EMPTY).toByteArray();
+  private <T> T parse(Path file, Pem.Parser<T> parser) throws GeneralSecurityException {
+    return Pem.parse(file, files.getOrDefault(file, ByteString.EMPTY).toByteArray(), parser);
   }
 
   private X509ExtendedTrustManager loadTrustedCas() throws GeneralSecurityException {
     if (config.selfSigned().isEmpty() && config.trust().caFile().isPresent()) {
-      List<X509Certificate> roots = Pem.certificates(fileBytes(config.trust().caFile().get()));
+      List<X509Certificate> roots = parse(config.trust().caFile().get(), Pem::certificates);
       return new CertificateVerifier(() -> roots);
     }
     TrustManagerFactory factory =
@@ -152,12 +151,11 @@ final class TlsCredentials {
   private Set<BigInteger> loadRevokedSerials() throws GeneralSecurityException {
     Set<BigInteger> revokedSerials = new TreeSet<>();
     if (config.trust().crlFile().isPresent()) {
-      ByteString crlBytes = files.getOrDefault(config.trust().crlFile().get(), ByteString.EMPTY);
-      X509CRL crl =
-          (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(crlBytes.newInput());
-      Set<? extends X509CRLEntry> entries = crl.getRevokedCertificates();
-      if (entries != null) {
-        entries.forEach(entry -> revokedSerials.add(entry.getSerialNumber()));
+      for (X509CRL crl : parse(config.trust().crlFile().get(), Pem::revocationLists)) {
+        Set<? extends X509CRLEntry> entries = crl.getRevokedCertificates();
+        if (entries != null) {
+          entries.forEach(entry -> revokedSerials.add(entry.getSerialNumber()));
+        }
       }
     }
     return revokedSerials;
@@ -168,9 +166,9 @@ final class TlsCredentials {
     if (keyPair.isEmpty()) {
       return Optional.empty();
     }
-    List<X509Certificate> chain = Pem.certificates(fileBytes(keyPair.get().certificate()));
+    List<X509Certificate> chain = parse(keyPair.get().certificate(), Pem::certificates);
     KeyTypes.checkSupported(chain.getFirst());
-    PrivateKey key = Pem.privateKey(fileBytes(keyPair.get().key()));
+    PrivateKey key = parse(keyPair.get().key(), Pem::privateKey);
     if (!Pem.keyMatches(key, chain.getFirst())) {
       throw new GeneralSecurityException(
           "the private key does not match the certificate in " + keyPair.get().certificate());

@@ -1,5 +1,6 @@
 package io.kvorum.server.transport.tls;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,13 +12,18 @@ import io.netty.handler.ssl.ReferenceCountedOpenSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
+import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TlsCredentialsTest {
   @TempDir Path directory;
@@ -57,6 +63,55 @@ class TlsCredentialsTest {
   })
   void cipherSuiteMatchesKey_startWithoutTls13_succeeds(Algorithm key, String suite) {
     assertThatCode(() -> start(key, suite, "TLSv1.2")).doesNotThrowAnyException();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "\uFEFF"})
+  void twoRevocationListsInOneFile_loaded_bothApply(String byteOrderMark) throws Exception {
+    TestCa ca = new TestCa(directory);
+    List<X509Bundle> revoked = List.of(ca.issueInMemory("a"), ca.issueInMemory("b"));
+    Path file = directory.resolve("revoked.crl");
+    StringBuilder text = new StringBuilder();
+    for (X509Bundle client : revoked) {
+      ca.revoke(file, client);
+      text.append(byteOrderMark)
+          .append("-----BEGIN X509 CRL-----\n")
+          .append(Base64.getMimeEncoder().encodeToString(Files.readAllBytes(file)))
+          .append("\n-----END X509 CRL-----\n");
+    }
+    Files.writeString(file, text);
+    TlsConfig usual = ca.tlsConfig(ca.issue("server"), false);
+    var trust =
+        new TlsConfig.Trust(
+            usual.trust().caFile(), true, Optional.of(file), List.of(), List.of(), false);
+    var config =
+        new TlsConfig(
+            usual.serverCertificate(),
+            Optional.empty(),
+            Optional.empty(),
+            trust,
+            usual.protocols());
+
+    TlsCredentials credentials =
+        TlsCredentials.of(TlsCredentials.read(config), config, List.of("h2"));
+
+    for (X509Bundle client : revoked) {
+      assertThatThrownBy(
+              () ->
+                  credentials.trustManager().checkClientTrusted(client.getCertificatePath(), "EC"))
+          .hasMessageContaining("revoked");
+    }
+  }
+
+  @Test
+  void caFileInUtf16_start_failsAndNamesTheFile() throws Exception {
+    TestCa ca = new TestCa(directory);
+    TlsConfig config = ca.tlsConfig(ca.issue("server"), false);
+    Files.writeString(ca.certificate(), Files.readString(ca.certificate()), UTF_16);
+
+    assertThatThrownBy(() -> Tls.start(Tls.EndpointType.CLIENT, config).close())
+        .cause()
+        .hasMessage(ca.certificate() + ": the file contains no certificate");
   }
 
   private void start(Algorithm key, String suite, String... versions) throws Exception {
