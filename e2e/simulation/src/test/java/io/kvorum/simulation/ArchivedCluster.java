@@ -143,6 +143,7 @@ final class ArchivedCluster {
         server.call(client -> new AdminClient(client).doctor()).stream()
             .flatMap(report -> report.getFindingsList().stream())
             .filter(it -> it.getCheck().equals("backup"))
+            .filter(it -> !it.getMessage().startsWith("The archive is not encrypted"))
             .toList();
     Optional<String> error =
         findings.stream()

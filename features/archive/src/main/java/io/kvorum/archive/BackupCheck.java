@@ -69,6 +69,12 @@ final class BackupCheck {
                     Severity.WARNING,
                     "No member that responds writes the archive.",
                     "Only the leader writes to a bucket, so check that there is one, and that it has --archive."));
+    if (settings.hasArchive() && !settings.hasRecipients()) {
+      findings.add(
+          Severity.INFO,
+          "The archive is not encrypted, so anyone who can read it can read every key, and the values that were deleted since its oldest backup.",
+          "Create a key with `age-keygen`, and start every member with its public key in --archive-recipients. The existing backups stay readable until they are pruned.");
+    }
     return findings;
   }
 

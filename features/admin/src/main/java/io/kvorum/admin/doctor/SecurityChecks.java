@@ -124,11 +124,16 @@ final class SecurityChecks {
               .formatted(list(open)),
           "Require client certificates with --client-cert-auth, or " + ENABLE_AUTH + ".");
     } else {
-      boolean isExposed = !find(cluster, it -> it.getExposed() && !it.getPeer()).isEmpty();
+      List<String> local = find(cluster, it -> !it.getMutualTls() && !it.getPeer());
+      boolean hasCertificates = !find(cluster, it -> it.getMutualTls() && !it.getPeer()).isEmpty();
+      String clients =
+          hasCertificates ? "any client with a trusted certificate" : "any local process";
+      if (hasCertificates && !local.isEmpty()) {
+        clients += ", and any local process at " + list(local) + ",";
+      }
       findings.add(
           Severity.INFO,
-          "Authentication is off, so any %s can read and change every key."
-              .formatted(isExposed ? "client with a trusted certificate" : "local process"),
+          "Authentication is off, so " + clients + " can read and change every key.",
           "To restrict access by user, " + ENABLE_AUTH + ".");
     }
     return findings;

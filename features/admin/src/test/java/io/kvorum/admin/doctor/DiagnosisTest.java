@@ -315,6 +315,14 @@ class DiagnosisTest {
   }
 
   @Test
+  void archiveWithoutRecipients_diagnosed_isANote() {
+    change(2, archive(500, 1000, ""));
+    members.keySet().forEach(id -> publish(id, "archive", "s3://b", "archive-recipients", ""));
+
+    assertOnlyProblem(INFO, "backup", "archive is not encrypted", "--archive-recipients");
+  }
+
+  @Test
   void newerReleaseHasAnotherReason_diagnosed_isANote() {
     refuse(3, "novel", 17, Duration.ZERO);
 
@@ -790,8 +798,8 @@ class DiagnosisTest {
   @Test
   void memberHasNotPublishedItsSettings_diagnosed_saysThatPruningWaitsForIt() {
     change(2, archive(500, 1000, ""));
-    publish(1, "archive", "s3://b");
-    publish(2, "archive", "s3://b");
+    publish(1, "archive", "s3://b", "archive-recipients", "the keys 1");
+    publish(2, "archive", "s3://b", "archive-recipients", "the keys 1");
 
     assertOnlyProblem(WARNING, "backup", "until the settings of n3 are known", "Start it");
   }
@@ -900,5 +908,24 @@ class DiagnosisTest {
     changeAll("auth_enabled: false");
 
     assertOnlyProblem(INFO, "auth", "any client with a trusted certificate", "auth enable");
+  }
+
+  @Test
+  void clientCertificatesOnLoopback_diagnosed_blamesNoLocalProcess() {
+    reports.values().forEach(HealthReport.Builder::clearListeners);
+    changeAll(
+        "auth_enabled: false listeners { url: 'https://127.0.0.1:2379' tls: true mutual_tls: true }");
+
+    assertOnlyProblem(INFO, "auth", "so any client with a trusted certificate can", "auth enable");
+  }
+
+  @Test
+  void clientCertificatesExceptOnOneLocalUrl_diagnosed_namesThatUrl() {
+    reports.values().forEach(report -> report.getListenersBuilder(0).setMutualTls(true));
+    changeAll("auth_enabled: false");
+    change(2, "listeners { url: 'http://127.0.0.1:2379' }");
+
+    assertOnlyProblem(
+        INFO, "auth", "any local process at n2 (http://127.0.0.1:2379)", "auth enable");
   }
 }
